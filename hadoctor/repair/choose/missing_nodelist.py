@@ -27,7 +27,7 @@ def has_own_file(host: LiveHost) -> bool:
 def with_nodelist(host: LiveHost, complete: Corosync, is_wanted: IsWanted) -> Corosync | None:
     """Returns the host's file with the nodelist of a `complete` one, and with the wanted fixes of what the
     rules find then. Returns None if corosync would still reject it."""
-    own = host.conf and readable(host.conf)
+    own = readable(host.conf) if host.conf else None
     if not own:
         return None
     targets = DEFAULT_TARGETS._replace(corosync=host.release)

@@ -56,7 +56,7 @@ def _lacks_nodelist(host: LiveHost) -> bool:
 
 
 def _describe(hosts: Sequence[LiveHost]) -> Description | None:
-    """Returns the cluster of these hosts, with a link for each bindnetaddr, or else one in a shared network."""
+    """Returns the cluster of these hosts, with a link for each bindnetaddr, or else with one."""
     addresses = {host.name: _address_by_network(host) for host in hosts}
     # The bridge for containers has the same address on each host.
     shared = [

@@ -118,7 +118,7 @@ def _service_accepts(world: World, packets: list[Packet]) -> bool:
     accepted = set()
     for first, last, protocol in re.findall(r"(\d{1,5})(?:-(\d{1,5}))?/(\w+)", service.out):
         accepted |= {(protocol, port) for port in range(int(first), int(last or first) + 1)}
-    return all((packet.protocol, packet.destination_port) in accepted for packet in packets)
+    return all((packet.protocol, packet.destination_port.first) in accepted for packet in packets)
 
 
 def _service_steps(world: World, zone: str) -> Iterator[Run]:

@@ -124,7 +124,7 @@ def _names_in_use(
         names += [node.name for node in cib.members]
     if running:
         for node in running.nodes:
-            names += [node.name, *node.addresses.values()]
+            names += [node.name, *running.addresses(node).values()]
     return {short_name(name) for name in names}
 
 
