@@ -55,6 +55,8 @@ class Store:
     def put(self, identity: str, number: int, path: str, mode: int) -> None:
         """Backs up and replaces the file. A secret or new file gets `mode`; others keep their access."""
         new, file = self.staged(identity, number), disk.read_file(path)
+        if file and self._is_installed_key(identity, number, file.data):
+            return
         if new is None:
             raise RefusedError(f"{path}: the new version is missing")
         if self._read(identity, f"{number:d}.json") is None:
@@ -68,6 +70,10 @@ class Store:
             attrs = FileAttributes.like(file.as_saved_file(""))._replace(modified=None)
         if not file or file.data != new:
             disk.put_file(path, _temp_name(identity), new, attrs)
+        if not mode & 0o077:
+            # No second copy of a key stays behind. An undo only needs to recognise it.
+            self._write(identity, f"{number:d}.digest", disk.digest(new).encode())
+            disk.remove(staged_path(identity, number, self._base))
 
     def put_back(self, identity: str, number: int, path: str) -> None:
         disk.remove_temp_file(path, _temp_name(identity))
@@ -87,9 +93,17 @@ class Store:
         """Raises RefusedError if somebody else has changed the file since it was saved."""
         if self._read(identity, f"{number:d}.json") is not None:
             file = disk.read_file(path)
-            known = (self._read(identity, f"{number:d}.before"), self.staged(identity, number))
+            if file and self._is_installed_key(identity, number, file.data):
+                return
+            known = [self._read(identity, f"{number:d}.before")]
+            staged = self.staged(identity, number)
+            if staged is not None:
+                known.append(staged)
             if (file.data if file else None) not in known:
                 raise RefusedError(f"{path}: changed since the repair")
+
+    def _is_installed_key(self, identity: str, number: int, data: bytes) -> bool:
+        return self._read(identity, f"{number:d}.digest") == disk.digest(data).encode()
 
     def _run_folder(self, identity: str) -> str:
         """Returns the folder of a run."""

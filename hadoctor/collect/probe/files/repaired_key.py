@@ -19,13 +19,21 @@ def is_from_repair(world: World, digest: str, written: float) -> bool:
         entry = world.read(f"{folder}/entry.json")
         if isinstance(entry, bytes) and f'"after":"{digest}'.encode() in entry.replace(b" ", b""):
             return True
-    staged = (
-        world.on_node(key_summary, path)
-        for folder in _records_since(world, ROLLOUTS_FOLDER, written)
-        for path in _paths_in(world, folder)
-        if path.endswith(".after")
-    )
-    return any(isinstance(key, KeySummary) and key.digest == digest for key in staged)
+    for folder in _records_since(world, ROLLOUTS_FOLDER, written):
+        if any(_stands_for_key(world, path, digest) for path in _paths_in(world, folder)):
+            return True
+    return False
+
+
+def _stands_for_key(world: World, path: str, digest: str) -> bool:
+    if path.endswith(".digest"):
+        stored = world.read(path)
+        return isinstance(stored, bytes) and stored.startswith(digest.encode())
+    if path.endswith(".after"):
+        # Up to 0.5, a rollout kept the key itself.
+        key = world.on_node(key_summary, path)
+        return isinstance(key, KeySummary) and key.digest == digest
+    return False
 
 
 def _records_since(world: World, parent: str, time: float) -> Iterator[str]:
