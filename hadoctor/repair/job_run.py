@@ -72,9 +72,10 @@ class JobRun:
         """The state before the job. A transfer needs none, as it has no effect on the running daemons."""
         if not isinstance(job.work, Transfer):
             self._baseline = operations.baseline(sessions.access, self._tell)
+        if self._baseline:
             self._baseline.shell = shell_of(planner.diagnosis.facts.get(Identity))
-        if self._baseline and ClusterEvent.JOIN in job.events:
-            self._baseline.save_cibs(sessions)
+            if ClusterEvent.JOIN in job.events:
+                self._baseline.save_cibs(sessions)
         if sets_cib_aside(job.work):
             sessions.ask(job.node, "prepare_empty_cib")
         self._losses: list[LiveLoss] | None = None

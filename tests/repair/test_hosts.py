@@ -28,6 +28,7 @@ def plan(
     data = text.encode("latin-1")
     kind = ("link" if link else "file", 0o644, "root", "root", len(data), 0.0)
     keys = {"runtime.members.2.ip": members, "runtime.members.2.status": "joined"}
+    keys |= {"nodelist.node.1.name": "beta", "nodelist.node.1.nodeid": "2"}
     return planned(
         world({HOSTS: data}, stats={HOSTS: kind}),
         Identity("alpha"),
@@ -154,3 +155,9 @@ def test_a_link_is_not_followed() -> None:
     found = plan("127.0.1.1 alpha\n", link=True)
     assert found.repairs == ()
     assert "/etc/hosts is a symbolic link" in [p.why for p in found.procedures]
+
+
+@pytest.mark.parametrize("name", ["private_IP_address", "alhpa"])
+def test_a_name_that_nobody_knows_is_not_added(name: str) -> None:
+    found = plan("10.0.0.2 beta\n", CONF.replace("10.0.0.1", name), answers=(name,))
+    assert found.repairs == ()

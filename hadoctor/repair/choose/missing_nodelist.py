@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from hadoctor.edit import apply, delete, newline
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
@@ -11,7 +9,6 @@ from hadoctor.repair.choose.correction import IsWanted, correct, readable
 from hadoctor.repair.choose.lost_peers import has_sample_file
 from hadoctor.repair.observe.conf_checks import parse_conf, why_rejected
 from hadoctor.repair.observe.hosts import LiveHost
-from hadoctor.syntax.corosync_tree import Section
 from hadoctor.target import DEFAULT_TARGETS
 
 _NAME = "totem.cluster_name"
@@ -41,17 +38,12 @@ def with_nodelist(host: LiveHost, complete: Corosync, is_wanted: IsWanted) -> Co
 
 
 def _inserted(own: Corosync, complete: Corosync) -> bytes:
-    edits = [delete(empty) for empty in _nodelists(own)]
+    edits = [delete(empty) for empty in own.sections("nodelist")]
     name = complete.text(_NAME)
     if name and not own.text(_NAME) and own.transport == "knet":
         # The rule for this knows no name to insert, but the CIB may.
         edits += set_key(own, _NAME, name)
     text = apply(own.source.data, edits)
-    (section,) = _nodelists(complete)
+    (section,) = complete.sections("nodelist")
     addition = b"\n" + complete.source.data[section.start : section.close_end]
     return text + addition.replace(b"\n", newline(own.source).encode())
-
-
-def _nodelists(conf: Corosync) -> Sequence[Section]:
-    sections = (node for node in conf.document.root.children if isinstance(node, Section))
-    return [section for section in sections if section.name == "nodelist"]

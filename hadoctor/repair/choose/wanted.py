@@ -43,6 +43,7 @@ from hadoctor.rule import Condition
 from hadoctor.target import DEFAULT_TARGETS
 
 _NO_NODELIST_CODES = ("COR008", "COR021", "COR032", "RUN017", "RUN027")
+_NO_QUORUM_PROVIDER = "QUO006"
 NEW_KEY_TITLE = "create a new key for all nodes"
 NO_KEY_CODES = ("SEC005", "SEC006")
 PACKET_CODES = _SENDS_ELSEWHERE, _SHARED_GROUP = "RUN350", "NET353"
@@ -248,7 +249,7 @@ def _with_nodes(hosts: Sequence[LiveHost], findings: Sequence[Reported]) -> Want
     title = written[1]
     completed: dict[str, Corosync] = {}
     for host in filter(has_own_file, hosts):
-        own = with_nodelist(host, conf, lambda item: _is_fault(item) and _is_complete(item))
+        own = with_nodelist(host, conf, _is_needed_to_start)
         if own is None:
             return None
         completed[host.name] = own
@@ -266,6 +267,11 @@ def _with_nodes(hosts: Sequence[LiveHost], findings: Sequence[Reported]) -> Want
         conf.crypto.is_enabled and not has_key and not any(host.running.encrypts for host in hosts)
     )
     return Wanted(conf, edits, needs_key, cures, title)
+
+
+def _is_needed_to_start(reported: Reported) -> bool:
+    is_needed = _is_fault(reported) or reported.code == _NO_QUORUM_PROVIDER
+    return is_needed and _is_complete(reported)
 
 
 def _with_free_group(

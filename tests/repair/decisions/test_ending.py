@@ -14,6 +14,7 @@ from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
@@ -30,6 +31,7 @@ from hadoctor.repair.work.actions import (
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import JOINS, NO_EVENT, Run
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.short_plan import job_lines
 from hadoctor.thing import node
@@ -38,7 +40,17 @@ from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.states.runs import Person
 from tests.repair.tables import table
 
-from .fakes import NODES, FakeCluster, FakePlanner, finding, repair, rollout, stored_run, transfer
+from .fakes import (
+    NODES,
+    FakeCluster,
+    FakePlanner,
+    Fault,
+    finding,
+    repair,
+    rollout,
+    stored_run,
+    transfer,
+)
 
 NODE, OWN_SHARE, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.CLUSTER
 ABSENT = ("n2",)
@@ -247,10 +259,12 @@ def test_the_ending_names_the_cause_and_the_warning_that_remains(
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
     )
     done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
-    assert done.stdout.splitlines()[-4:-1] == [
+    assert done.stdout.splitlines()[-6:-1] == [
+        "done: a",
         "was wrong: SEC003 is wrong",
         "undo: hadoctor undo id-a",
         f"{label}: {code} {code} is wrong",
+        f"exit code 1: {code} is still found",
     ]
 
 
@@ -268,7 +282,10 @@ def test_the_introduction_names_what_is_repaired(to_repair, code):
 
 @table(
     "title, rows",
-    {"it repeats the step": ("restart the cluster on n2", 2), "it does not": ("use the key", 3)},
+    {
+        "it repeats the step": ("restart corosync and pacemaker on n2", 2),
+        "it does not": ("restart the cluster on n2", 3),
+    },
 )
 def test_a_plan_says_nothing_twice(title, rows):
     job = rollout(prediction=Prediction((NOT_PREDICTED_YET,)))
@@ -329,3 +346,47 @@ def test_the_copy_of_a_key_shows_only_its_way():
 })  # fmt: skip
 def test_who_gets_all_manual_steps(consent, scope, expected):
     assert needs_all_steps(consent, Person(), scope, is_verbose=False) is expected
+
+
+def with_work(job, **fields):
+    return job._replace(work=job.work._replace(**fields))
+
+
+def test_the_last_lines_have_the_fate_of_each_change(diagnose):
+    temporary = with_work(repair("a"), is_temporary=True)
+    cluster = FakeCluster([temporary, Fault(repair("b"), helps=False), repair("c")])
+    ending = diagnose(cluster, "--all --fix", "y\n").stdout.rpartition("\n\n")[2].splitlines()
+    assert len(ending) < 12
+    for start in (
+        "done, but only until a reboot: a on n1",
+        "failed: b on n1",
+        "not tried: c on n1",
+        "undo: ",
+        "next: hadoctor diagnose --all",
+        "exit code 5: ",
+    ):
+        assert any(line.startswith(start) for line in ending), ending
+
+
+def test_a_change_that_another_has_made_needless_is_named(diagnose):
+    first = Fault(repair("a"), meanwhile=lambda cluster: cluster.faults.pop())
+    done = diagnose(FakeCluster([first, repair("b")]), "--fix", "y\n")
+    assert "\ndone: a\nno longer needed: b\n" in done.stdout
+
+
+def test_one_finding_gets_one_job_on_each_node():
+    first, rival = (repair(title, code="NET009") for title in "ab")
+    elsewhere = repair("a", code="NET009", node="n2")
+    assert one_for_each_finding([first, rival, elsewhere]) == (first, elsewhere)
+    assert one_for_each_finding([first, rival], approved=[rival]) == (rival,)
+
+
+def test_a_start_comes_after_what_it_may_need_and_before_what_only_acts_at_boot():
+    def running(title, command, events, **fields):
+        return with_work(repair(title, **fields), steps=(Run(tuple(command.split()), events),))
+
+    at_boot = running("a", "systemctl enable corosync", NO_EVENT)
+    clock = running("b", "systemctl start chrony", NO_EVENT)
+    start = running("c", "systemctl start corosync", JOINS, prediction=Prediction(joining={"n1"}))
+    report = diagnosed(NODE).report
+    assert outage_first([at_boot, clock, start], report) == (clock, start, at_boot)

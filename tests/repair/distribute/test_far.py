@@ -20,6 +20,7 @@ from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrde
 from hadoctor.repair.on_node.journal import EntryState, Journal
 from hadoctor.repair.on_node.rollback import undo
 from hadoctor.repair.on_node.sealed_key import PRIME, seal
+from hadoctor.repair.on_node.store import Store
 from hadoctor.repair.work.refusal import RefusedError
 
 OLD, NEW = b"old\n", b"new\n"
@@ -164,3 +165,25 @@ def test_a_name_stays_text_and_a_secret_stays_out():
     assert line.isprintable()
     assert json.loads(line.partition(" title=")[2]) == title
     assert "Zq81x" not in system_log.change_line("1", "set password=Zq81x", "done", "admin")
+
+
+def test_a_masked_comment_stays_as_the_node_has_it(file, node, tmp_path, monkeypatch):
+    real, masked = b"# password: KeePass\n", b"# password: *******\n"
+    file.write_bytes(real + OLD)
+    store = Store(str(tmp_path / "store"))
+    monkeypatch.setattr(node_agent, "_store", store)
+    run = "20270101T000000Z-all-0000"
+    node_agent.holds(str(file), [masked + OLD])
+    node_agent.stage_edit(run, 1, str(file), masked + OLD, masked + NEW)
+    assert store.staged(run, 1) == real + NEW
+    size = Fingerprint(len(real + OLD), "")
+    copy = InstallOrder("", str(file), size, size, FileOrigin("n1", ""), 0o644)
+    node.install(dump(copy), masked + NEW, masked + OLD)
+    assert file.read_bytes() == real + NEW
+    node.finish()
+
+
+def test_a_masked_setting_is_never_written(file):
+    file.write_bytes(b"key: abcdef\n")
+    with pytest.raises(RefusedError, match="secret"):
+        node_agent.holds(str(file), [b"key: ******\n"])

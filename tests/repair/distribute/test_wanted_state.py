@@ -319,13 +319,48 @@ NO_NODELIST = b"totem {\nversion: 2\ncluster_name: shop\n}\n"
 
 @pytest.mark.parametrize(("key", "new_keys"), [(KEY, 0), (None, 1)])
 def test_a_whole_new_file(key, new_keys):
-    hosts = [node(1, NO_NODELIST, runs=None), node(2, None, runs=None, key=key)]
+    hosts = [node(1, b"", runs=None), node(2, None, runs=None, key=key)]
     steps, files = proposed([finding("COR008", "n1")], hosts)
     nodes = [(item.label, item.addresses[0].text) for item in files["n2"].nodes]
     assert nodes == [("n1", "192.0.2.1"), ("n2", "192.0.2.2")]
-    assert (files["n1"].text("totem.cluster_name"), files["n1"].votes.two_node) == ("shop", True)
+    assert (files["n1"].text("totem.cluster_name"), files["n1"].votes.two_node) == (
+        "hacluster",
+        True,
+    )
     contents = [type(step.content) for step in steps if isinstance(step, Install)]
     assert (contents.count(NewKey), type(steps[-1])) == (new_keys, Start)
+
+
+MULTICAST = b"""# ours
+totem {
+\tversion: 2
+\ttoken: 9000
+\tinterface {
+\t\tringnumber: 0
+\t\tbindnetaddr: 192.0.2.0
+\t\tmcastaddr: 239.255.1.1
+\t}
+}
+logging {
+\tto_logfile: yes
+\tlogfile: /var/log/corosync/own.log
+}
+quorum {
+\tprovider: corosync_votequorum
+\texpected_votes: 2
+}"""
+
+
+@pytest.mark.parametrize("second_has_it", [True, False])
+@pytest.mark.parametrize("text", [NO_NODELIST, MULTICAST], ids=["bare", "multicast"])
+def test_a_missing_nodelist_is_inserted(text, second_has_it):
+    hosts = [node(1, text, runs=None), node(2, text if second_has_it else None, runs=None)]
+    steps, files = proposed([finding("COR008", "n1")], hosts)
+    for file in (files["n1"], files["n2"]):
+        assert [item.addresses[0].text for item in file.nodes] == ["192.0.2.1", "192.0.2.2"]
+        assert set(text.splitlines()) <= set(file.source.data.splitlines())
+        assert (file.votes.two_node, file.crypto.is_enabled) == (True, False)
+    assert isinstance(steps[-1], Start)
 
 
 @pytest.mark.parametrize(("nodes", "is_written"), [("n1 n2", True), ("n1 n2 n3", False)])

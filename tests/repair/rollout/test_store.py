@@ -64,3 +64,9 @@ def test_records(store: Store) -> None:
     assert store.records() == {ID: b"one"}
     with pytest.raises(RefusedError, match="invalid ID"):
         store.save("..", b"")
+
+
+def test_an_installed_key_has_no_second_copy(store: Store, tmp_path: Path) -> None:
+    store.put(ID, 1, str(tmp_path / "key"), 0o400)
+    files = (path for path in tmp_path.rglob("*") if path.is_file())
+    assert [path.name for path in files if path.read_bytes() == b"new"] == ["key"]

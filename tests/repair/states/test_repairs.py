@@ -7,6 +7,7 @@ from hadoctor.repair.work.actions import CONF
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model
+from .properties import assert_one_job_for_each_finding, assert_smallest_edit, texts_of
 from .runs import Diagnoser, connect_to, fix
 from .state import STATES
 
@@ -16,7 +17,10 @@ pytestmark = pytest.mark.parametrize("state", STATES, ids=str)
 
 def test_with_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
+    before = texts_of(model)
     outcome = fix(model, "n1", ssh=True)
+    assert_one_job_for_each_finding(outcome)
+    assert_smallest_edit(model.conf, before, texts_of(model))
     assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)
     assert not any(node.is_empty for node in model.nodes.values())
     assert fix(model, "n2", ssh=True).shown == ()
@@ -27,7 +31,11 @@ def test_with_ssh(state, monkeypatch):
 
 def test_without_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
+    before = texts_of(model)
     outcomes = [fix(model, name, ssh=False) for name in state.names]
+    for outcome in outcomes:
+        assert_one_job_for_each_finding(outcome)
+    assert_smallest_edit(model.conf, before, texts_of(model))
     assert ([outcome.failed for outcome in outcomes], model.harms) == ([False] * state.size, set())
     again = [fix(model, name, ssh=False) for name in state.names]
     assert [job.title for outcome in again for job in outcome.shown] == []

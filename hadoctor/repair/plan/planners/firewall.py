@@ -118,7 +118,11 @@ def _service_accepts(world: World, packets: list[Packet]) -> bool:
     accepted = set()
     for first, last, protocol in re.findall(r"(\d{1,5})(?:-(\d{1,5}))?/(\w+)", service.out):
         accepted |= {(protocol, port) for port in range(int(first), int(last or first) + 1)}
-    return all((packet.protocol, packet.destination_port.first) in accepted for packet in packets)
+    for packet in packets:
+        low, high = packet.destination_port
+        if any((packet.protocol, port) not in accepted for port in range(low, high + 1)):
+            return False
+    return True
 
 
 def _service_steps(world: World, zone: str) -> Iterator[Run]:
