@@ -21,6 +21,7 @@ from hadoctor.model.address import parse
 from hadoctor.model.firewall.firewalld_zones import Zone
 from hadoctor.model.firewall.obstacles import obstacles_for
 from hadoctor.model.firewall.packets import Direction, Packet, single_port
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.firewall import exempt_from_uncertain_rules
@@ -148,6 +149,24 @@ class TestFirewalld:
         )
         assert now.written_files == ()
         assert all(step.done_query for step in (later, now))
+
+    @pytest.mark.parametrize(
+        ("lowest", "ports", "is_offered"),
+        [
+            (Certainty.PROPOSED, "2224/tcp 5404/udp 5405-5412/udp", True),
+            (Certainty.PROPOSED, "2224/tcp 5404/udp", False),
+            (Certainty.PROVEN, "2224/tcp 5404/udp 5405-5412/udp", False),
+        ],
+    )
+    def test_a_person_gets_the_service_back(self, lowest, ports, is_offered) -> None:
+        there = world(
+            commands={"firewall-cmd --info-service=high-availability": f"  ports: {ports}\n"}
+        )
+        pcsd = Services((Service("pcsd", True, "enabled", "active"),))
+        facts = (self.CLOSED, Identity("alpha"), Names(()), Routes(()), pcsd)
+        first = planned(there, *facts, conf=CONF, addresses=ADDRESSES, lowest=lowest).repairs[0]
+        assert (first.steps[-1].do[-1] == "--add-service=high-availability") is is_offered
+        assert first.is_proposed is is_offered
 
     def test_what_is_permanent_already_is_not_added(self) -> None:
         (command,) = commands(only(plan(self.CLOSED, world(commands={self.ASK: "yes\n"}))))

@@ -242,3 +242,9 @@ def test_only_ssh_shows_what_was_started_by_hand_on_the_other_node(asked, is_gra
 def test_the_other_services_of_a_starting_cluster_may_be_placed_twice(also, expected):
     gate = stopped_on(apart(WEB, APP), "12").on("1", also=also).gate
     assert gate.rollout(rollout(start("12"), nodes="12")).affected == expected
+
+
+def test_a_node_that_cannot_be_searched_is_named():
+    gate = apart(ADDRESS_OF_N2).on("2", hangs="ip").gate
+    (note,) = gate.preconditions_of_steps("n1", OPEN_FIREWALL.steps).unchecked
+    assert note.text.startswith("n2 was not searched")
