@@ -8,7 +8,7 @@ The user reads "change". The code has these words for one:
 * A **rollout** is a list of actions on several nodes, such as a restart with a new file. Each node keeps a
   record, so that another run can finish or undo it. A *task* is one of its actions with a number.
 * A **share** is a rollout of this node alone: its part of a change, if the others cannot be reached.
-* A **job** is work that the gate has let into a plan, with its prediction and the findings that it *cures*.
+* A **job** is work in a plan, with the gate's prediction and the findings that it *cures*.
 * A **procedure** is work as instructions for a person. It may carry the same work as a rollout or a repair,
   which then becomes a job. Work that the gate refuses becomes a procedure, with the reason.
 * A **proposal** says which version of a differing file is right, and has the transfers for that.

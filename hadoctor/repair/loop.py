@@ -3,14 +3,20 @@
 A job runs only if all of this holds:
 
 1. The run may change something: it is no dry run, it has root, and it has a way to get consent.
-2. The job is in the latest plan, and was not tried before. The planner asks the gate about each piece of
-   work, and makes a job of it only if the gate has no objection and the scope permits its kind.
+2. The job is in the latest plan, and has not had its turn yet. The planner leaves out the work to which the
+   gate objects, and the kinds that the scope does not permit. A transfer needs no gate.
 3. Its node is locked, and no job that must come first is left.
 4. The user allows it, with the effects that the gate has predicted.
 5. No earlier job has ended the run.
 
-The loop diagnoses and plans again after each answer and each job. So the gate's word is never older than
-the last change, or than the user's last answer."""
+The loop diagnoses and plans again after each yes and each job, so a job never runs on an older prediction.
+
+An interrupted rollout is in no plan. It is finished first if the user agrees, as it must not stay half done.
+The gate's prediction for it only informs the user; each of its steps must pass the gate when it is due.
+
+`permit/permissions.py` has a row for each scope. Only plain `--fix` on one node goes on after a failure, and
+it has no rollouts. Only `--all --fix` in a script locks just some nodes. Only a run for the whole cluster
+skips a node that it cannot lock, without failing."""
 
 from __future__ import annotations
 
@@ -64,8 +70,8 @@ class RepairLoop:
         self._permission = permission_for(planner.scope, can_ask=options.is_reviewed(operator))
         self._consent = JobConsent(options, operator, planner.diagnosis, approvals)
         self._agenda = Agenda(options, self._consent, operator, operations, outage_codes)
-        self._tried: set[object] = set()
-        """The keys of the jobs that have run, or were refused."""
+        self._handled: set[object] = set()
+        """The keys of the jobs that have had their turn: they have run, or were refused or blocked."""
         self._probed: set[object] = set()
         self._refusals: dict[object, str] = {}
         self._results: list[JobResult] = []
@@ -152,15 +158,16 @@ class RepairLoop:
             if self._consent.is_declined or not self._open_jobs():
                 return
             job = self._open_jobs()[0]
-            if refusal := self._refusal(job, sessions, access):
-                self._tried.add(job.key)
+            refusal = self._obstacle(job, sessions) or self._get_consent(job, access)
+            if refusal:
+                self._handled.add(job.key)
                 self._operator.tell(refusal)
                 continue
             if self._needs_probes(job):
                 # The job stays open, so that its new prediction passes the gate and the consent.
                 self._probe_resources(job, sessions, access)
                 continue
-            self._tried.add(job.key)
+            self._handled.add(job.key)
             result = self._carry_out(job, sessions)
             if self._ends_the_run(result):
                 for untried in self._open_jobs():
@@ -170,7 +177,7 @@ class RepairLoop:
             self._plan(access)
 
     def _open_jobs(self) -> list[Job]:
-        return [job for job in self._agenda.plan.jobs if job.key not in self._tried]
+        return [job for job in self._agenda.plan.jobs if job.key not in self._handled]
 
     def _plan(self, access: NodeAccess, known_plan: RepairPlan | None = None) -> None:
         """Plans for the latest diagnosis, which asks the gate, and shows what is new."""
@@ -189,6 +196,7 @@ class RepairLoop:
                 return
             # The person may have taken long to answer.
             self._diagnose_and_plan(access)
+            # The person knows a job by its title and node. One that has only changed is asked about again.
             planned = {(job.title, job.node) for job in self._agenda.plan.jobs}
             for job in undecided:
                 if (job.title, job.node) not in planned:
@@ -196,20 +204,25 @@ class RepairLoop:
 
     def _undecided_jobs(self, sessions: Sessions) -> list[Job]:
         diagnosis = self._planner.diagnosis
-        possible = [job for job in self._open_jobs() if _has_lock(job, sessions)]
+        possible = [job for job in self._open_jobs() if not _lacks_lock(job, sessions)]
         return [job for job in possible if not self._consent.is_decided(job, diagnosis)]
 
-    def _refusal(
-        self, job: Job, sessions: Sessions, access: NodeAccess
+    def _obstacle(
+        self, job: Job, sessions: Sessions
     ) -> events.JobRefused | events.JobBlocked | None:
-        """Returns why a planned job must not run; None if it may."""
-        if not _has_lock(job, sessions):
+        """Returns what keeps a job from running, whatever the user says. A missing lock may fail the run."""
+        if _lacks_lock(job, sessions):
             if self._permission.needs_every_node:
                 self._failed = True
             why = sessions.unreachable.get(job.node, "it was not in the first plan")
             return events.JobRefused(job, f"not applied: {job.node} could not be locked: {why}")
         if prerequisite := self._agenda.prerequisite_of(job):
             return events.JobBlocked(job, prerequisite)
+        return None
+
+    def _get_consent(self, job: Job, access: NodeAccess) -> events.JobRefused | None:
+        """Returns None if the user allows the job. In a dialogue, the person has already answered for the
+        whole plan, and --yes or an approved plan answers in advance. Otherwise this asks now."""
         if why := self._consent.refusal(job, self._planner.diagnosis):
             self._refusals[job.key] = why
             return events.JobRefused(job, why)
@@ -342,6 +355,8 @@ class RepairLoop:
                 self._operator.tell(events.ResourcesVanished(text))
 
 
-def _has_lock(job: Job, sessions: Sessions) -> bool:
-    """A rollout has no single node. The gate has made sure that it reaches all of them."""
-    return isinstance(job.work, Rollout) or bool(sessions.reached([job.node]))
+def _lacks_lock(job: Job, sessions: Sessions) -> bool:
+    if isinstance(job.work, Rollout):
+        # It was planned through the locked sessions, so the gate has objected if one is missing.
+        return False
+    return not sessions.reached([job.node])

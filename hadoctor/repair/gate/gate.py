@@ -4,16 +4,18 @@ The gate changes nothing, and asks nobody. It returns a `Prediction`, with three
 
 * An *objection* refuses the work. No option or answer overrides it.
 * A *risk*, or an effect that is *not predicted*, lets it pass, but the user must accept it.
-* A *loss*, such as the move of a service, must be accepted too. Most losses that would outlast the work are
-  objections instead.
+* A *loss*, such as the move of a service, must be accepted too. It is an objection instead if it would
+  outlast a rollout and is more than a move, or outlast a repair and is in `_REFUSED_AFTER_REPAIR`.
 
-It is closed by default. Each step declares the events that it can cause, and a `Checklist` checks their
-preconditions. A `Simulation` then follows the steps with Pacemaker's scheduler. What cannot be read or
+It is closed by default. Each step must declare the events that it can cause, even if there are none.
+A `Checklist` checks their preconditions, and objects to a command whose events are not known.
+A `Simulation` then follows the steps with Pacemaker's scheduler. What cannot be read or
 simulated is an objection. There are these exceptions:
 
-* A join that cannot be predicted counts as a failover, so that a node can join without ssh.
+* The simulation counts a join that it cannot predict as a failover, so that a node can join without ssh.
 * Harm to a service that is already down is only a risk.
 * A repair whose steps declare no event passes. So does a transfer, which does not come here.
+* Printed steps are only judged as far as the nodes can be read. Their commands check the rest.
 
 The planner calls `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for the steps
 that it prints. A running rollout asks again before each step, through `tasks` and `preconditions`.
@@ -163,6 +165,7 @@ class Gate:
             checklist.action(Start((node,), ()), model)
         predicted = {action for run in procedure.rollouts for action in flatten(run.actions)}
         for action in flatten(procedure.actions):
+            # A person may be told to type a command whose events hadoctor does not know.
             events = step_events(action) or ()
             if ClusterEvent.JOIN in events:
                 checklist.action(_as_start_on(node, action), model, only=(ClusterEvent.JOIN,))
