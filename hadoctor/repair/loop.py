@@ -36,6 +36,7 @@ from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit import events
+from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.operator import RepairOperator
@@ -229,7 +230,8 @@ class RepairLoop:
         if self._consent.asks_for_each_job:
             # The person has just been asked, and may have taken long to answer.
             self._diagnose_and_plan(access)
-            if not any(job.has_same_work(other) for other in self._agenda.plan.jobs):
+            same = [other for other in self._agenda.plan.jobs if job.has_same_work(other)]
+            if not any(covers(job, other) for other in same):
                 return events.JobRefused(job, PLAN_CHANGED)
         return None
 

@@ -14,6 +14,7 @@ from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
@@ -40,6 +41,7 @@ from .fakes import (
     finding,
     repair,
     rollout,
+    run_loop,
     stored_run,
     transfer,
 )
@@ -452,3 +454,14 @@ def test_the_rollback_of_an_opened_firewall(severity, members, is_locked_out, is
     run._before = run._before._replace(findings=(finding("FW001", severity),))
     run._is_locked_out = lambda: is_locked_out
     assert bool(run._rollback_harm(job.work)) is is_kept
+
+
+def test_a_yes_to_one_job_does_not_cover_a_risk_that_appears_meanwhile():
+    cluster = FakeCluster([repair()])
+
+    def slow_yes():
+        cluster.faults = [Fault(repair(intent="the clock may jump"))]
+        return True
+
+    run_loop(cluster, Scope.NODE, Consent(), FakeOperator(slow_yes))
+    assert cluster.orders == []
