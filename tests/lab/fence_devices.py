@@ -61,7 +61,7 @@ _VIRSH = """\
 cd {folder}
 echo "virsh $*" >> log
 [ "$1" = list ] && exec echo " Id Name State"
-rm hang 2>/dev/null && sleep 100
+[ -e hang ] && rm -f hang && sleep 100
 [ -e "$2" ] || exec echo "error: failed to get domain '$2'"
 node=$(cat "$2")
 case $1 in

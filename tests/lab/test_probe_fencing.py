@@ -37,7 +37,7 @@ def agents_on(node):
 
 
 def wait_for_hang(site):
-    until(lambda: site.desk.run("test", "-e", f"{devices.FOLDER}/hang").code, bool, LIMIT)
+    assert until(lambda: site.desk.run("test", "-e", f"{devices.FOLDER}/hang").code, bool, LIMIT)
 
 
 def test_sound_devices_are_asked_once_and_only_with_the_option(site):
@@ -113,7 +113,7 @@ def test_a_killed_hadoctor_leaves_no_fence_agent(site):
         assert "fence_virsh" in agents_on(node)
         assert devices.PASSWORD not in agents_on(node)
         sh(node, f"kill -KILL {pid}")
-        until(lambda: agents_on(node), lambda found: not found, 5)
+        assert not until(lambda: agents_on(node), lambda found: not found, 5)
     assert not devices.switches(site)
 
 
@@ -129,4 +129,4 @@ def test_a_hanging_device_does_not_delay_a_real_fencing(site):
         assert node.run("test", "-e", f"/proc/{hanging}").code == 0
         assert "Connection timed out" in " ".join(test.result().out.split())
     assert devices.switches(site)[0] == "virsh destroy vm-node2"
-    until(lambda: agents_on(node), lambda found: not found, 5)
+    assert not until(lambda: agents_on(node), lambda found: not found, 5)
