@@ -124,7 +124,7 @@ def _node_clauses(
     ):
         for name in incident.absent:
             orderly = incident.trigger is Trigger.SHUT_DOWN
-            phrases[name] = "was stopped" if orderly else "was lost"
+            phrases[name] = "left in an orderly way" if orderly else "was lost"
             # If no node is known to be at fault, it may be this one that is cut off.
             if incident.node is None and not nodes_went_down(incident):
                 phrases[name] = "is out of reach"

@@ -62,6 +62,9 @@ def describe_services(overview: ServiceOverview) -> str:
     clauses = [_clause(group) for group in groups.values() if group not in counted]
     if counted:
         clauses.append(f"{plural(sum(map(len, counted)), 'more service')} run elsewhere")
+    if overview.may_also_run_on:
+        nodes_in_doubt = listed(overview.may_also_run_on, MAX_NAMES)
+        clauses.append(f"services may also run on {nodes_in_doubt}, as fencing is off")
     return printable("; ".join(clauses))
 
 

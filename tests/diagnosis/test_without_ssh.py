@@ -1,6 +1,7 @@
 """How the repair of one node continues on the others."""
 
 from hadoctor.diagnosis.next_command import NextCommand, next_command
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -8,6 +9,7 @@ from hadoctor.facts.node.files import Authkey, FileState
 from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.phrase import FIX_COMMAND
+from hadoctor.report.services import describe_services
 from hadoctor.scheduler import simulate
 from tests.cli.test_one_verdict import NODES, Case, diagnosed, state_of
 from tests.repair.tables import table
@@ -69,3 +71,18 @@ def test_the_repair_continues_where_pacemaker_is_still_stopped(monkeypatch):
 
 def test_nobody_is_missing_before_the_election():
     assert peers_without_pacemaker(facts({ClusterState: ALONE._replace(dc="")})) == ()
+
+
+@table(
+    "case, fences, warns",
+    {
+        "missing": (Case(n2="offline", view="on n1"), False, True),
+        "fenced": (Case(n2="offline", view="on n1"), True, False),
+        "examined": (Case(n2="offline"), False, False),
+        "online": (Case(view="on n1"), False, False),
+    },
+)
+def test_services_may_also_run_on_an_unfenced_peer(case, fences, warns, monkeypatch):
+    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    made = diagnosed(case, state_of(case)._replace(fencing_enabled=fences))
+    assert ("may also run on n2" in describe_services(service_overview(made.snapshots))) is warns

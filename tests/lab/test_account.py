@@ -240,7 +240,7 @@ def test_the_first_line_names_what_stays_down(cluster):
     finally:
         others[0].run("crm_resource", "--clear", "-r", "app", check=True)
         bring_back(cluster, node)
-    assert headline.startswith(f"{node.name} was stopped; ")
+    assert headline.startswith(f"{node.name} left in an orderly way; ")
     assert re.search(r"'app' (is|are) down", headline), headline
 
 
