@@ -15,6 +15,7 @@ from hadoctor.cli.settings import ConfigAndRules, load_config_and_rules
 from hadoctor.cli.targets import parse_targets, targets_for_node
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.recent_log import with_recent_log
+from hadoctor.collect.sudo_user import sudo_user_if_root_lacks_keys
 from hadoctor.command import sh
 from hadoctor.diagnosis.current_transition import with_transition
 from hadoctor.diagnosis.run import Diagnosis
@@ -75,7 +76,11 @@ class Collector:
         """Adds what --select, --target, --all and --on mean for the report."""
         report = diagnosis.report._replace(only_some_rules=bool(self.options.select))
         return self._with_upgrade(
-            diagnosis._replace(report=report, node_options=self._node_options)
+            diagnosis._replace(
+                report=report,
+                node_options=self._node_options,
+                sudo_user=sudo_user_if_root_lacks_keys(),
+            )
         )
 
     def _with_transition(self, diagnosis: Diagnosis) -> Diagnosis:

@@ -49,9 +49,11 @@ class NextCommand(NamedTuple):
     """What it is for, if that is not to find or repair the cause."""
 
 
-def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextCommand | None:
+def next_command(
+    diagnosis: Diagnosis, *, after_fix: bool = False, ssh_denied: bool = False
+) -> NextCommand | None:
     """Returns the command to run next, or None if there is no warning or error. `after_fix` says that `--fix`
-    has just left these findings."""
+    has just left these findings, and `ssh_denied` that it could not log in to the other nodes."""
     causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
     if not causes:
         return None
@@ -67,9 +69,17 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
         )
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
+        if beyond := _repair_beyond_this_node(causes[0], diagnosis):
+            return beyond
         return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
     if after_fix and snapshots.is_local_only and (idle := peers_without_pacemaker(diagnosis.facts)):
         return NextCommand(FIX_COMMAND, listed(idle))
+    if after_fix and (
+        beyond := _repair_beyond_this_node(
+            causes[0], diagnosis, after_fix=True, ssh_denied=ssh_denied
+        )
+    ):
+        return beyond
     if standby:
         return _stop_question(standby, diagnosis) or rule_page
     elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
@@ -81,6 +91,31 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
+
+
+def _repair_beyond_this_node(
+    cause: Cause, diagnosis: Diagnosis, *, after_fix: bool = False, ssh_denied: bool = False
+) -> NextCommand | None:
+    """Returns how to repair a fault that may be on an unexamined node, without an ssh login of root."""
+    if not diagnosis.snapshots.is_local_only or nodes_to_confirm(cause):
+        return None
+    role = causal_role(cause.finding)
+    here = diagnosis.snapshots.members[0].name
+    named = (thing.name for thing in cause.finding.finding.about if thing.kind is ThingKind.NODE)
+    peer = next((name for name in named if name != here and is_real_name(name)), "")
+    if role.shows & Condition.QDEVICE_LOST and peer and (after_fix or diagnosis.sudo_user):
+        return NextCommand(FIX_COMMAND, peer)
+    if not role.is_peer_symptom:
+        return None
+    if not after_fix and diagnosis.is_repairable([cause.finding], ()):
+        return None
+    if diagnosis.sudo_user:
+        # The peer may be down. This node is up, and leads to all others.
+        command = sh("hadoctor diagnose --fix --on {}", f"{diagnosis.sudo_user}@{here}")
+        return NextCommand(command, purpose="without sudo")
+    if ssh_denied:
+        return NextCommand(FIX_COMMAND, peer, "" if peer else "on the other nodes")
+    return None
 
 
 def wanted_outputs(diagnosis: Diagnosis) -> tuple[str, ...]:

@@ -77,6 +77,8 @@ class Diagnosis(NamedTuple):
     node_options: tuple[str, ...] = ()
     """The --all or --on with which the user has named the nodes."""
     has_looked_for_remedies: bool = False
+    sudo_user: str = ""
+    """The user who ran sudo, if root has no ssh keys."""
 
     def is_repairable(self, roots: Sequence[Reported], related: Sequence[Reported]) -> bool | None:
         """Returns whether `--fix` has a repair for a cause. That is not known (None) if a node that was not

@@ -23,7 +23,9 @@ from hadoctor.repair.work.step import Repair
 from hadoctor.report.diagnosis import render_diagnosis
 from hadoctor.report.next_step import with_next_step
 from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.thing import node
 from tests.diagnosis.recorded import diagnosed, recorded, with_causes
+from tests.diagnosis.test_cause import found
 
 from .decisions.fakes import RIGHT_CONF, node_result
 from .test_urgency import procedure, reported
@@ -55,6 +57,24 @@ def test_a_current_problem_leads_to_the_repair_but_not_twice(plan: Plan) -> None
     made = local(plan, CAUSE, OTHER)
     assert next_command(made) == NextCommand(FIX_COMMAND)
     assert next_command(made, after_fix=True) == NextCommand(ALL)
+
+
+def test_a_denied_login_is_not_suggested_again() -> None:
+    made = local(Plan((), ()), found("RUN029", node("n2")))
+    assert next_command(made, after_fix=True, ssh_denied=True) == NextCommand(FIX_COMMAND, "n2")
+
+
+def test_the_quorum_device_of_a_peer_is_repaired_there() -> None:
+    made = local(Plan((), ()), found("RUN030", node("n2")))
+    assert next_command(made, after_fix=True) == NextCommand(FIX_COMMAND, "n2")
+
+
+def test_if_root_has_no_keys_the_user_logs_in_unless_this_node_has_a_repair() -> None:
+    made = local(Plan((), ()), CAUSE)._replace(sudo_user="admin")
+    step = NextCommand(f"{FIX_COMMAND} --on admin@n1", purpose="without sudo")
+    assert next_command(made) == next_command(made, after_fix=True, ssh_denied=True) == step
+    made = local(Plan((repair(CAUSE),), ()), CAUSE)._replace(sudo_user="admin")
+    assert next_command(made) == NextCommand(FIX_COMMAND)
 
 
 def test_advice_without_a_repair_leads_to_its_page() -> None:

@@ -118,6 +118,7 @@ def qdevice_unreachable(
                 f"{name} has no quorum device: {voter.device}",
                 at=evidence("corosync-quorumtool -s", voter.device),
                 why="corosync-qdevice is not running there, or cannot reach its server",
+                fix=guided(f"on {name}: systemctl status corosync-qdevice"),
                 about=(daemon("corosync-qdevice"), node(name)),
             )
 
