@@ -143,3 +143,9 @@ def test_rules_use_the_installed_shell(tmp_path):
     report = check(CIB, name="cib.xml", folder=tmp_path, facts=facts)
     (found,) = (one.finding for one in report.findings if one.code == "CON002")
     assert "pcs resource clear a" in found.why
+
+
+def test_a_cluster_that_pcs_has_set_up_gets_pcs_while_that_is_installed():
+    host = Identity("n1", os_id="debian", crmsh="4.4", pcs=True, pcs_knows_hosts=True)
+    assert shell_of(host) is Shell.PCS
+    assert shell_of(host._replace(pcs=False)) is Shell.CRM

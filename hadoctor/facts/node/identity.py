@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     packages="release of {}",
     initiator=Field("iSCSI initiator name", Nature.NODE_SPECIFIC),
     host_nqn=Field("NVMe host name", Nature.NODE_SPECIFIC),
+    pcs_knows_hosts=NOT_COMPARED,
     pcs=Field("pcs installed", topic=SymptomTopic.NONE),
 )
 @stored_as(machine_id_hash="machine", probed_at="taken")
@@ -70,6 +71,8 @@ class Identity(NamedTuple):
     """ID_LIKE of /etc/os-release: the distributions that this one derives from."""
     pcs: bool | None = None
     """Whether pcs is installed; None in facts that an older hadoctor saved."""
+    pcs_knows_hosts: bool = False
+    """Whether `pcs host auth` is known to have run, which is the first step of a setup with pcs."""
 
     @property
     def distribution(self) -> Distribution | None:

@@ -289,10 +289,12 @@ class Shell(Enum):
 
 
 def shell_of(identity: Identity | Unknown) -> Shell:
-    """Returns the installed shell, or the distribution's default if both are installed. For files without a
-    node, it returns crm."""
+    """Returns the installed shell. If both are installed, that is pcs where it has set up the cluster, and
+    otherwise the distribution's default. For files without a node, it returns crm."""
     if isinstance(identity, Unknown):
         return Shell.CRM
+    if identity.pcs and identity.pcs_knows_hosts:
+        return Shell.PCS
     default = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
     # Facts saved by an older hadoctor do not say whether pcs is installed. It is then assumed where it is
     # the default.

@@ -23,6 +23,7 @@ CONTAINERS = frozenset(
 """The types in systemd-detect-virt(1) that share the kernel, and so the clock, with a host."""
 AZURE_ASSET_TAG = "7783-7084-3265-9085-8269-3286-77"
 """The asset tag of Azure's virtual machines."""
+PCS_KNOWN_HOSTS = "/var/lib/pcsd/known-hosts"
 _VERSION = re.compile(r"(\d+(?:\.\d+)+)")
 
 
@@ -61,6 +62,7 @@ def identity(world: World) -> Identity | Unknown:
         pcs=any(
             not isinstance(world.stat(f"/usr/{folder}/pcs"), Unknown) for folder in ("sbin", "bin")
         ),
+        pcs_knows_hosts=not isinstance(best_effort(world).stat(PCS_KNOWN_HOSTS), Unknown),
     )
 
 
