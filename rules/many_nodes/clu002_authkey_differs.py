@@ -62,6 +62,8 @@ totem {
 * two daemons with different keys
 """
 
+import time
+
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.file_versions import group_by_key
 from hadoctor.facts.node.files import AUTHKEY, Authkey
@@ -152,4 +154,7 @@ def _format_message(groups: tuple[ValueGroup, ...]) -> str:
 def _key_evidence(peer: Peer) -> Span:
     key = peer.get(Authkey)
     assert not isinstance(key, Unknown)
-    return peer.evidence(key.file.path, key.file.ls_line)
+    if not key.modified:
+        return peer.evidence(key.file.path, key.file.ls_line)
+    written = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(key.modified))
+    return peer.evidence(key.file.path, f"{key.file.size} bytes, written {written}")

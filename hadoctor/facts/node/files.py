@@ -101,6 +101,7 @@ class ClusterFiles(NamedTuple):
     configured=NOT_COMPARED,
     etc_in_git=NOT_COMPARED,
     is_from_repair=NOT_COMPARED,
+    modified=NOT_COMPARED,
 )
 @stored_as(distinct_bytes="distinct", is_printable="text", etc_in_git="beside_git")
 class Authkey(NamedTuple):
@@ -124,3 +125,5 @@ class Authkey(NamedTuple):
     """The same for its ctime."""
     is_from_repair: bool = False
     """Whether a repair by hadoctor has written it since that start."""
+    modified: float = 0.0
+    """The mtime of the file; 0 if it is not known."""

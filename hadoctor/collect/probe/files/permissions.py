@@ -160,6 +160,7 @@ def authkey(world: World) -> Authkey | Unknown:
     state, key = summary
     folder = path.rpartition("/")[0] or "/"
     folder_stat = world.stat(folder)
+    stat = world.stat(path)
     written, changed = times_since_start(world, path)
     # /etc/.git shows that /etc is under version control, as with etckeeper.
     return Authkey(
@@ -172,6 +173,7 @@ def authkey(world: World) -> Authkey | Unknown:
         written,
         changed,
         bool(written and key.digest and is_from_repair(best_effort(world), key.digest, written)),
+        0.0 if isinstance(stat, Unknown) else stat.modified,
     )
 
 
