@@ -27,6 +27,9 @@ def assemble(folder: Path, python: Path, scratch: Path) -> None:
     library.collect(folder / "lib", scratch, own_python)
     _copy_licences(folder / "lib", folder / "licences")
     shutil.copytree(library.ROOT / "docs", folder / "docs")
+    # The manual links to these by their paths.
+    for samples in ("packaging/ansible", "packaging/prometheus"):
+        shutil.copytree(library.ROOT / samples, folder / samples)
     shutil.copyfile(library.ROOT / "packaging/scripts/portable.sh", folder / "hadoctor")
     (folder / "hadoctor").chmod(0o755)
     # Bytecode that depends on the times of the files would be useless after a plain cp or scp.
