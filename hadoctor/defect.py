@@ -165,3 +165,9 @@ class ShortStopTimeout(NamedTuple):
     resources: tuple[str, ...]
     is_cut_down: bool
     """Whether somebody has set the timeout far below what is advised."""
+
+
+class FailedWhileCutOff(NamedTuple):
+    """A daemon has failed, and its log says that its packets did not get through."""
+
+    daemon: str

@@ -1,5 +1,6 @@
 """How the repair of one node continues on the others."""
 
+from hadoctor.defect import FailedWhileCutOff
 from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
@@ -11,10 +12,11 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.report.services import describe_services
 from hadoctor.scheduler import simulate
+from hadoctor.thing import daemon, file
 from tests.cli.test_one_verdict import NODES, Case, diagnosed, state_of
 from tests.repair.tables import table
 
-from .test_cause import found
+from .test_cause import found, tree
 
 START, SYNC = "pcs cluster start --all", "pcs cluster sync"
 PCSD = {Services: Services((Service("pcsd", active_state="active"),))}
@@ -86,3 +88,10 @@ def test_services_may_also_run_on_an_unfenced_peer(case, fences, warns, monkeypa
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     made = diagnosed(case, state_of(case)._replace(fencing_enabled=fences))
     assert ("may also run on n2" in describe_services(service_overview(made.snapshots))) is warns
+
+
+def test_a_defect_that_cuts_the_node_off_ranks_above_the_guess_in_the_log():
+    stopped = found("RUN017", daemon("corosync"), file("/etc/corosync/corosync.conf"))
+    assert tree(stopped, found("NET004")) == [("RUN017", []), ("NET004", [])]
+    failed = stopped._replace(finding=stopped.finding._replace(data=FailedWhileCutOff("corosync")))
+    assert tree(failed, found("NET004")) == [("NET004", ["RUN017"])]

@@ -10,6 +10,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain
 
 from hadoctor.condition import Condition
+from hadoctor.defect import FailedWhileCutOff
 from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, prevents_fencing
 from hadoctor.diagnosis.root_causes.located import LocatedFinding
 from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
@@ -233,6 +234,10 @@ def _can_explain(cause: LocatedFinding, symptom: LocatedFinding, shown: Conditio
     if cause.role.shows & PEER_SYMPTOMS and shown & Condition.CUT_OFF:
         # `cause` is itself only a symptom of the network failure that `symptom` has measured.
         return False
+    # A daemon's log only guesses why it is cut off. A defect that certainly does so is the better answer.
+    was_cut_off = isinstance(symptom_report.finding.data, FailedWhileCutOff)
+    if was_cut_off and cause.role.certain_effects & Condition.CUT_OFF and not cause.role.shows:
+        return True
     # If both show the same condition, the one with the better evidence explains the other.
     if shown_by_both := cause.role.shows & symptom.role.shows:
         effects = shown_by_both if cause.role.evidence > symptom.role.evidence else Condition.NONE

@@ -8,7 +8,8 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.defect import STOP_INTENTS
+from hadoctor.condition import Condition
+from hadoctor.defect import STOP_INTENTS, FailedWhileCutOff
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.explanations import explain_message
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line
@@ -73,6 +74,9 @@ def not_running_finding(
     if unit is not None and unit.active_state and not state and unit.enabled is False:
         # This is not in the message, which is quoted as repaired once the daemon has been started.
         notes = (*notes, Note(at, "not enabled at boot"))
+    has_failed = unit is not None and unit.active_state == "failed"
+    meanings = filter(None, map(explain_message, logged))
+    was_cut_off = any(meaning.causes & Condition.CUT_OFF for meaning in meanings)
     return Finding(
         f"{name} is not running{state}{message_suffix}",
         at=at,
@@ -80,6 +84,7 @@ def not_running_finding(
         notes=notes,
         fix=guided(remedy or _remedy(name, unit, start or name)),
         about=(daemon(name),),
+        data=FailedWhileCutOff(name) if has_failed and was_cut_off else None,
         # A person may have stopped the daemon on purpose. The diagnosis then adds who did, and when.
         intents=(STOP_INTENTS[name],) if name in STOP_INTENTS else (),
     )
