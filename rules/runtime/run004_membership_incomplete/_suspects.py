@@ -222,7 +222,7 @@ CAUSES = (
     ),
     MissingNodeCause(
         "a stopped corosync",
-        "corosync is not running on {node}",
+        "corosync is not running on {node}, or not for this cluster",
         "find out why, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
         lambda signs: signs.corosync_runs or signs.host_unreachable,
         # Without corosync, the peer's host would report a closed port. Silence makes this cause less
