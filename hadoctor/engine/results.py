@@ -35,6 +35,8 @@ class Skipped(NamedTuple):
     """If the rule had too many findings to list them all: how severe they are."""
     gap: Missing | None = None
     """Why a fact that the rule reads is incomplete, if that is the reason."""
+    applies: bool = True
+    """False if the input has nothing that the rule could check."""
 
 
 class Broken(NamedTuple):

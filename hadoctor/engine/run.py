@@ -15,6 +15,7 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
+from hadoctor.facts.node.inapplicable import NOTHING_TO_CHECK
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Finding, Reported, Severity, Unchecked, guided
 from hadoctor.model.redaction import NearbySecrets, redact_finding
@@ -119,8 +120,17 @@ class RuleRunner:
                 )
                 # The gap is recorded after the loop.
                 if answer != gap:
+                    has_subject = answer not in NOTHING_TO_CHECK
                     into.skipped.append(
-                        Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
+                        Skipped(
+                            rule.code,
+                            rule.name,
+                            answer.why,
+                            name,
+                            None,
+                            cut_off,
+                            applies=has_subject,
+                        )
                     )
                 completed = False
             elif site_rule := self.rules.site_rules.get(rule.code):

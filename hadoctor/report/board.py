@@ -383,8 +383,8 @@ def _hidden_parts(
         yield "details"
     if infos and not report.causes:
         yield plural(infos, "info finding")
-    if report.skipped:
-        yield plural(len(report.skipped), "unchecked item")
+    if unchecked := sum(skip.applies for skip in report.skipped):
+        yield plural(unchecked, "unchecked item")
 
 
 def _closing_lines(

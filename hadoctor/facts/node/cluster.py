@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple, TypeVar
 
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, compared
+from hadoctor.facts.node.inapplicable import NOT_PASTED
 from hadoctor.facts.stored_names import stored_as
 from hadoctor.host_name import short_name
 
@@ -198,7 +199,7 @@ class NoCluster(NamedTuple):
 
 
 # For mypy, an assignment inside a NamedTuple would be a field.
-NoCluster.ABSENT = "only for pasted output of a status command"  # type: ignore[attr-defined]
+NoCluster.ABSENT = NOT_PASTED.why  # type: ignore[attr-defined]
 
 
 class OtherPartitions(NamedTuple):

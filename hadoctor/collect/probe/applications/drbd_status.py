@@ -10,6 +10,7 @@ from hadoctor.collect.probe.failed_queries import best_effort, is_unanswered
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.inapplicable import NO_DRBD
 
 _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 """A device in /proc/drbd. The groups are: 1 minor number, 2 connection state, 3 and 4 the roles of this
@@ -20,7 +21,7 @@ _DEVICE = re.compile(r"(?m)^exists device name:(\S+) volume:\d+ minor:(\d+) ")
 def drbd(world: World) -> Drbd | Unknown:
     data = world.read("/proc/drbd", 1 << 20)
     if isinstance(data, Unknown):
-        return data if is_unanswered(data) else Unknown("the kernel module of DRBD is not loaded")
+        return data if is_unanswered(data) else NO_DRBD
     text = data.decode("utf-8", "replace")
     if re.match(r"version: 8\.", text):
         # `drbdsetup status` has the names too, but in 8.4 it omits a peer in the state StandAlone.
