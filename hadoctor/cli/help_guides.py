@@ -90,8 +90,7 @@ GUIDES = {
             "List what has changed since a good day": "hadoctor diagnose --compare good.json",
             "Repair the cluster, after confirmation": "hadoctor diagnose --fix",
             "Only show the plan": "hadoctor diagnose --fix --dry-run",
-            "Save it for a review": "hadoctor diagnose --fix --dry-run --output plan=repair.json",
-            "Apply it without questions": "hadoctor diagnose --fix --approve repair.json",
+            "Apply a saved plan, without questions": "hadoctor diagnose --fix --approve repair.json",
         },
     ),
     "plan": Guide(
