@@ -35,8 +35,11 @@ class Skipped(NamedTuple):
     """If the rule had too many findings to list them all: how severe they are."""
     gap: Missing | None = None
     """Why a fact that the rule reads is incomplete, if that is the reason."""
-    applies: bool = True
-    """False if the input has nothing that the rule could check."""
+
+
+class Inapplicable(Skipped):
+    """A rule for which the input has nothing to check. `Skipped` is a public tuple, and so cannot get a field
+    for this."""
 
 
 class Broken(NamedTuple):

@@ -19,6 +19,7 @@ from hadoctor.diagnosis.urgency import (
     shown_severity,
 )
 from hadoctor.engine.registry import rule_of
+from hadoctor.engine.results import Inapplicable
 from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity
@@ -383,7 +384,7 @@ def _hidden_parts(
         yield "details"
     if infos and not report.causes:
         yield plural(infos, "info finding")
-    if unchecked := sum(skip.applies for skip in report.skipped):
+    if unchecked := sum(not isinstance(skip, Inapplicable) for skip in report.skipped):
         yield plural(unchecked, "unchecked item")
 
 
