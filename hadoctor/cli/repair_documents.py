@@ -83,7 +83,7 @@ def _summary(
         # A cluster that has lost its resources would pass for a working one.
         "works": False if outcome.is_worse or outages else summary["works"],
         "outages": [outage._asdict() for outage in outages],
-        "next": next_object(with_plan or next_after_run(diagnosis, remainder)),
+        "next": next_object(with_plan or next_after_run(outcome, diagnosis, remainder)),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
         "left_out": _left_out(outcome),

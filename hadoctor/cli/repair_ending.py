@@ -31,6 +31,7 @@ from hadoctor.repair.remainder import (
     lacks_next_step,
     needs_all_steps,
     next_with_saved_plan,
+    next_without_sudo,
     planned_copies,
     remainder_of,
     remaining_outages,
@@ -92,8 +93,10 @@ def print_ending(
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
         dialogue.show(iter([next_line(step)]))
+    elif remainder.referral and (step := next_without_sudo(outcome, diagnosis)):
+        dialogue.show(iter([next_line(step)]))
     elif remainder.referral:
-        _print_referral(remainder.referral, dialogue)
+        _print_referral(remainder.referral, outcome, dialogue)
         _print_pcs_command(outcome, diagnosis, dialogue)
     elif extent is FinalReport.FULL or lacks_next_step(outcome, diagnosis, remainder):
         _print_next_command(outcome, planner, dialogue)
@@ -110,8 +113,8 @@ def print_ending(
 def _print_next_command(
     outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
 ) -> None:
-    step = None if outcome.failed else next_command(planner.diagnosis, after_fix=True)
-    if step:
+    step = next_command(planner.diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
+    if step and not outcome.failed:
         dialogue.show(iter([next_line(step)]))
         if step.node and planner.scope.is_local:
             _print_pcs_command(outcome, planner.diagnosis, dialogue)
@@ -150,6 +153,8 @@ def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
         if not (result.succeeded or result.resumed):
             dialogue.say(f"failed: {title}")
             dialogue.say(f"  {next(result_lines(result))}")
+        elif result.awaited:
+            dialogue.say(f"done as far as possible without {listed(result.awaited)}: {title}")
         elif result.job.is_temporary:
             dialogue.say(f"done, but only until a reboot: {title}")
         else:
@@ -260,18 +265,20 @@ def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
         dialogue.say(f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}")
 
 
-def _print_referral(referral: Referral, dialogue: RepairDialogue) -> None:
+def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
     nodes = listed(referral.nodes)
     if referral.is_awaited:
         dialogue.say(f"this node continues automatically as soon as it sees {nodes}")
-    if referral.manual_fix:
+    if referral.manual_fix and outcome.ssh_denied:
+        dialogue.say(f"next, by hand: {referral.manual_fix}")
+    elif referral.manual_fix:
         dialogue.say(f"next, with ssh: {_FIX_WITH_SSH}")
         dialogue.say(f"or by hand: {referral.manual_fix}")
     elif referral.is_certain:
         dialogue.say(f"next, on {nodes}: {FIX_COMMAND}")
     else:
         dialogue.say(f"next, on {nodes}, unless you have done so already: {FIX_COMMAND}")
-    if referral.may_need_ssh:
+    if referral.may_need_ssh and not outcome.ssh_denied:
         dialogue.say(f"if that does not help, with ssh: {_FIX_WITH_SSH}")
 
 

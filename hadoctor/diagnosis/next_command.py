@@ -110,12 +110,18 @@ def _repair_beyond_this_node(
     if not after_fix and diagnosis.is_repairable([cause.finding], ()):
         return None
     if diagnosis.sudo_user:
-        # The peer may be down. This node is up, and leads to all others.
-        command = sh("hadoctor diagnose --fix --on {}", f"{diagnosis.sudo_user}@{here}")
-        return NextCommand(command, purpose="without sudo")
+        return repair_without_sudo(diagnosis)
     if ssh_denied:
         return NextCommand(FIX_COMMAND, peer, "" if peer else "on the other nodes")
     return None
+
+
+def repair_without_sudo(diagnosis: Diagnosis) -> NextCommand:
+    # The peer may be down. This node is up, and leads to all others.
+    login = f"{diagnosis.sudo_user}@{diagnosis.snapshots.members[0].name}"
+    return NextCommand(
+        sh("hadoctor diagnose --fix --on {}", login), purpose="without sudo, where your ssh key is"
+    )
 
 
 def wanted_outputs(diagnosis: Diagnosis) -> tuple[str, ...]:

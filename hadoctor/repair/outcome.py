@@ -33,6 +33,8 @@ class RepairOutcome(NamedTuple):
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()
     """The nodes that did not answer on the network when the run tried ssh."""
+    ssh_denied: bool = False
+    """Whether a node has denied the login when the run tried ssh."""
     is_worse: bool = False
     """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
     cautions: Mapping[object, tuple[Caution, ...]] = {}

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from hadoctor.command import Command
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
-from hadoctor.diagnosis.next_command import NextCommand, next_command
+from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.finding import Reported
@@ -167,11 +167,22 @@ def next_with_saved_plan(
     return NextCommand(fix_command("--dry-run", "--output", "plan=repair.json"))
 
 
-def next_after_run(diagnosis: Diagnosis, remainder: Remainder) -> NextCommand | None:
+def next_after_run(
+    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder
+) -> NextCommand | None:
     """Returns the command with which a run ends otherwise, as far as it is safe without a condition."""
+    if remainder.referral and (step := next_without_sudo(outcome, diagnosis)):
+        return step
     if (referral := remainder.referral) and not referral.manual_fix:
         return NextCommand(FIX_COMMAND, referral.nodes[0])
-    return next_command(diagnosis, after_fix=True)
+    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
+
+
+def next_without_sudo(outcome: RepairOutcome, diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns the repair with the user's own login, if root's was denied and this node could do nothing."""
+    if not (outcome.ssh_denied and diagnosis.sudo_user) or outcome.results:
+        return None
+    return repair_without_sudo(diagnosis)
 
 
 def lacks_next_step(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> bool:

@@ -93,7 +93,7 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
 
         shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
         print(shown.out)
-        titles = ("install the authkey", "on n1: restrict", "start the cluster on n2")
+        titles = ("install the authkey", "start the cluster on n2", "on n1: restrict")
         assert all(f"{n}. {title}" in shown.out for n, title in enumerate(titles, 1)), shown
         assert two.run("test", "-e", KEY).code == 1
 

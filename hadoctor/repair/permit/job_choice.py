@@ -31,15 +31,18 @@ def outage_first(jobs: Sequence[Job], report: Report) -> tuple[Job, ...]:
     urgent = [job for job in jobs if repairs_outage(job, report)]
     if not urgent:
         return tuple(jobs)
-    # Before a node joins, its clock, names and files should be right.
-    has_join = any(ClusterEvent.JOIN in job.events for job in jobs)
+    joining = {
+        node for job in jobs if ClusterEvent.JOIN in job.events for node in job.changed_nodes
+    }
 
     def can_follow(job: Job) -> bool:
         if not isinstance(job.work, Repair) or job.is_prerequisite:
             return False
         if _only_enables_units(job.work):
             return True
-        return job not in urgent and not has_join
+        # Before a node joins, its clock and files should be right, and so should all names and firewalls.
+        prepares_join = job.node in joining or (bool(joining) and job.work.may_disconnect)
+        return job not in urgent and not prepares_join
 
     return tuple(sorted(jobs, key=can_follow))
 

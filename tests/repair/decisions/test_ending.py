@@ -18,7 +18,13 @@ from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
-from hadoctor.repair.remainder import Referral, needs_all_steps, remainder_of
+from hadoctor.repair.remainder import (
+    Referral,
+    Remainder,
+    needs_all_steps,
+    next_after_run,
+    remainder_of,
+)
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import (
     COROSYNC,
@@ -390,3 +396,17 @@ def test_a_start_comes_after_what_it_may_need_and_before_what_only_acts_at_boot(
     start = running("c", "systemctl start corosync", JOINS, prediction=Prediction(joining={"n1"}))
     report = diagnosed(NODE).report
     assert outage_first([at_boot, clock, start], report) == (clock, start, at_boot)
+    elsewhere = clock._replace(node="n2")
+    assert outage_first([elsewhere, start], report) == (start, elsewhere)
+
+
+@table(
+    "ssh_denied, options",
+    {"root may not log in": (True, " --on admin@n1"), "not tried": (False, "")},
+)
+def test_the_next_step_under_sudo(ssh_denied, options):
+    diagnosis = diagnosed(NODE, "RUN029")._replace(sudo_user="admin")
+    step = next_after_run(
+        RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT))
+    )
+    assert step.command == f"hadoctor diagnose --fix{options}"
