@@ -93,11 +93,8 @@ def print_ending(
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
         dialogue.show(iter([next_line(step)]))
-    elif remainder.referral and (step := next_without_sudo(outcome, diagnosis)):
-        dialogue.show(iter([next_line(step)]))
     elif remainder.referral:
-        _print_referral(remainder.referral, outcome, dialogue)
-        _print_pcs_command(outcome, diagnosis, dialogue)
+        _print_step_beyond_this_node(remainder.referral, outcome, diagnosis, dialogue)
     elif extent is FinalReport.FULL or lacks_next_step(outcome, diagnosis, remainder):
         _print_next_command(outcome, planner, dialogue)
     for node_plan in plan.by_node.values():
@@ -263,6 +260,16 @@ def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
         is_past = when_of(remainder.unrepaired[0]) is When.PAST
         label = "reported about the past" if is_past else "still found"
         dialogue.say(f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}")
+
+
+def _print_step_beyond_this_node(
+    referral: Referral, outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> None:
+    if step := next_without_sudo(outcome, diagnosis):
+        dialogue.show(iter([next_line(step)]))
+        return
+    _print_referral(referral, outcome, dialogue)
+    _print_pcs_command(outcome, diagnosis, dialogue)
 
 
 def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: RepairDialogue) -> None:

@@ -57,7 +57,9 @@ def why_unfit_for_test(cluster: ExaminedCluster) -> Iterator[Objection]:
             error.code.startswith(RUNTIME_PREFIX) or layer_of_code(error.code) in BLOCKING_LAYERS
         )
         if is_relevant and error.severity is Severity.ERROR:
-            yield Objection(Risk.FINDING, error.code, str(error))
+            # A message may say "this node", which means nothing on a workstation.
+            place = f" (on {listed(error.on)})" if error.on and cluster.route else ""
+            yield Objection(Risk.FINDING, error.code, f"{error}{place}")
 
 
 def _cluster_faults(cluster: ExaminedCluster) -> Iterator[str]:
