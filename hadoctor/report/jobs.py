@@ -53,6 +53,7 @@ def job_lines(job: Job, number: int) -> Lines:
     else:
         yield from transfer_details(job.work)
     yield from key_lines(job)
+    yield from unchecked_lines(job)
     yield from evidence_lines(job)
     for item in job.prediction.not_predicted:
         yield indented_line("warning", f"not predicted: {item.why}")
@@ -67,6 +68,15 @@ def key_lines(job: Job) -> Lines:
         yield indented_line(
             "dim", "the key travels sealed, in memory, through hadoctor's own connections"
         )
+
+
+def unchecked_lines(job: Job) -> Lines:
+    """Yields what the gate could not read for a rollout. A repair has that in its note."""
+    if not isinstance(job.work, Rollout):
+        return
+    for item in job.prediction.unchecked:
+        if item.text not in job.preview:
+            yield indented_line("warning", f"note: {item.text}")
 
 
 def evidence_lines(job: Job) -> Lines:

@@ -48,6 +48,7 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
         if work.why_confirm:
             yield indented_line("warning", f"note: {work.why_confirm}")
     yield from jobs.key_lines(job)
+    yield from jobs.unchecked_lines(job)
     yield from jobs.evidence_lines(job)
     if job.preview in ((NOTHING_MOVES,), (NO_EFFECT,)):
         yield indented_line("note", f"{PREDICTION_HEADING} {job.preview[0]}")

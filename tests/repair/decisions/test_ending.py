@@ -10,7 +10,7 @@ from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Unchecked
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
@@ -410,3 +410,8 @@ def test_the_next_step_under_sudo(ssh_denied, options):
         RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT))
     )
     assert step.command == f"hadoctor diagnose --fix{options}"
+
+
+def test_a_rollout_shows_what_was_not_checked():
+    job = rollout(prediction=Prediction(unchecked=(Unchecked("n2 was not searched"),)))
+    assert text_of(job_lines(job, 1, with_node=True))[-1].endswith("note: n2 was not searched")
