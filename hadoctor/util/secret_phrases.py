@@ -1,9 +1,8 @@
 """Finds the secrets in free text, such as a log line or a comment, by the words before them. This module also
 runs under Python 3.6.
 
-After `name=`, nothing shows where a secret ends, so it extends to the end of the line, or of the brackets or
-quotes around its name. Several words without `=` are a sentence, which may give the cause of a failure. It
-loses only the words that look like a secret."""
+The first word after `name=` is a secret. The rest may be a sentence, and so are several words after a name
+without `=`. A sentence may give the cause of a failure, so it loses only words that look like a secret."""
 
 from __future__ import annotations
 
@@ -42,6 +41,10 @@ _NO_VALUE = (
     rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://|(?:/[a-z][\w.-]*){2}"
     % "|".join(_ORDINARY_WORDS).encode()
 )
+_GOES_ON = rb"(?i)(?:\s\S+){3}|[:,;] |\s\(?(?:%s|[a-z]+(?:ed|ing|able)|\w+=\w+)\b" % (
+    "|".join(_ORDINARY_WORDS).encode()
+)
+"""Matches a sign that the words after a value are a sentence, and not the rest of a password with blanks."""
 _REDIS_REFUSAL = rb"(?m)(?<=invalid username-password )pair(?:\"(?!\S)|\r?$)"
 """Matches the end of the fixed text with which Redis refuses a login."""
 _PROSE_WORD = (
@@ -96,17 +99,19 @@ def phrase_places(text: bytes) -> Iterator[tuple[int, int]]:
         elif not re.search(_CLUSTER_COMMAND, before):
             phrase = text[start : start + _MAX_LOOKBACK]
             phrase = phrase[: _phrase_end(phrase, before, 0)]
-            if b"=" not in text[name.end() : start] and len(phrase.split()) > 1:
-                yield from ((start + first, start + last) for first, last in _in_sentence(phrase))
+            is_assigned = b"=" in text[name.end() : start]
+            if re.search(_GOES_ON if is_assigned else rb"\S\s+\S", phrase):
+                places = _in_sentence(phrase, is_assigned=is_assigned)
+                yield from ((start + first, start + last) for first, last in places)
             else:
                 end = _phrase_end(text, before, start)
                 yield start, end
 
 
-def _in_sentence(words: bytes) -> Iterator[tuple[int, int]]:
+def _in_sentence(words: bytes, *, is_assigned: bool) -> Iterator[tuple[int, int]]:
     """Yields the places of the words that look like a secret, among those after the name of one."""
     first = re.match(rb"%s|[\"'].*|\S+" % QUOTED_STRING, words)
-    if first and not re.fullmatch(_PROSE_WORD, first[0]):
+    if first and (is_assigned or not re.fullmatch(_PROSE_WORD, first[0])):
         yield first.span()
     yield from (word.span() for word in re.finditer(RANDOM_WORD, words))
 

@@ -29,6 +29,17 @@ _WEBHOOK = rb"\balert \S+ .{0,300}\sto\s|[Rr]ecipient|(?i:webhook|\bhooks\b)|^\s
 """Matches a statement whose URL receives alerts. Anyone who knows the path can post to it."""
 _RANDOM_PATH = rb"(?=[\w-]{8})[\w-]{0,40}(?:\d[A-Za-z]|[a-z][A-Z]|\d{4})"
 _TAGGED_VALUE = rb">(?:<!\[CDATA\[)?([^<\n]{1,500}?)(?:\]\]>)?</(?:\w{1,20}:)?([\w.-]{1,99})>"
+_SCRIPT_NAME = rb"(?:passw(?:or)?d|secret|token)[_-]script"
+_SCRIPT_SETTINGS = (
+    rb"%s(?:=|[\"']\s+value=)(?:\"((?:[^\"\\\n]|\\.)*)|'([^'\n]*))" % _SCRIPT_NAME,
+    rb"value=\"([^\"\n]*)\"\s+name=\"\w{0,40}%s\"" % _SCRIPT_NAME,
+    rb"\"\w{0,40}%s=([^\"\n]+)|'\w{0,40}%s=([^'\n]+)" % (_SCRIPT_NAME, _SCRIPT_NAME),
+    rb"(?m)^[ \t]*\w{0,40}%s=([^\"'=\\\r\n]+)\r?$" % _SCRIPT_NAME,
+    rb"%s=((?:\\ |[^\s\"'<\\])+)" % _SCRIPT_NAME,
+)
+"""Match the command that prints a secret, in the ways that crm text, XML and pcs write a parameter."""
+VALUE_UNLESS_PATH = rb"=(?:\\?[\"']|&quot;|&apos;)?(?![/$%{])((?:(?!&quot;|&apos;)[^\s\"'<\\])+)"
+"""Matches `=` and a word that is no path or variable."""
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
@@ -101,6 +112,11 @@ def secret_value_places(
             if re.search(_RANDOM_PATH, url[2])
             and re.search(_WEBHOOK, _statement_before(url) + url[0])
         )
+    if b"_script" in text or b"-script" in text:
+        yield from _script_places(text)
+    for ending in (b"_PW", b"_pw", b"KEY"):
+        if ending in text:
+            yield from (match.span(1) for match in re.finditer(ending + VALUE_UNLESS_PATH, text))
     position, has_corosync_conf = 0, is_corosync_conf(text)
     for name in suspect_names(text):
         if (
@@ -112,6 +128,18 @@ def secret_value_places(
         for start, end in _xml_values(name) or [value_after(name)]:
             if start < end and text[start:end].strip(b"\"'") != b"lrm://":
                 position = max(position, end)
+                yield start, end
+
+
+def _script_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields what may be the secret itself in a parameter such as `passwd_script`: all but its program."""
+    program = re.compile(rb"(?:\{\{[^{}]*\}\}|\.{0,2}/|\$)\S* *|(?:echo|printf|cat) +")
+    for pattern in _SCRIPT_SETTINGS:
+        for setting in re.finditer(pattern, text):
+            start, end = setting.span(setting.lastindex or 0)
+            shown = program.match(text, start, end)
+            start = shown.end() if shown else start
+            if start < end:
                 yield start, end
 
 
@@ -242,7 +270,9 @@ def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tup
     quote = _open_quote(before)
     if quote:
         # The whole pair is quoted, as in "passwd=a b", so the value goes up to the closing quote.
-        end = _skip(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
+        end = _skip(
+            rb"(?:\\.|[^\n\\%s])+(?=%s(?:(?![^\s/>,}])|[:;.)]\s))" % (quote, quote), text, at
+        )
         if end > at:
             following = _skip(BLANKS, text, end + 1)
             more = (

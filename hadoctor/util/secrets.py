@@ -23,6 +23,7 @@ from hadoctor.util.secret_values import (
     QUOTED_STRING,
     REST_OF_LINE,
     SHELL_WORD,
+    VALUE_UNLESS_PATH,
     corosync_key_places,
     damaged_value_place,
     is_corosync_conf,
@@ -81,7 +82,8 @@ def parameter_places(text: bytes) -> Iterator[tuple[int, int]]:
 
 @lru_cache(maxsize=256)
 def _command_places(command: bytes) -> tuple[tuple[int, int], ...]:
-    return (*_named_places(command), *likely_password_places(command))
+    keys = (match.span(1) for match in re.finditer(rb"[Kk]ey" + VALUE_UNLESS_PATH, command))
+    return (*_named_places(command), *keys, *likely_password_places(command))
 
 
 def comment_places(text: bytes) -> Iterator[tuple[int, int]]:

@@ -137,7 +137,7 @@ def _describe_value(name: str, before: str | None, after: str | None) -> str:
     if is_masked(before) and not is_masked(after):
         return f"{name} is set (its current value is masked)"
     if is_secret_name(name.encode()) or secret_places(
-        f"{before} {after}".encode("utf-8", "replace")
+        f"{before} {after}\n{name}={before or ''}\n{name}={after}".encode("utf-8", "replace")
     ):
         return f"{name} is set" if before is None else f"{name} changes"
     if before is None:
