@@ -107,6 +107,22 @@ class EffectiveInPacemaker1(NamedTuple):
     """A misplaced setting that only Pacemaker 1 obeys. It is not a sign of that release."""
 
 
+class RemovedFromPcs(NamedTuple):
+    """The `Finding.data` for a form of a command that pcs rejects, where no older pcs can be assumed."""
+
+    since: str
+
+
+class UnexplainedLines(NamedTuple):
+    """The `Finding.data` for pasted lines that look like trouble, but that no rule explains."""
+
+    gravest: str
+
+
+class AloneOfTwo(NamedTuple):
+    """The `Finding.data` for a node that has no quorum without the only other node."""
+
+
 class ForNewerRelease(NamedTuple):
     """A setting that is only valid in a newer release than the target."""
 

@@ -100,12 +100,20 @@ def pasted_members(
             node,
             prefix,
             configurations,
-            targets(shown),
+            _with_settled_pcs(targets(shown)),
         )
         # The rules from `undecided_rules`, and all rules about name resolution (the layer "names"), may miss
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
+
+
+def _with_settled_pcs(targets: Targets) -> Targets:
+    """Returns targets whose pcs is not guessed from the commands, as an old form may be the very fault.
+    Other known releases still decide which pcs belongs to them."""
+    if targets.pcs.assumed and targets.pacemaker.assumed and targets.corosync.since("3.0"):
+        return targets._replace(pcs=targets.pcs._replace(origin="node"))
+    return targets
 
 
 def _shown_corosync(parts: Sequence[ParsedPart]) -> Target | None:

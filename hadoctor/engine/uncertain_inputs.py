@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.defect import EffectiveInPacemaker1, ForNewerRelease, ForOlderRelease
+from hadoctor.defect import EffectiveInPacemaker1, ForNewerRelease, ForOlderRelease, RemovedFromPcs
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.partial_texts import PartialTexts, paths_of
 from hadoctor.engine.readings import run_on_readings
@@ -119,11 +119,15 @@ class Weigher:
         # For a verdict, only the installed scheduler can be asked.
         if not other_targets or group.scope == VERDICT:
             return False
+        # The reader has ruled out the older pcs. Only a guide may describe several releases.
+        if isinstance(data, RemovedFromPcs):
+            return subject.certainty is Certainty.EXAMPLE
         # This also covers corosync 1 and Pacemaker 1, which cannot be chosen as targets.
         if reported.upgrade or isinstance(data, ForOlderRelease | ForNewerRelease):
             return True
         if isinstance(data, EffectiveInPacemaker1):
-            return any(other.finding.data == ForOlderRelease("pacemaker") for other in findings)
+            signs = ForOlderRelease("pacemaker"), RemovedFromPcs("0.10")
+            return any(other.finding.data in signs for other in findings)
         # The other releases are only tried on this one file.
         if any(member.input.path != subject.input.path for member in group.members):
             return False

@@ -283,7 +283,7 @@ def describe_targets(report: Report, *, verbose: bool = False) -> str:
     unknown = []
     has_nodes = any(item.kind == "node" for item in report.inputs)
     for program, name in _PROGRAMS.items():
-        files = _files_by_release(report, program, verbose=verbose)
+        files = _files_by_release(report, program, only_usual=not (verbose or has_nodes))
         for target in sorted(files) if has_nodes else files:
             programs = origins.setdefault(_ORIGINS.get(target.origin, ""), {})
             programs.setdefault(name, []).append(
@@ -299,8 +299,9 @@ def describe_targets(report: Report, *, verbose: bool = False) -> str:
     return "; ".join(parts + unknown)
 
 
-def _files_by_release(report: Report, program: str, *, verbose: bool) -> dict[Target, str]:
-    """Returns the releases of a program. If there are several, each has words such as ` for a.crm`."""
+def _files_by_release(report: Report, program: str, *, only_usual: bool) -> dict[Target, str]:
+    """Returns the releases of a program. If there are several, each has words such as ` for a.crm`.
+    `only_usual` asks for just the one that most files have."""
     uncounted = report.uncounted.input_releases if report.uncounted else ()
     paths: dict[Target, dict[str, None]] = {}
     for owner, target, path in sorted((*report.input_releases, *uncounted)):
@@ -308,11 +309,10 @@ def _files_by_release(report: Report, program: str, *, verbose: bool) -> dict[Ta
             paths.setdefault(target, {})[printable(path)] = None
     if len(paths) < 2:
         return dict.fromkeys(paths, "")
-    words = {
-        target: f" for {listed(names, len(names) if verbose else _MAX_NAMES)}"
-        for target, names in paths.items()
-    }
     usual = max(paths, key=lambda target: len(paths[target]))
+    if only_usual:
+        return {usual: ""}
+    words = {target: f" for {listed(names, len(names))}" for target, names in paths.items()}
     if len(paths[usual]) > 1:
         del words[usual]  # "Other files" come last.
         words[usual] = f" for {len(paths[usual])} other files"

@@ -8,8 +8,9 @@ Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource m
 `cluster setup --name` and colocations without `with`. pcs 0.12 dropped the roles `Master` and `Slave`,
 `defaults` without `update`, `constraint rule`, and commas between fence devices.
 
-With `--target pcs=SERIES`, each form that this release rejects is an error. Without a target, one finding says
-which release the text was written for, and the text is read as that release would.
+Each form that the installed pcs or `--target pcs=SERIES` rejects is an error. So is a form of pcs 0.9 in a text
+whose other commands need a newer release. Otherwise one finding says which release the text was written for, and
+the text is read as that release would.
 
 ## When to ignore it
 
@@ -34,7 +35,7 @@ The changelog of pcs, 0.10.1 and 0.12.0; pcs 0.11.5 and 0.12.0, which the tests 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.defect import ForOlderRelease
+from hadoctor.defect import ForOlderRelease, RemovedFromPcs
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Occurrence, Reach, Severity, guided
 from hadoctor.rule import Findings, rule
@@ -61,6 +62,7 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
             why=f"it was removed in pcs {old_form.removed_in}",
             blocks=Blocks.LOAD,
             fix=Fix(title, (edit,)) if old_form.replacement else None,
+            data=RemovedFromPcs(old_form.removed_in),
         )
 
 

@@ -44,8 +44,7 @@ def test_the_report_says_which_file_has_which_release(write):
     folder = write(files | {"new.crm.j2": OLD})
     assert "./y.crm and ./z.crm, 2.1.5 for 7 other files" in check(folder, ".", "-v").stdout
     shown = check(folder, ".").stdout
-    assert "Pacemaker 2.0.5 for ./u.crm, ./v.crm, ./w.crm, ./x.crm and 2 more, 2.1.5" in shown
-    assert "default Pacemaker 2.1 for ./new.crm.j2, crmsh 4.4)" in shown
+    assert "(target: the CIB's Pacemaker 2.1.5; default crmsh 4.4)" in shown
 
 
 def test_the_release_is_named_if_no_file_counts(write):

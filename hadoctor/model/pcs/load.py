@@ -65,14 +65,14 @@ def load(
 ) -> LoadedPcs:
     """Runs the pcs commands in `source`. `conf` is an existing corosync.conf for them to change.
 
-    The result's `old_forms` holds the forms that the target release rejects. If there are any and the user
-    has not chosen a release, the text is read again for the release that it was written for."""
+    The result's `old_forms` holds the forms that the target release rejects. If `targets_accepting`
+    finds an older release for them, the text is read again for that one."""
     invocations = tuple(
         command for command in parse_commands(source) if command.program.text == "pcs"
     )
     loaded = _run_commands(source, invocations, match_releases(targets), conf)
     old_forms = rejected_forms(loaded.old_forms, loaded.targets.pcs)
-    if conf is None and (older := targets_accepting(old_forms, targets)):
+    if conf is None and (older := targets_accepting(old_forms, targets, source)):
         loaded = _run_commands(source, invocations, older, None)
     return loaded._replace(old_forms=old_forms)
 

@@ -2,16 +2,30 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from typing import get_args
 
 from hadoctor.model.pcs.cib import OldForm
+from hadoctor.source import Source
 from hadoctor.target import PACEMAKER_TARGETS, PCS_TARGETS, Origin, Target, Targets, release
 
 _PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
 """The Pacemaker series that distributions ship with each pcs series. pcs 0.9 is for Pacemaker 1.1, which is
 treated as 2.0."""
 _PCS_FOR_PACEMAKER = {"2.0": "0.10", "2.1": "0.11", "3.0": "0.12"}
+_COMMAND = r"(?m)^(?![ \t]*(?:echo|printf)\b)[^#\n]{0,200}\bpcs (?:-f \S+ |--\S+ ){0,5}"
+_OLD_AUTH, _NEW_AUTH = r"cluster auth \S", r"host auth\b"
+_OLD_SETUP, _NEW_SETUP = r"cluster setup\b.*--name", r"cluster setup (?!.*--(?:name|help))\S+ \S"
+_OLD_PROMOTION = r"resource (?:create .* (?:--)?)?master(?!\S)"
+_NEW_PROMOTION = r"resource (?:create [^#\n]* )?promotable(?!\S)"
+_SPELLINGS = ((_OLD_AUTH, _NEW_AUTH), (_OLD_SETUP, _NEW_SETUP), (_OLD_PROMOTION, _NEW_PROMOTION))
+"""Commands of pcs 0.9, each with its successor, which that release rejects."""
+_BRANCH = r"(?m)^[ \t]*(?:else|elif|esac|when:)(?!\S)|\|\|\s*(?:sudo )?pcs "
+_CONDITION_ON_RELEASE = (
+    r"(?im)^[ \t{%-]*(?:if |elif |case |when:\s*).{0,200}"
+    r"(?:version|release|major|rhel|centos|(?<![a-z])ver\b)"
+)
 
 
 def match_releases(targets: Targets) -> Targets:
@@ -37,14 +51,39 @@ def rejected_forms(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]
     return tuple(dict.fromkeys(form for form in forms if pcs.since(form.removed_in)))
 
 
-def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
-    """Returns targets with the newest pcs that accepts these forms. Returns None if there are no forms, if
-    the release of pcs is not just assumed, or if the known Pacemaker is newer than the one that ships with
-    that pcs."""
+def targets_accepting(forms: Sequence[OldForm], targets: Targets, source: Source) -> Targets | None:
+    """Returns targets with the newest pcs that accepts these forms of `source`; None if there are none.
+
+    That is a guess, so it is also None if anything speaks against it: a known or installed pcs, a known
+    Pacemaker that is newer, or another command of the text."""
     if not forms or not targets.pcs.assumed:
         return None
     first_rejecting = min(release(form.removed_in) for form in forms)
     pcs = [target for target in PCS_TARGETS.values() if target.series < first_rejecting][-1]
     if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_FOR_PCS[pcs.name]:
         return None
+    commands = _all_commands(source)
+    needs_newer = pcs.before("0.10") and any(_has_command(commands, new) for _, new in _SPELLINGS)
+    is_overruled = needs_newer or targets.pcs.origin == "installed"
+    if is_overruled and not _has_branches_for_releases(source.file.text, commands):
+        return None
     return match_releases(targets._replace(pcs=pcs._replace(origin="file")))
+
+
+def _all_commands(source: Source) -> str:
+    """Returns the commands, one to a line. `source` may be only one function of a script."""
+    script = source.file.text if source.file.text.startswith("#!") else ""
+    return re.sub(r"(?:[ \t]|\\\r?\n)+", " ", f"{source.text}\n{script}")
+
+
+def _has_command(commands: str, pattern: str) -> bool:
+    return re.search(_COMMAND + pattern, commands) is not None
+
+
+def _has_branches_for_releases(file: str, commands: str) -> bool:
+    """Returns whether a file may run its old commands only where pcs is old."""
+    if re.search(_CONDITION_ON_RELEASE, file):
+        return True
+    return re.search(_BRANCH, file) is not None and any(
+        _has_command(commands, old) and _has_command(commands, new) for old, new in _SPELLINGS
+    )
