@@ -10,7 +10,7 @@ from itertools import accumulate
 from hadoctor.engine.registry import has_trait
 from hadoctor.engine.results import Skipped
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
-from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
+from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
 from hadoctor.rule import Trait
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
@@ -50,12 +50,35 @@ class Agreement:
         self._template = template
         self._placeholders = _Ranges(template.placeholder_ranges)
         self._dependent_statements = _Ranges(template.dependent_ranges)
+        self._unknown_structure = _Ranges({*template.dependent_ranges} - {*template.setting_ranges})
         self._variable_names = _Ranges(template.name_ranges)
         self._branches_by_reading = [_Ranges(reading.included) for reading in template.readings]
 
-    def findings(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
-        """Yields the findings that the readings agree on. `per_reading` has the findings of each
-        reading."""
+    def findings(self, per_reading: Sequence[Sequence[Reported]]) -> list[Reported]:
+        """Returns the findings that the readings agree on. `per_reading` has the findings of each reading.
+        If none of them parses, the result always says so."""
+        agreed = list(self._agreed(per_reading))
+        errors = [next(filter(_is_syntax_error, findings), None) for findings in per_reading]
+        if errors and errors[0] and all(errors) and not any(map(_is_syntax_error, agreed)):
+            agreed += self._unparsable(errors[0])
+        return agreed
+
+    def _unparsable(self, error: Reported) -> Iterator[Reported]:
+        """Yields the finding for a template whose readings fail in different ways. `error` is that of the
+        first, and its message may quote a stand-in value."""
+        finding = error.finding._replace(
+            message="this template has a syntax error with all the sample values that were tried",
+            notes=(),
+            blocks=None,
+            fix=guided("check the generated file, which shows the error"),
+        )
+        if not self._template.doubts:
+            yield error._replace(finding=finding)
+        elif self._template.is_only_loaded_rendered:
+            # A placeholder for whole lines may supply what is missing.
+            yield error._replace(finding=finding).with_severity(Severity.WARNING)
+
+    def _agreed(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
         by_key: dict[object, dict[int, Reported]] = {}
         for number, reading in enumerate(self._template.readings):
             for reported in per_reading[number]:
@@ -131,7 +154,7 @@ class Agreement:
             "version" in condition for condition in self._conditions_at(at)
         ):
             return False  # The author keeps these lines for corosync 2.
-        if reach is Reach.WORD:
+        if reach is Reach.WORD or (_is_syntax_error(reported) and reach is Reach.STATEMENT):
             return not any(
                 part.overlaps(at.start, at.start)
                 for part in (self._placeholders, self._variable_names)
@@ -147,10 +170,14 @@ class Agreement:
             if place and (repeated or not self._conditions_at(place).items() <= conditions.items()):
                 return False
         unknown = [self._dependent_statements, self._placeholders]
+        places = [(place.start, place.end) for place in (at, *notes) if place]
+        # If a statement is rejected for its keywords or names, the values in it make no difference.
+        points_at_value = any(self._placeholders.overlaps(start, start) for start, _ in places)
+        if reported.finding.blocks and not points_at_value:
+            unknown = [self._unknown_structure]
         # How statements relate to each other does not depend on the spelling of their names.
         if not is_about_relations:
             unknown.append(self._variable_names)
-        places = [(place.start, place.end) for place in (at, *notes) if place]
         return not any(part.overlaps(*place) for part in unknown for place in places)
 
     def _conditions_at(self, at: Span) -> dict[str, bool]:
@@ -159,6 +186,11 @@ class Agreement:
         following = bisect_right(branches, at.start, key=lambda branch: branch[0])
         _, conditions = branches[max(0, following - 1)]
         return conditions
+
+
+def _is_syntax_error(reported: Reported) -> bool:
+    is_error = reported.severity is Severity.ERROR and not reported.upgrade
+    return is_error and has_trait(reported, Trait.BREAKS_PARSING)
 
 
 def _may_change(doubt: Doubt, reported: Reported, reading: Reading) -> bool:

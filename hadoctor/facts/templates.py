@@ -80,3 +80,5 @@ class Template(NamedTuple):
     unknown."""
     doubts: frozenset[Doubt] = frozenset()
     """What may be different from the readings, if it is `incomplete`."""
+    setting_ranges: Ranges = []  # noqa: RUF012 never changed
+    """Those `dependent_ranges` that are one option, of which only the value is unknown."""

@@ -9,7 +9,8 @@ rules check the rest of the file.
 
 In a template, script or document, placeholders are normal. There they are only listed as not checked.
 
-A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text.
+A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text. So is the description
+of an address, such as `server_A_private_IP_address`, unless the file `hosts` next to the configuration has that name.
 
 ## When to ignore it
 

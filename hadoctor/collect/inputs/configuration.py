@@ -12,6 +12,7 @@ from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.notations import (
     CONF,
     CRM,
+    DESCRIBED_ADDRESS,
     NOTATIONS,
     PCS,
     TEMPLATE_SUFFIXES,
@@ -300,6 +301,7 @@ def _read_part(
     if (
         unknown_ranges
         or may_have_placeholders(source.data, kind)
+        or (kind == CONF and _has_described_address(source, targets, companion_folder))
         or (not NOTATIONS[kind].is_program_output and may_be_blanked(source.data))
     ):
         from hadoctor.collect.inputs.templates.readings import subject_of_template
@@ -318,6 +320,18 @@ def _read_part(
             dict.fromkeys(map(relocate_suppression_comment, subject.suppression_comments))
         )
     )
+
+
+def _has_described_address(source: Source, targets: Targets, companion_folder: str | None) -> bool:
+    """Returns whether a corosync.conf has an address such as `your_IP` that its hosts file does not know."""
+    names = b"addr:" in source.data and re.findall(DESCRIBED_ADDRESS, source.text)
+    if not names:
+        return False
+    from hadoctor.facts.hosts_file import Hosts
+
+    literal = _read_plain(source, CONF, targets, companion_folder)
+    hosts = literal.facts.get(Hosts) if isinstance(literal, Subject) else None
+    return not (isinstance(hosts, Hosts) and all(hosts.resolve(name, (4, 6)) for name in names))
 
 
 def _read_plain(

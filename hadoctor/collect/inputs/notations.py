@@ -259,6 +259,14 @@ def is_template(path: str) -> bool:
     return bool(named or {"template", "templates"}.intersection(folders))
 
 
+DESCRIBED_ADDRESS = (
+    r"(?<=addr:)[ \t]*(?P<described>"
+    r"(?i:\w{0,80}ip_addr\w{0,80}|your_\w+|\w{1,80}_address|\w{0,80}(?:private|public)_ip)"
+    r"|\w{1,80}_IP(?:_?\d)?|IP_\w+)(?!\S)"
+)
+"""An address in a corosync.conf that only says what belongs there: `server_A_private_IP_address`."""
+
+
 def may_have_placeholders(data: bytes, kind: str) -> bool:
     """Returns whether a text may have placeholders. This quick test saves a full search of other files."""
     if kind not in (CONF, CRM, CIB, PCS):

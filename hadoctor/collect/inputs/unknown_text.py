@@ -12,7 +12,7 @@ from glob import escape
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.local_files import is_local_file
-from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS
+from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS, is_template
 from hadoctor.collect.inputs.other_scripts import other_scripts
 from hadoctor.collect.inputs.unsupported import without_comments
 from hadoctor.facts.subject import Certainty
@@ -44,6 +44,8 @@ _QUOTED = r""""[^"]*"|'[^']*'|\{\{.*?\}\}|\{%.*?%\}|<[\w<][^<>]*>|(?:^|\s)#.*"""
 """Quoted strings, placeholders and comments, which may contain anything."""
 _ANNOTATION = r"\s(?://|<-+|<=+|-+>)\s*\w|\s\(\w+ [^()=]*\)|[^\W\0-\x7f]|[←-⇿　-〿！-￯]"
 """An annotation in a line: after `//` or an arrow, in parentheses, or in letters or symbols outside ASCII."""
+_HASH_PLACEHOLDER = r"\S[ \t]+#(?!TODO|FIXME|NOTE)[A-Z][A-Z\d_]+\b"
+"""A word such as `#NAME` in a template, which is replaced before a shell can take it for a comment."""
 _ERROR_OUTPUT = r"\s*(?:Error|ERROR|usage): "
 _LABELLED_AS_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
 _CONTINUATION = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
@@ -72,11 +74,20 @@ def unknown_text(
         ranges += _sample_values(source, kind)
         ranges += _foreign_lines(source, kind, certainty)
         ranges += _temporarily_disabled_fencing(source, certainty, search_root)
+    if kind in (CRM, PCS) and is_template(source.name):
+        ranges += _lines_with_hash_placeholders(source)
     separate: list[Range] = []
     for start, end in sorted(ranges, key=lambda bounds: (bounds[0], -bounds[1])):
         if not separate or start >= separate[-1][1]:
             separate.append((start, end))
     return separate
+
+
+def _lines_with_hash_placeholders(source: Source) -> Iterator[Range]:
+    for line in re.finditer(LOGICAL_LINE, source.text):
+        at = original_span(source.span(*line.span(1)))
+        if re.search(_HASH_PLACEHOLDER, _line(at, at.last.line - at.line)):
+            yield line.span(1)
 
 
 def _sample_values(source: Source, kind: str) -> Iterator[Range]:

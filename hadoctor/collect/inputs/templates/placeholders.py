@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.notations import CIB, CONF, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.notations import CIB, CONF, DESCRIBED_ADDRESS, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.templates.tags import Tag
 
 PLACEHOLDER_MARK = "\x01"
@@ -53,6 +53,10 @@ _WORDS = re.compile(
 )
 _QUOTES = re.compile(r"""\\.|"(?:\\.|[^"\\\n])*"?|(?<!\S)#.*|('[^'\n]*'?)""")
 """Quoted strings, escapes and comments of the shell. Group 1 is a string in single quotes."""
+_KEY_WITHOUT_COLON = re.compile(
+    r"[ \t\x02]*(?:[a-z]\w*|ring\x01+_addr)(?:[ \t]*(?==)|(?=[ \t]))(?=[^{}]*\Z)"
+)
+"""The key of a setting in a corosync.conf, up to the `=` or blank that is in the place of its colon."""
 _ATTRIBUTE = r"""(?<![\w:-])([\w:-]+)\s*=\s*("[^"]*"|'[^']*')"""
 _NEXT_RESOURCE = re.compile(r"</?(?:primitive|template)\b|\Z")
 _DEFINES = (
@@ -103,6 +107,9 @@ def find_placeholders(
         for start, end in unknown
         if {PLACEHOLDER_MARK, CONTROL_MARK}.isdisjoint(covered[start:end])
     )
+    if kind == CONF:
+        matches = re.finditer(DESCRIBED_ADDRESS, cover_placeholders(text, sorted(places)))
+        places += (match.span("described") for match in matches)
     places.sort()
     comment = _COMMENTS.get(kind, rf"^[ \t{CONTROL_MARK}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
@@ -171,6 +178,8 @@ def _words_in_conf(masked_text: str) -> Iterator[PlaceholderWord]:
     for line in re.finditer(r"(?m)^.+", masked_text):
         key, colon, _ = line[0].partition(":")
         start, end = enclosing_range = line.span()
+        if not colon and (mistyped := _KEY_WITHOUT_COLON.match(key)):
+            key, colon = mistyped[0], key[mistyped.end()]
         if colon:
             # In `ring{{ n }}_addr`, the placeholder in the key is a link number, which gets the key `ring`.
             # In any other key, it is an unknown word.

@@ -150,6 +150,9 @@ def _template_subject(
         dependent_ranges=[
             word.enclosing_range for word in text.placeholder_words if not text.is_name(word)
         ],
+        setting_ranges=[
+            word.enclosing_range for word in text.placeholder_words if word.role is Role.VALUE
+        ],
         incomplete=bool(doubts),
         doubts=doubts,
         is_only_loaded_rendered=not text.is_ready_to_load
