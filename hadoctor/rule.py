@@ -154,6 +154,8 @@ class Trait(Flag):
     """A syntax error in corosync.conf, after which other lines may only seem useless."""
     FIXED_FIRST = auto()
     """A misspelt key. Unless it is fixed first, another fix adds the key that seems to be missing."""
+    WRONG_BUT_IGNORED = auto()
+    """Its info findings are wrong values without effect. Their author relies on them, so they get a line."""
 
 
 class Rule(NamedTuple):

@@ -33,7 +33,7 @@ from hadoctor.report.causes import (
     short_cause_lines,
 )
 from hadoctor.report.detail import Detail
-from hadoctor.report.entry import finding_lines
+from hadoctor.report.entry import finding_lines, ignored_value_lines
 from hadoctor.report.fencing import fencing_lines
 from hadoctor.report.fold import ShownFinding
 from hadoctor.report.gaps import dropped_lines, skipped_lines, unchecked_sentences
@@ -150,13 +150,15 @@ def body_lines(
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
-    """Yields lines for failed rules and for input that was not read, and with `verbose` for info findings and
-    skipped checks."""
+    """Yields lines for failed rules, input that was not read, and wrong values without effect. With
+    `verbose`, all info findings and skipped checks get lines."""
     if verbose:
         for reported in report.findings:
             if reported.severity is Severity.INFO:
                 yield from finding_lines(reported, columns)
                 yield []
+    else:
+        yield from ignored_value_lines(report.findings)
     for broken in report.broken:
         yield [HANG, ("error", f"{broken.code} {broken.name} failed: {printable(broken.error)}")]
         yield [("dim", "this is a bug in hadoctor; please report it")]

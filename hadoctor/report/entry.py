@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.edit import apply
+from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Applicability, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.frame import FrameMark, frame, gutter, line_text
 from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.rule import Trait
 from hadoctor.source import Evidence
 
 if TYPE_CHECKING:
-    from hadoctor.finding import Fix, Reported
+    from hadoctor.finding import Finding, Fix, Reported
     from hadoctor.report.fold import ShownFinding
     from hadoctor.source import Span
 
@@ -75,15 +78,33 @@ def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]
     return full_entry_lines([ShownFinding(reported)], columns)
 
 
+def ignored_value_lines(findings: Iterable[Reported]) -> Iterator[list[Piece]]:
+    """Yields a line for each wrong value that has no effect, for reports that hide info findings."""
+    ignored = {
+        (reported.code, reported.finding.at.line, reported.finding.message): reported
+        for reported in findings
+        if reported.severity is Severity.INFO
+        and has_trait(reported, Trait.WRONG_BUT_IGNORED)
+        and not (reported.upgrade or reported.finding.blocks)
+        # The rule itself has found the value harmless, and not the user's settings.
+        and reported.finding.severity is Severity.INFO
+    }
+    for reported in ignored.values():
+        yield [*_heading(reported, ()), ("plain", "; it has no effect")]
+
+
 def format_covered(covered: Iterable[Reported]) -> str:
-    """Names the findings that another finding covers, as in `fencing disabled (FEN001, line 1)`."""
-    lines: dict[tuple[str, str], list[int]] = {}
+    """Names the findings that another finding covers, as in `fencing is disabled (FEN001, line 1)`. The
+    first clause of a rule's first message stands for all its findings."""
+    by_code: dict[str, list[Finding]] = {}
     for reported in covered:
-        lines.setdefault((reported.name, reported.code), []).append(reported.finding.at.line)
-    return "; ".join(
-        f"{name.replace('-', ' ')} ({code}, {line_numbers(numbers)})"
-        for (name, code), numbers in lines.items()
-    )
+        by_code.setdefault(reported.code, []).append(reported.finding)
+    phrases = []
+    for code, findings in by_code.items():
+        clause = printable(re.split(r"; |, so ", findings[0].message)[0])
+        lines = line_numbers(finding.at.line for finding in findings)
+        phrases.append(f"{clause} ({code}, {lines})")
+    return "; ".join(phrases)
 
 
 def format_repeats(entries: Iterable[ShownFinding], limit: int) -> str:

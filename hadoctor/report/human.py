@@ -13,7 +13,13 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers, may_block
+from hadoctor.report.entry import (
+    full_entry_lines,
+    has_lines,
+    ignored_value_lines,
+    line_numbers,
+    may_block,
+)
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
 from hadoctor.report.gaps import dropped_lines, skipped_lines
 from hadoctor.report.summary import commit_line, fixable_files, summary
@@ -136,6 +142,8 @@ def _report_lines(
         "other findings:" if mistakes or advice else "": others,
     }
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
+    if not (infos or report.searched):
+        yield from ignored_value_lines(findings)
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     uncounted_in_full = (
         len(visible_uncounted)

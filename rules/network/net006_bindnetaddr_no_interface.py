@@ -65,10 +65,15 @@ from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.networks import network
 from hadoctor.phrase import listed
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 
-@rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
+@rule(
+    "NET006",
+    severity=Severity.ERROR,
+    finds=Condition.BAD_BINDNETADDR,
+    traits=Trait.WRONG_BUT_IGNORED,
+)
 def bindnetaddr_no_interface(
     corosync: Corosync, interfaces: Interfaces | Unknown, shown: SomeInterfaces | Unknown
 ) -> Findings:

@@ -64,10 +64,12 @@ from hadoctor.model.address_claims import propose_mcastaddr
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
 from hadoctor.model.links import Link
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 
-@rule("TOT003", severity=Severity.ERROR, finds=Condition.BAD_MULTICAST)
+@rule(
+    "TOT003", severity=Severity.ERROR, finds=Condition.BAD_MULTICAST, traits=Trait.WRONG_BUT_IGNORED
+)
 def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
     links = {link.number: link for link in corosync.links}
     udp = corosync.transport == "udp"

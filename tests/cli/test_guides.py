@@ -49,7 +49,8 @@ def test_a_guide_that_repeats_a_mistake_gets_one_entry(cli):
     Path("guide.md").write_text(f"```\n{command}\n```\n")
     _, out, _ = cli("check guide.md")
     assert out.count("unknown attribute 'sequentical'") == 1, out
-    assert "also: schema violation (PCM022, line 2)" in out
+    assert "(PCM022, line 2)" in out.partition("also: ")[2]
+    assert "schema violation" not in out
 
 
 @pytest.mark.real
