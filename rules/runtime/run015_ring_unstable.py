@@ -40,8 +40,9 @@ Never. A single bad link of several does no harm like this: RUN005.
 
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
+from hadoctor.facts.node.unstable_links import PAUSE_ADVICE, PAUSE_REASON, was_paused_at
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 RECENT_SECONDS = 120.0
@@ -68,13 +69,16 @@ def ring_unstable(log: Log) -> Findings:
     if broken.last is None or log.now - broken.last > RECENT_SECONDS:
         return
     late_text = "links went down" if late.kind == "link-flaps" else "the token was late"
-    yield Finding(
+    finding = Finding(
         f"the corosync ring broke {broken.times} times{_describe_period(broken)}; {late_text} {late.times} times, and"
         f" messages were repeated {retransmits.times} times",
         at=evidence(broken.origin, broken.line),
         why="packets are lost or late on all links: check the switch, the cables and the load of the hosts;"
         " the nodes are alive",
     )
+    if was_paused_at(log, broken.last):
+        finding = finding._replace(why=PAUSE_REASON, fix=guided(PAUSE_ADVICE))
+    yield finding
 
 
 def _is_frequent(symptom: Symptom) -> bool:

@@ -9,6 +9,10 @@ from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 
+PAUSE_SECONDS = 15.0
+"""Links and the ring break within this many seconds of the message about a pause of corosync."""
+PAUSE_REASON = "corosync logged that it was not scheduled at that time"
+PAUSE_ADVICE = "look for overload, a paused virtual machine or a stalled disk"
 MIN_FLAPS = 3
 """How often a link must go down to count as flapping. Fewer times may be a single network disturbance, or
 somebody reconfiguring an interface."""
@@ -55,6 +59,13 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
         if times >= MIN_FLAPS and not is_over:
             lost = _describe_loss(state, links)
             yield Flapping(state, running.name(state.nodeid), times, down, ago, lost)
+
+
+def was_paused_at(log: Log, moment: float | None) -> bool:
+    """Returns whether corosync logged at about that time that it was not scheduled."""
+    times = [event.time for event in log.events if event.kind == "paused"]
+    times += (symptom.last or 0 for symptom in log.symptoms if symptom.kind == "not-scheduled")
+    return moment is not None and any(abs(time - moment) <= PAUSE_SECONDS for time in times)
 
 
 def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:

@@ -44,9 +44,9 @@ from hadoctor.facts.node.interface_health import Carriers
 from hadoctor.facts.node.links import KnetLinks, RingAddresses
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces
-from hadoctor.facts.node.unstable_links import flapping
+from hadoctor.facts.node.unstable_links import PAUSE_ADVICE, PAUSE_REASON, flapping, was_paused_at
 from hadoctor.facts.node.wording import ago, evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -75,12 +75,16 @@ def link_flapping(
             interface = own_interfaces(running, interfaces).get(link)
             carrier = carriers.get(interface.name) if interface is not None else None
             carrier_losses = carrier.carrier_losses if carrier is not None else 0
+        why, fix = flap.lost_pings_text or "the link loses packets", None
+        if carrier_losses >= flap.times:
+            why = f"the interface lost its carrier {carrier_losses} times"
+        elif was_paused_at(log, flap.log.last):
+            why, fix = PAUSE_REASON, guided(PAUSE_ADVICE)
         yield Finding(
             f"link {link}{address_suffix(rings, link)} to {flap.name} went down {flap.times} times,"
             f" the last time {ago(flap.seconds_ago)}; {flap.name} stayed a member",
             at=evidence(flap.log.origin, flap.log.line),
-            why=f"the interface lost its carrier {carrier_losses} times"
-            if carrier_losses >= flap.times
-            else flap.lost_pings_text or "the link loses packets",
+            why=why,
+            fix=fix,
             about=(*links(link), node(flap.name)),
         )

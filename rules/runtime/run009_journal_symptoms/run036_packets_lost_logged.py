@@ -5,7 +5,8 @@ The log reports packets that are lost or late, or a daemon that was late itself.
 ## Why
 
 Corosync sends lost messages again and forms a new ring when its token does not come back. Each time resources may
-move, and a node may be fenced. A network that loses packets and a host that is overloaded look alike here.
+move, and a node may be fenced. A network that loses packets and a host that is overloaded look alike here,
+unless corosync logs that it was not scheduled. One such message is enough.
 
 ## When to ignore it
 
@@ -36,8 +37,8 @@ the messages.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.unstable_links import MIN_FLAPS, downs_while_member
-from hadoctor.finding import Severity
+from hadoctor.facts.node.unstable_links import MIN_FLAPS, PAUSE_ADVICE, downs_while_member
+from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import log_findings
@@ -56,10 +57,14 @@ once."""
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def packets_lost_logged(log: Log, health: LinkHealth | Unknown) -> Findings:
+    for pause in log_findings(log, "not-scheduled"):
+        # The message gives its own reason, so no fault of the network may count as its cause.
+        lost = Condition.PACKETS_LOST
+        as_cause = pause._replace(shows=lost, causes=lost, fix=guided(PAUSE_ADVICE), why="")
+        yield pause if log.pasted else as_cause
     yield from log_findings(
         log,
         "no-ring",
-        "not-scheduled",
         "token-late",
         "node-lost",
         "retransmits",

@@ -1,4 +1,4 @@
-"""Finds near misses: trouble with the token, a link or the quorum device in which no node was lost.
+"""Finds near misses: a pause, or trouble with the token, a link or the quorum device, that cost no node.
 
 The kinds of events, such as "link", are defined in facts/logs/messages/."""
 
@@ -23,7 +23,7 @@ from hadoctor.phrase import listed
 
 NEAR_MISS_GAP = 600.0
 """Seconds without trouble that end an incident."""
-_NEAR_MISS_KINDS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
+_NEAR_MISS_KINDS = ("token", "link", "link-faulty", "qdevice-lost", "minority", "paused")
 """The kinds of events that show a near miss. The first kind that occurs names the incident. "minority" is
 the message that a node has lost quorum."""
 
@@ -94,6 +94,8 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         nodes = sorted({sign.node for sign in signs if sign.kind == main_sign.kind})
         text, node = f"{listed(nodes)} could not reach the quorum device", None
         advice, unknown = "check qnetd and the route to it", "whether qnetd or the network failed"
+    elif main_sign.kind == "paused":
+        text = "corosync ran again"
     elif main_sign.kind == "minority":
         text, trigger = f"the votes of {main_sign.node}'s partition changed", Trigger.UNKNOWN
         advice, unknown = "check the expected votes and the quorum device", "why they changed"
@@ -105,7 +107,9 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         text = f"corosync's link {main_sign.get('link')} {where} went down"
         advice = f"check the interfaces, cables and switch of link {main_sign.get('link')}"
     steps = [main_sign.step(text, decisive=True)]
-    pauses = index.find("paused", since=start, until=main_sign.time + 2 * SAME_CHANGE_WINDOW)
+    # A pause is logged at its end: before the node notices its dead links, but long after its peers do.
+    since, until = start - SAME_CHANGE_WINDOW, main_sign.time + MAX_DETECTION_TIME
+    pauses = index.find("paused", since=since, until=until)
     pauses = [pause for pause in pauses if pause.time - stated_seconds(pause) <= main_sign.time]
     if paused := max(pauses, key=stated_seconds, default=None):
         trigger, node, start = (
@@ -122,6 +126,11 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
         unknown = "whether this was the cause: only the timing links it to the loss"
         steps += suspect.steps
+    if not paused and (other := next((sign for sign in signs if sign.kind == "paused"), None)):
+        length = format_duration(stated_seconds(other))
+        text += f", and corosync on {other.node} stood still for {length} at another moment"
+        advice = f"check the load of {other.node}; then {advice}"
+        steps.append(other.step(f"corosync had stood still for {length}"))
     ups = index.find("link-up", on=main_sign.node, since=end, until=end + NEAR_MISS_GAP)
     if up := next((event for event in ups if event.get("link") == main_sign.get("link")), None):
         steps.append(up.step(f"link {up.get('link')} was up again"))
