@@ -153,6 +153,11 @@ def _diagnosis_on_node(diagnosis: Diagnosis) -> NextCommand:
     elif view and role.shows & Condition.RESOURCE_DOWN and not (about or failed):
         online = sorted(view.state.online_names)
         names = [*(name for name in names if name in online), *online]
+    elif role.shows & (Condition.NODE_ABSENT | Condition.NO_QUORUM | Condition.NODE_UNCLEAN):
+        # The missing node may be off. One that has printed a part of the text runs.
+        authors = [member.name for member in diagnosis.snapshots.members]
+        running = [*authors, *sorted(view.state.online_names if view else ())]
+        names = [*(name for name in names if name in running), *running]
     node = next(filter(is_real_name, names), "")
     return NextCommand(sh("hadoctor diagnose"), node, "" if node else "on a node")
 

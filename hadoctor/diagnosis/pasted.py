@@ -10,6 +10,7 @@ from hadoctor.collect.pasted.log_facts import has_understood_line
 from hadoctor.collect.pasted.readers.ip import IP_READERS
 from hadoctor.collect.pasted.readers.log import STRAY_READER
 from hadoctor.collect.snapshots import Member, Pasted, RecognisedOutput, Snapshots
+from hadoctor.defect import AloneOfTwo
 from hadoctor.diagnosis import run
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.input_files import STDIN
@@ -55,7 +56,8 @@ def diagnose(
     snapshots = Snapshots(nodes, unreadable=tuple(unreadable), cib_paths=paths)
     history = _pasted_history(parts, nodes, current_time)
     report = run.diagnose(snapshots, rules, settings, history).report
-    causes = tuple(with_pasted_sources(cause, parts) for cause in _in_display_order(report.causes))
+    ordered = _with_lone_node_apart(_in_display_order(report.causes))
+    causes = tuple(with_pasted_sources(cause, parts) for cause in ordered)
     info_causes = (
         Cause(reported, ()) for reported in report.findings if reported.severity is Severity.INFO
     )
@@ -85,7 +87,8 @@ def diagnose(
         errors = (Input(entry.path, "unknown", entry.why) for entry in doubts)
         report = report._replace(inputs=(*report.inputs, *errors))
     report = report._replace(dropped=merge_dropped(dropped))
-    lines = quoted_lines(parts, causes[0].finding.finding, current_time) if causes else ()
+    roots = [cause.finding.finding for cause in causes]
+    lines = quoted_lines(parts, roots, current_time) if roots else ()
     pasted = Pasted(recognised, lines, any(map(_shows_state, parts)), all(map(_is_status, parts)))
     return run.Diagnosis(report, snapshots._replace(pasted=pasted), _unless_vague(history))
 
@@ -170,6 +173,20 @@ def _in_display_order(causes: Sequence[Cause]) -> list[Cause]:
     if not ordered or not _is_mere_quote(ordered[0]):
         return ordered
     return sorted(ordered, key=lambda cause: not _is_error_of_resource(cause.finding))
+
+
+def _with_lone_node_apart(causes: Sequence[Cause]) -> Iterator[Cause]:
+    """Yields the causes. Two nodes are meant to survive the loss of one, so a lack of quorum is then a fault
+    of its own, and not a consequence."""
+    for cause in causes:
+        alone = [item for item in cause.consequences if isinstance(item.finding.data, AloneOfTwo)]
+        # If both nodes say so, both run, and two_node would give quorum to both sides.
+        if len(alone) != 1 or len(alone[0].on) > 1 or causal_role(cause.finding).causes:
+            yield cause
+            continue
+        others = tuple(item for item in cause.consequences if item is not alone[0])
+        yield cause._replace(consequences=others)
+        yield Cause(alone[0]._replace(follows_from=""), ())
 
 
 def _cuts_off(reported: Reported) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.defect import KeptFromRunning
+from hadoctor.defect import KeptFromRunning, UnexplainedLines
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
 from hadoctor.diagnosis.next_command import wanted_outputs
 from hadoctor.diagnosis.services import service_overview
@@ -19,6 +20,7 @@ from hadoctor.report.fold import fold
 from hadoctor.report.health import describe_verdict
 from hadoctor.report.next_step import next_line
 from hadoctor.report.services import services_line
+from hadoctor.report.summary import describe_targets
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
@@ -75,7 +77,9 @@ def pasted_document(
         yield services_line(short.services)
     yield []
     yield from full_cause_lines(short.causes, columns, Detail.VERBOSE if verbose else Detail.SHORT)
-    if lines := describe_lines(pasted, verbose=verbose):
+    # Further leads would push a named cause off the screen.
+    shows_leads = verbose or not _names_the_cause(short.causes)
+    if shows_leads and (lines := describe_lines(pasted, verbose=verbose)):
         more = " (-v shows more)" if len(lines) < len(pasted.lines) else ""
         yield [
             ("plain", "lines that look like trouble or were not understood"),
@@ -85,9 +89,21 @@ def pasted_document(
         yield from ([("dim", "  > "), HANG, ("plain", printable(line))] for line in lines)
         yield []
     yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
-    yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
+    if shows_leads:
+        yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
     if short.next_command:
         yield next_line(short.next_command)
+
+
+def _names_the_cause(causes: Sequence[FoldedCause]) -> bool:
+    """Returns whether the first finding is a probable cause, and not only a symptom, and no other finding
+    refers to the quoted lines."""
+    roots = [cause.shown.reported for cause in causes]
+    if not roots or any(isinstance(root.finding.data, UnexplainedLines) for root in roots):
+        return False
+    role = causal_role(roots[0])
+    explains_something = causes[0].consequences or causes[0].has_incident
+    return bool(explains_something and role.causes and not role.shows)
 
 
 def _pasted_conclusion(
@@ -114,6 +130,9 @@ def _pasted_conclusion(
         more += [] if verbose else ["-v (details)"]
         if more:
             yield [("dim", f"more: {', '.join(more)}")]
+    pasted = diagnosis.snapshots.pasted
+    if pasted and not (causes or pasted.shows_state):
+        yield [HANG, ("dim", f"target: {describe_targets(report)}; for other releases: --target")]
     yield [describe_pasted_verdict(diagnosis)]
 
 

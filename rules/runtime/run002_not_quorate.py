@@ -34,8 +34,10 @@ nodes are off: both sides could then run the same resources.
 
 from collections.abc import Iterator
 
+from hadoctor.defect import AloneOfTwo
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.absent_nodes import WaitsForAll
+from hadoctor.facts.node.cluster import ClusterState, OtherPartitions
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
@@ -49,6 +51,11 @@ ADVICE = "bring the missing nodes back: run 'hadoctor diagnose' on them"
 FIX = guided(
     ADVICE, with_all_nodes="bring the missing nodes back; on each: systemctl status corosync"
 )
+ONE_OF_TWO = (
+    "this node has no quorum: one of two nodes needs two_node or a quorum device, and with two_node"
+    " it waits for the other after a start (wait_for_all)"
+)
+ONE_OF_TWO_FIX = guided("look for 'two_node: 1' in corosync.conf; it is only safe with fencing")
 
 
 @rule(
@@ -64,20 +71,32 @@ def not_quorate(
     quorum: QuorumState | Unknown,
     running: RunningMap | Unknown,
     device: QdeviceState | Unknown,
+    cluster: ClusterState | Unknown,
+    partitions: OtherPartitions | Unknown,
 ) -> Findings:
     if quorate.value:
         return
     why = "the cluster starts no resources, and by default stops those that run"
     if isinstance(quorum, Unknown):
-        yield Finding(
-            "this node has no quorum", evidence(quorate.origin, quorate.line), why=why, fix=FIX
-        )
+        at = evidence(quorate.origin, quorate.line)
+        # If both nodes run apart, two_node would give quorum to both.
+        if _shows_one_of_two(cluster) and isinstance(partitions, Unknown):
+            yield Finding(ONE_OF_TWO, at, why=why, fix=ONE_OF_TWO_FIX, data=AloneOfTwo())
+        else:
+            yield Finding("this node has no quorum", at, why=why, fix=FIX)
         return
     if not (quorum.expected and quorum.total and quorum.quorum) and not quorum.voters:
         yield Finding("this node has no quorum", evidence(COMMAND, "Quorate: No"), why=why, fix=FIX)
         return
     cmap = RunningMap({}) if isinstance(running, Unknown) else running
     main_reason, *others = _no_quorum_reasons(quorum, cmap, device)
+    data: WaitsForAll | AloneOfTwo | None = None
+    if _waits_for_all(quorum):
+        data = WaitsForAll(
+            _wait_for_all_advice(_missing_names(quorum, cmap), cmap.multicast_address)
+        )
+    elif _needs_both(quorum, cmap):
+        data = AloneOfTwo()
     yield Finding(
         f"this node has no quorum: {main_reason}",
         at=evidence(COMMAND, "Quorate: No"),
@@ -88,10 +107,22 @@ def not_quorate(
         why=why,
         fix=FIX,
         about=links(*cmap.links),
-        data=WaitsForAll(_wait_for_all_advice(_missing_names(quorum, cmap), cmap.multicast_address))
-        if _waits_for_all(quorum)
-        else None,
+        data=data,
     )
+
+
+def _shows_one_of_two(cluster: ClusterState | Unknown) -> bool:
+    if isinstance(cluster, Unknown):
+        return False
+    members = [node for node in cluster.nodes if node.type == "member"]
+    return len(members) == 2 and sum(node.online for node in members) == 1
+
+
+def _needs_both(quorum: QuorumState, running: RunningMap) -> bool:
+    """Returns whether two nodes need both their votes. If the nodelist is unknown, two expected votes count
+    as two nodes."""
+    simple_majority = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
+    return simple_majority and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
 
 
 def _waits_for_all(quorum: QuorumState) -> bool:
@@ -123,12 +154,7 @@ def _no_quorum_reasons(
     if _waits_for_all(quorum):
         yield f"it has just started and waits until it has seen all nodes (wait_for_all){missing_text}"
     else:
-        simple_majority = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
-        # Two nodes need both their votes. If the nodelist is unknown, two expected votes count as two
-        # nodes.
-        needs_both = (
-            simple_majority and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
-        )
+        needs_both = _needs_both(quorum, running)
         why = ", as there is neither two_node nor a quorum device" if needs_both else ""
         yield f"it has {quorum.total} of {quorum.expected} votes and needs {quorum.quorum}{why}{missing_text}"
     if "Qdevice" not in quorum.flags:

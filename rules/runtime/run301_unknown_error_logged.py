@@ -5,8 +5,8 @@ Pasted text has lines that look like trouble and that hadoctor does not know, an
 ## Why
 
 Such a text cannot be called normal. A line looks like trouble if its level is warning or above, or if it has a word of
-failure, whichever program wrote it. The finding quotes the earliest of the most severe lines, or the first specific
-error of a resource's agent. That line need not be the cause, so the report also shows the others.
+failure, whichever program wrote it. The report lists such lines in the order of the text. The finding only quotes one
+if it comes from a resource's agent, comes just before a known failure, or names a known fault.
 There is a fix only if the line itself says what is wrong, such as a full disk.
 
 ## When to ignore it
@@ -33,6 +33,7 @@ If the cluster works. Many warnings, and some errors, are harmless.
 * the log levels of corosync, Pacemaker, sbd and the resource agents
 """
 
+from hadoctor.defect import UnexplainedLines
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.complaints import (
     UNKNOWN_AGENT_ERROR,
@@ -101,6 +102,10 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
             effects |= later.shows & DAEMON_DOWN
     author = f"the agent of '{resource}' logged" if resource else "this looks like trouble"
     advice = advice_for_service_error(text, "", lead.values.get(NODE_PLACEHOLDER, ""))
+    if not (resource or advice or effects):
+        message = "some lines look like trouble, but show no known problem"
+        yield Finding(message, evidence(origin_of(lead)), data=UnexplainedLines(lead.line))
+        return
     yield Finding(
         f"{author}: {text}",
         at=evidence(origin_of(lead)),

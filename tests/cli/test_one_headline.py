@@ -238,7 +238,7 @@ def test_a_tool_may_say_why_a_monitor_found_nothing(cli, output, is_headline):
 @pytest.mark.parametrize(
     ("text", "code", "expected"),
     [
-        ("tool: the licence server is unreachable", 1, "looks like trouble: tool: the licence"),
+        ("tool: the licence server is unreachable", 1, "> tool: the licence"),
         ("modprobe: ERROR: could not insert 'drbd': Key was rejected by service", 1, "Secure Boot"),
         ("r0.res:4: Parse error: 'an option keyword' expected,\n but got 'quorum'", 1, "DRBD 9"),
         ("# drbdadm up r0\nNo valid meta data found", 1, "DRBD finds no metadata"),
@@ -256,7 +256,8 @@ def test_an_error_message_alone_is_not_refused(cli, text, code, expected):
 def test_a_command_that_failed_follows_the_error_that_it_printed(cli):
     lines = "volume 'pool/disk' already exists", "ERROR: command 'zfs send' failed: got signal 13"
     Path("post.txt").write_text("".join(f"2026-04-29 22:30:21 {line}\n" for line in lines))
-    assert f"looks like trouble: {lines[0]}" in first_cause(cli, "post.txt")
+    out = cli("diagnose post.txt").out
+    assert out.index("no known problem") < out.index(lines[0]) < out.index("command 'zfs send'")
 
 
 @pytest.mark.parametrize(("parameter", "code"), [("addr", "RES002"), ("ip", "RUN301")])

@@ -46,11 +46,11 @@ def run(cli, command, text):
     return cli(f"{command} log.txt")
 
 
-def test_the_earliest_of_the_most_severe_lines_comes_first(cli):
+def test_unexplained_lines_keep_their_order(cli):
     warning = "Feb 11 08:00:00 a shop[3]: WARNING: the queue is long\n"
     later = "Feb 11 08:00:09 a sshd[3]: error: kex_exchange_identification\n"
     ran = run(cli, "diagnose -v", START + warning + UNKNOWN + later)
-    assert "this looks like trouble: The frobnicator has melted" in ran.out
+    assert ran.out.index("the queue is long") < ran.out.index("The frobnicator has melted")
     assert ran.out.index("kex_exchange") > ran.out.index("the queue is long")
 
 

@@ -188,6 +188,8 @@ class _MaskedText:
         """Whether the current line is in a here-document for crm's standard input."""
         self.heredoc_is_quoted = False
         """Whether the marker of that here-document is quoted."""
+        self.in_other_output = False
+        """Whether the current line is the output of a command that was typed outside `configure`."""
         self.on_command_line = False
         """Whether the current statement is on the command line of a POSIX shell."""
         self.shell_lines: list[tuple[int, bool]] = []
@@ -221,13 +223,15 @@ class _MaskedText:
             return _blank_out(line)
         match = None if self.in_heredoc else re.match(_CRM_LINE, line)
         if match is None:
-            return self._mask_plain_line(line)
+            self.in_other_output &= bool(line.strip())
+            return _blank_out(line) if self.in_other_output else self._mask_plain_line(line)
+        self.in_other_output = _is_outside_configure(match)
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
         if heredoc := _HEREDOC_START.search(line):
             self.in_heredoc, self.heredoc_is_quoted = True, bool(heredoc[1])
         # The group `crm` is a prompt of the crm shell, and `configure` is the command `crm configure`. A
         # line with neither runs another crm command.
-        if heredoc or (match["crm"] is None and match["configure"] is None):
+        if heredoc or self.in_other_output or (match["crm"] is None and match["configure"] is None):
             return _blank_out(line)
         self.on_command_line = match["crm"] is None
         return _blank_out(line[: match.end()]) + self._statement(line[match.end() :])
@@ -262,6 +266,14 @@ class _MaskedText:
         if not word or word in COMMANDS or word == "#":
             return before + _blank_out(text)
         return before + text
+
+
+def _is_outside_configure(start: re.Match[str]) -> bool:
+    """Returns whether a line has the prompt of another level than `configure`, and does not name that level
+    either. `start` is the match of `_CRM_LINE`."""
+    if start["crm"] is None or re.search(r"conf|cfg", start[0].partition(")")[2]):
+        return False
+    return not _CONFIGURE_ALONE.match(start.string[start.end() :].rstrip())
 
 
 def _is_prose(line: str) -> bool:

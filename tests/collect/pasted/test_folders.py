@@ -36,5 +36,9 @@ def test_a_paste_gives_its_causes(expected, tmp_path, capsys, monkeypatch):
     assert "bundle" not in text or "bundle" in "".join(Path(one).read_text() for one in files)
     for line in others:
         word, _, phrase = line.partition(" ")
+        if word == "detail":
+            # Next to a named cause, the short report quotes no lines.
+            assert (phrase in json.dumps(report["quoted"]), phrase in text) == (True, False), line
+            continue
         assert (phrase in text) == {"has": True, "quoted": True, "not": False}[word], (line, text)
         assert word != "quoted" or phrase not in claims, (line, text)
