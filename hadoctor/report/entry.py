@@ -54,7 +54,7 @@ def full_entry_lines(
             *(("seen", text) for text in cited_outputs(entry.reported)),
             ("why", finding.why),
             *(labelled_alternatives(fix) if fix else ()),
-            ("also", format_covered(entry.covered)),
+            ("also", format_covered(entry.covered, finding)),
             ("also in", format_repeats([entry], MAX_LINES)),
         ):
             if text:
@@ -93,17 +93,18 @@ def ignored_value_lines(findings: Iterable[Reported]) -> Iterator[list[Piece]]:
         yield [*_heading(reported, ()), ("plain", "; it has no effect")]
 
 
-def format_covered(covered: Iterable[Reported]) -> str:
-    """Names the findings that another finding covers, as in `fencing is disabled (FEN001, line 1)`. The
+def format_covered(covered: Iterable[Reported], cover: Finding) -> str:
+    """Names the findings that `cover` stands for, as in `fencing is disabled (FEN001, line 1)`. The
     first clause of a rule's first message stands for all its findings."""
     by_code: dict[str, list[Finding]] = {}
     for reported in covered:
         by_code.setdefault(reported.code, []).append(reported.finding)
     phrases = []
     for code, findings in by_code.items():
-        clause = printable(re.split(r"; |, so ", findings[0].message)[0])
+        message = findings[0].message
+        clause = "the same" if message == cover.message else re.split(r"; |, so ", message)[0]
         lines = line_numbers(finding.at.line for finding in findings)
-        phrases.append(f"{clause} ({code}, {lines})")
+        phrases.append(f"{printable(clause)} ({code}, {lines})")
     return "; ".join(phrases)
 
 

@@ -59,7 +59,8 @@ class ListRow(NamedTuple):
         if not short and self.others:
             more += f": {line_numbers(entry.reported.finding.at.line for entry in self.others)}"
         covered = [reported for entry in (self.first, *self.others) for reported in entry.covered]
-        parts = [more, f"also: {format_covered(covered)}" if covered and not short else ""]
+        also = "" if short else format_covered(covered, self.finding)
+        parts = [more, also and f"also: {also}"]
         entries = self.first, *self.others
         if paths := {
             repeat.finding.at.source.name for entry in entries for repeat in entry.repeats

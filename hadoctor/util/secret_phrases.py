@@ -41,7 +41,7 @@ _NO_VALUE = (
     rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://|(?:/[a-z][\w.-]*){2}"
     % "|".join(_ORDINARY_WORDS).encode()
 )
-_GOES_ON = rb"(?i)(?:\s\S+){3}|[:,;] |\s\(?(?:%s|[a-z]+(?:ed|ing|able)|\w+=\w+)\b" % (
+_GOES_ON = rb"(?i)(?:\s[a-z]+){3}|[:,;] |\s\(?(?:%s|[a-z]+(?:ed|ing|able)|\w+=\w+)\b" % (
     "|".join(_ORDINARY_WORDS).encode()
 )
 """Matches a sign that the words after a value are a sentence, and not the rest of a password with blanks."""

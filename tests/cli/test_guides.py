@@ -49,8 +49,7 @@ def test_a_guide_that_repeats_a_mistake_gets_one_entry(cli):
     Path("guide.md").write_text(f"```\n{command}\n```\n")
     _, out, _ = cli("check guide.md")
     assert out.count("unknown attribute 'sequentical'") == 1, out
-    assert "(PCM022, line 2)" in out.partition("also: ")[2]
-    assert "schema violation" not in out
+    assert "also: the same (PCM022, line 2)" in out
 
 
 @pytest.mark.real

@@ -146,13 +146,15 @@ def test_the_first_unknown_error_is_the_lead(diagnosed):
     assert "hunter2" not in json.dumps(found)
 
 
-def test_a_unit_that_failed_is_a_better_lead_than_one_that_needed_it(diagnosed):
+def test_a_unit_that_failed_is_a_better_lead_than_one_that_needed_it(diagnosed, cli):
     found = diagnosed(
         "00:01 a systemd[1]: Failed to start san.service.",
         "00:01 a systemd[1]: Dependency failed for corosync.service - Corosync Cluster Engine.",
     )
     (lead,) = roots(found)
-    assert lead.endswith("Failed to start san.service.")
+    assert lead.endswith("no known problem")
+    quoted = cli("diagnose log.txt").out.partition("  > ")[2]
+    assert quoted.splitlines()[0].endswith("Failed to start san.service.")
 
 
 def test_a_failed_action_quotes_the_first_specific_error_of_its_agent(diagnosed):

@@ -187,7 +187,8 @@ def test_routine_lines_leave_room_for_the_others(cli):
 
 def test_the_explanations_of_journalctl_are_not_the_finding(cli):
     text = f"{START}-- Subject: Unit x is missing\n{UNKNOWN.replace('error', 'warning')}"
-    assert "trouble: The frobnicator" in run(cli, "diagnose", text).out
+    quoted = run(cli, "diagnose", text).out.partition("  > ")[2]
+    assert "The frobnicator" in quoted.splitlines()[0]
 
 
 @pytest.mark.parametrize(

@@ -132,7 +132,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
         *(("Seen", text) for text in seen),
         ("Why", finding.why),
         ("Fix", prose(finding.fix.title) if finding.fix else ""),
-        ("Also", entry.format_covered(cause.shown.covered)),
+        ("Also", entry.format_covered(cause.shown.covered, cause.shown.reported.finding)),
     )
     follows = (
         join(_label(other), f"{_node_suffix(other)}: {other.finding.message}")
