@@ -187,8 +187,8 @@ def test_routine_lines_leave_room_for_the_others(cli):
 
 def test_the_explanations_of_journalctl_are_not_the_finding(cli):
     text = f"{START}-- Subject: Unit x is missing\n{UNKNOWN.replace('error', 'warning')}"
-    quoted = run(cli, "diagnose", text).out.partition("  > ")[2]
-    assert "The frobnicator" in quoted.splitlines()[0]
+    finding, _, quoted = run(cli, "diagnose", text).out.partition("  > ")
+    assert ("Subject" in finding, "The frobnicator" in quoted) == (False, True)
 
 
 @pytest.mark.parametrize(

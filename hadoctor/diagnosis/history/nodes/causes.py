@@ -57,7 +57,7 @@ def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
     if not split:
         return None
     signs = suspects.overload_steps(case.events, node, split.onset, case.log_end)
-    signs = [sign for sign in signs if sign.kind != "retransmits"]
+    signs = [sign for sign in signs if sign.kind not in ("retransmits", "paused")]
     stuck = case.events.first("kernel-stalled", on=node, since=split.onset, until=case.log_end)
     advice = [f"check the hypervisor, the memory and the storage of {node} at that time"]
     if paused := find_pause(case.events, node, split):
@@ -155,6 +155,9 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         load = suspects.overload_steps(index, node, split.onset, noticed)
         steps += load
         text += ", after packet loss" if any(step.kind == "retransmits" for step in load) else ""
+        if any(step.kind == "paused" for step in load):
+            advice.insert(0, f"check the load of {node}, whose corosync was not scheduled")
+            unknown = ["whether the overload or the network cut it off"]
     logs_wanted_from = (
         tuple(filter(index.is_real_name, without_logs))
         if without_logs == peers and not suspect

@@ -16,7 +16,7 @@ from hadoctor.diagnosis.history.nodes.splits import (
     SAME_CHANGE_WINDOW,
     stated_seconds,
 )
-from hadoctor.diagnosis.history.nodes.suspects import find_network_suspect
+from hadoctor.diagnosis.history.nodes.suspects import OVERLOAD_WINDOW, find_network_suspect
 from hadoctor.diagnosis.history.phrases import format_duration
 from hadoctor.facts.logs.incidents import Incident, Trigger
 from hadoctor.phrase import listed
@@ -38,11 +38,17 @@ def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incid
     # not after that end for the last period that began before it.
     ends = list(accumulate((end for _, end in periods), max))
     absent_since = {node: loss.start for loss in losses for node in loss.absent}
+    told_pauses = [step for loss in losses for step in loss.steps if step.kind == "paused"]
     groups: list[list[NodeEvent]] = []
     for sign in index.find(*_NEAR_MISS_KINDS):
         # The links of a node that has not rejoined belong to its loss, however late they go down.
         link_ends = (sign.node, *index.node_names(sign.get("id"))) if sign.kind == "link" else ()
         if any(absent_since.get(node, INF) <= sign.time for node in link_ends):
+            continue
+        if sign.kind == "paused" and any(
+            step.node == sign.node and abs(step.time - sign.time) <= OVERLOAD_WINDOW
+            for step in told_pauses
+        ):
             continue
         at = bisect_right(periods, (sign.time, INF))
         if (at and sign.time <= ends[at - 1]) or _is_routine(index, sign):

@@ -69,7 +69,7 @@ def find_network_suspect(
 
 def overload_steps(index: EventIndex, node: str, onset: float, until: float) -> list[Step]:
     """Returns the signs of overload on a node, or of a lossy network: the first one of each kind."""
-    kinds = ("kernel-stalled", "task-hung", "oom-kill", "pve-task", "retransmits")
+    kinds = ("kernel-stalled", "task-hung", "oom-kill", "pve-task", "retransmits", "paused")
     by_kind: dict[str, Step] = {}
     for event in index.find(*kinds, on=node, since=onset - OVERLOAD_WINDOW, until=until):
         if text := _describe_overload(event):
@@ -109,6 +109,8 @@ def _firewall_advice(node: str) -> str:
 
 def _describe_overload(event: NodeEvent) -> str:
     """Returns a description of a sign of overload, or an empty string if the event is not one."""
+    if event.kind == "paused":
+        return "corosync logged that it was not scheduled"
     if event.kind == "pve-task":
         return "began a backup" if event.get("task") == "vzdump" else ""
     time = format_duration(float(event.get("seconds") or 0))
