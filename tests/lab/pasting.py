@@ -14,6 +14,7 @@ from tempfile import TemporaryDirectory
 
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
+from hadoctor.defect import UnexplainedLines
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.finding import Reported
 
@@ -105,9 +106,14 @@ current = Paste("", 0, is_checked=False)
 
 def wrong(fault: str, text: str, confirmed: Collection[str]) -> list[str]:
     named = (one for one in causes(text) if one.code == BEST_LEAD or causal_role(one).causes)
-    messages = (one.finding.message for one in named if group(one.code) not in confirmed)
+    messages = (_claim(one) for one in named if group(one.code) not in confirmed)
     true = (*CUT_OFF, *RIGHT.get(fault, ()))
     return [one for one in messages if not any(words in one for words in true)]
+
+
+def _claim(reported: Reported) -> str:
+    data = reported.finding.data
+    return data.gravest if isinstance(data, UnexplainedLines) else reported.finding.message
 
 
 def causes(text: str) -> list[Reported]:
