@@ -70,6 +70,7 @@ def test_levels_bans_and_plugs_count(crm, answers, state):
         (A + " params rule #uname eq n2 ip=x", NO_TEST),
         (A + " meta target-role=Stopped", FAILED),
         (A + " privlvl=user", FAILED),
+        (SHARED + " plug=9", FAILED),
     ],
 )
 def test_these_devices_are_not_asked(crm, state):

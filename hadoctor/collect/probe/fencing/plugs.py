@@ -50,6 +50,15 @@ def plugs_of(device: FenceDevice, node: str) -> list[str] | Unknown:
     return next(iter(fixed), mapped).split(",")
 
 
+def _why_wrong_plug(device: FenceDevice, node: str) -> str:
+    """A fixed plug wins over the host map, so "on" may be the answer about another machine."""
+    mapped = device.host_map.ports.get(node.lower())
+    used = plugs_of(device, node)
+    if not mapped or isinstance(used, Unknown) or used in ([""], mapped.split(",")):
+        return ""
+    return f"it would switch its fixed plug '{','.join(used)}', but its host map says '{mapped}'"
+
+
 class PlugSurvey:
     """One test of all devices. `fencers` has the examined nodes, and `ask` makes a call on one of them."""
 
@@ -90,6 +99,8 @@ class PlugSurvey:
             state, why = PlugState.FAILED, "it has failed in the cluster, so it was not asked"
         elif isinstance(questions, Unknown):
             state, why = PlugState.NO_TEST, questions.why
+        elif why := _why_wrong_plug(device, node):
+            state = PlugState.FAILED
         elif askers:
             for asker in askers[:MAX_ASKERS]:
                 yield PlugAnswer(node, device.id, asker, *self._ask_all(asker, questions))
@@ -143,7 +154,10 @@ class PlugSurvey:
             if state is PlugState.FAILED:
                 self._ended_devices.add(question.device)
             if state is PlugState.OFF:
-                return state, f"the plug '{question.plug or question.node}' is off"
+                why = f"the plug '{question.plug or question.node}' is off"
+                if "missing_as_off" in dict(question.pairs):
+                    why += ", or missing (missing_as_off)"
+                return state, why
             if state is not PlugState.ON:
                 return state, why
         return PlugState.ON, ""
