@@ -100,7 +100,7 @@ def print_ending(
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
-    if exit_code and (outcome.results or outcome.failed or outcome.missed):
+    if exit_code and (outcome.failed or not outcome.why_no_changes):
         dialogue.say(
             f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
         )
@@ -143,7 +143,7 @@ def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
 
     def name(title: str, node: str) -> str:
         needs_node = node and dialogue.names_nodes and not title.endswith(f" on {node}")
-        return f"{title} on {node}" if needs_node else title
+        return f"{title} (on {node})" if needs_node else title
 
     for result in outcome.results:
         title = name(result.job.title, result.job.node)

@@ -53,7 +53,7 @@ def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
                     if host.kind in (ConnectionFailure.OFF, ConnectionFailure.HANGS)
                     else host.why
                 )
-                hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
+                hint = f"fix {cause.finding.code} first: the same fault may keep ssh out too"
                 return host._replace(why=why, hint=hint)
         return host
 

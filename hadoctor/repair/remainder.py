@@ -94,9 +94,9 @@ def final_report(
         return FinalReport.SHORT
     if outcome.results:
         return FinalReport.SHORT if _has_problem(diagnosis) else FinalReport.SERVICES
-    # Without a next step, the user needs the advice of the whole diagnosis.
+    # Without a next step on this node, the user needs the advice of the whole diagnosis.
     plan = outcome.last_plan
-    if not (plan.jobs or remainder.to_follow or plan.nodes_with_share or has_choices):
+    if not (plan.jobs or remainder.to_follow or has_choices):
         return FinalReport.FULL
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
 

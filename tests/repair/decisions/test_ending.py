@@ -364,9 +364,9 @@ def test_the_last_lines_have_the_fate_of_each_change(diagnose):
     ending = diagnose(cluster, "--all --fix", "y\n").stdout.rpartition("\n\n")[2].splitlines()
     assert len(ending) < 12
     for start in (
-        "done, but only until a reboot: a on n1",
-        "failed: b on n1",
-        "not tried: c on n1",
+        "done, but only until a reboot: a (on n1)",
+        "failed: b (on n1)",
+        "not tried: c (on n1)",
         "undo: ",
         "next: hadoctor diagnose --all",
         "exit code 5: ",
