@@ -86,6 +86,10 @@ def print_ending(
     _print_changes(outcome, diagnosis, dialogue)
     _print_remainder(remainder, dialogue)
     print_left_out(outcome, dialogue)
+    if exit_code and (outcome.failed or not outcome.why_no_changes):
+        dialogue.say(
+            f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
+        )
     if lost := remainder.to_confirm:
         dialogue.say(
             f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
@@ -100,10 +104,6 @@ def print_ending(
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
-    if exit_code and (outcome.failed or not outcome.why_no_changes):
-        dialogue.say(
-            f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
-        )
     _print_verdict(outcome, diagnosis, dialogue)
 
 
