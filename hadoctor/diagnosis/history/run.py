@@ -9,6 +9,7 @@ from hadoctor.diagnosis.history.merged_events import merge_events
 from hadoctor.diagnosis.history.node_names import with_cluster_names
 from hadoctor.diagnosis.history.nodes.event_index import EventIndex
 from hadoctor.diagnosis.history.nodes.losses import find_losses, incidents_without_loss
+from hadoctor.diagnosis.history.nodes.pauses import with_all_pauses
 from hadoctor.diagnosis.history.resources.advice import Adviser
 from hadoctor.diagnosis.history.resources.chains import build_chains
 from hadoctor.diagnosis.history.resources.change_index import ChangeIndex
@@ -80,4 +81,5 @@ def _find_incidents(logs: Sequence[NodeLog], complete: bool) -> list[Incident]:
         formatter.to_incident,
         build_chains(node_losses, resource_operations, scheduler_plans, changes, devices),
     )
-    return [*filter(None, incidents), *incidents_without_loss(index, node_losses)]
+    found = [*filter(None, incidents), *incidents_without_loss(index, node_losses)]
+    return with_all_pauses(index, found)

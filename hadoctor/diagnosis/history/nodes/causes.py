@@ -156,7 +156,7 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         steps += load
         text += ", after packet loss" if any(step.kind == "retransmits" for step in load) else ""
         if any(step.kind == "paused" for step in load):
-            advice.insert(0, f"check the load of {node}, whose corosync was not scheduled")
+            advice.insert(0, suspects.pause_advice(node))
             unknown = ["whether the overload or the network cut it off"]
     logs_wanted_from = (
         tuple(filter(index.is_real_name, without_logs))

@@ -16,7 +16,11 @@ from hadoctor.diagnosis.history.nodes.splits import (
     SAME_CHANGE_WINDOW,
     stated_seconds,
 )
-from hadoctor.diagnosis.history.nodes.suspects import OVERLOAD_WINDOW, find_network_suspect
+from hadoctor.diagnosis.history.nodes.suspects import (
+    OVERLOAD_WINDOW,
+    find_network_suspect,
+    pause_advice,
+)
 from hadoctor.diagnosis.history.phrases import format_duration
 from hadoctor.facts.logs.incidents import Incident, Trigger
 from hadoctor.phrase import listed
@@ -56,7 +60,7 @@ def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incid
         if not groups or sign.time - groups[-1][-1].time > NEAR_MISS_GAP:
             groups.append([])
         groups[-1].append(sign)
-    return (_near_miss_incident(index, group) for group in groups)
+    return (near_miss_incident(index, group) for group in groups)
 
 
 def _is_routine(index: EventIndex, sign: NodeEvent) -> bool:
@@ -75,7 +79,7 @@ def _is_routine(index: EventIndex, sign: NodeEvent) -> bool:
     return sign.kind == "link" and any(sign.get("id") in ring.get("left").split() for ring in rings)
 
 
-def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incident:
+def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incident:
     """Returns the incident for the signs of one near miss."""
     main_sign = min(signs, key=lambda sign: _NEAR_MISS_KINDS.index(sign.kind))
     start, end = main_sign.time - stated_seconds(main_sign), signs[-1].time
@@ -132,10 +136,11 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
         unknown = "whether this was the cause: only the timing links it to the loss"
         steps += suspect.steps
+    all_advice = [advice]
     if not paused and (other := next((sign for sign in signs if sign.kind == "paused"), None)):
         length = format_duration(stated_seconds(other))
         text += f", and corosync on {other.node} stood still for {length} at another moment"
-        advice = f"check the load of {other.node}; then {advice}"
+        all_advice.insert(0, pause_advice(other.node))
         steps.append(other.step(f"corosync had stood still for {length}"))
     ups = index.find("link-up", on=main_sign.node, since=end, until=end + NEAR_MISS_GAP)
     if up := next((event for event in ups if event.get("link") == main_sign.get("link")), None):
@@ -165,5 +170,5 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         max(end, steps[-1].time),
         tuple(steps),
         open_questions=(unknown,),
-        advice=(advice,),
+        advice=tuple(all_advice),
     )

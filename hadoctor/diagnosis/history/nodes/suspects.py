@@ -77,6 +77,11 @@ def overload_steps(index: EventIndex, node: str, onset: float, until: float) -> 
     return list(by_kind.values())
 
 
+def pause_advice(node: str) -> str:
+    """Returns the advice on a pause of corosync that is not known to be the cause."""
+    return f"check the load of {node}, whose corosync was not scheduled"
+
+
 def _command_suspect(command: SudoCommand, advice: str) -> NetworkSuspect:
     text = f"{command.user} ran '{command.text}' on {command.node}"
     return NetworkSuspect(command.node, text, (command.step(),), advice)
