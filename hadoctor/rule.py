@@ -156,6 +156,8 @@ class Trait(Flag):
     """A misspelt key. Unless it is fixed first, another fix adds the key that seems to be missing."""
     WRONG_BUT_IGNORED = auto()
     """Its info findings are wrong values without effect. Their author relies on them, so they get a line."""
+    REPEATED_VALUE = auto()
+    """Its first note may have the same value as its place, although the two must differ."""
 
 
 class Rule(NamedTuple):

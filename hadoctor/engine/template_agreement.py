@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
 from hadoctor.engine.registry import has_trait
+from hadoctor.engine.repeated_variables import about_repeated_variable
 from hadoctor.engine.results import Skipped
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
@@ -82,10 +83,8 @@ class Agreement:
         by_key: dict[object, dict[int, Reported]] = {}
         for number, reading in enumerate(self._template.readings):
             for reported in per_reading[number]:
-                if self._is_independent(reported, reading):
-                    named = reported._replace(
-                        finding=_restore_placeholders(reported.finding, reading)
-                    )
+                if independent := self._independent_finding(reported, reading):
+                    named = reported._replace(finding=_restore_placeholders(independent, reading))
                     key = (
                         reported.code,
                         reported.severity,
@@ -133,6 +132,14 @@ class Agreement:
             if place is None or included.overlaps(place.start, place.start)
         }
         return len(reporting) > 1 and needed <= reporting
+
+    def _independent_finding(self, reported: Reported, reading: Reading) -> Finding | None:
+        """Returns the finding if it holds for any values of the placeholders."""
+        if self._is_independent(reported, reading):
+            return reported.finding
+        if has_trait(reported, Trait.REPEATED_VALUE):
+            return about_repeated_variable(reported.finding, reading)
+        return None
 
     def _is_independent(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a finding is independent of the placeholders."""

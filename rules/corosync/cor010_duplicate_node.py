@@ -60,10 +60,15 @@ from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("COR010", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "COR010",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.REPEATED_VALUE,
+)
 def duplicate_node(corosync: Corosync, corrections: NodelistCorrections) -> Findings:
     first_use: dict[tuple[str, str], tuple[NodelistNode, Entry]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):

@@ -56,7 +56,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.line_faults import NOTES_MAX, repetition_notes
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.phrase import REJECTED, listed
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.source import Span
 
 MAX_KNET_NODEID = 65535
@@ -68,6 +68,7 @@ MAX_KNET_NODEID = 65535
     causes=Condition.STALE_SETTINGS,
     explains=Condition.NODE_UNKNOWN | Condition.NODE_NOT_IN_CIB,
     depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.REPEATED_VALUE,
 )
 def bad_nodeid(corosync: Corosync) -> Findings:
     taken = {_effective_nodeid(corosync, node) for node in corosync.nodes}
