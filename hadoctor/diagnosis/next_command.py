@@ -22,7 +22,7 @@ from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.engine import Cause
-from hadoctor.facts.invariants import Breach
+from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.action_failures import FailedOn, headline_of
 from hadoctor.facts.node.cluster import is_real_name

@@ -10,7 +10,8 @@ from hadoctor.diagnosis.examined_nodes import message_with_code
 from hadoctor.engine import Unmet
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.invariants import Breach, check_resources
+from hadoctor.facts.breaches.breach import Breach
+from hadoctor.facts.breaches.resources import check_resources
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.running_services import RunningServices

@@ -9,8 +9,9 @@ from hadoctor.engine.registry import RuleSelection, rule_files, rule_of
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
+from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.groups import Group
-from hadoctor.facts.invariants import Breach, Health
+from hadoctor.facts.invariants import Health
 from hadoctor.facts.invariants_across_nodes import with_cross_node_observations
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import NODE, PEERS

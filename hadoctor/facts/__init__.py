@@ -13,8 +13,8 @@ all rules that need it.
 * `reasons` has the scheduler's answers on stopped resources. `down_explainer` words them, `waits` finds
   what a resource waits for, and `wanted_state` says where it should run. `simulation` has what the
   scheduler does with a configuration.
-* `invariants` says whether a cluster is healthy, and `invariants_across_nodes` adds what only a comparison
-  shows.
+* `invariants` says whether a cluster is healthy, with the checks in `breaches`. `invariants_across_nodes`
+  adds what only a comparison shows.
 * `logs` reads logs.
 * `serialize` and `wire` convert facts and messages to JSON and back, with `stored_names` and
   `stored_unknown`."""

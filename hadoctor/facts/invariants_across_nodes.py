@@ -6,14 +6,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hadoctor.facts import Missing
-from hadoctor.facts.invariants import (
-    OTHER_PARTITION,
-    Health,
-    Invariant,
-    Observation,
-    Status,
-    known_or_none,
-)
+from hadoctor.facts.breaches.breach import known_or_none
+from hadoctor.facts.breaches.membership import OTHER_PARTITION
+from hadoctor.facts.invariants import Health, Invariant, Observation, Status
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.requests import Requests, combined_requests

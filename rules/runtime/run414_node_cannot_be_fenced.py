@@ -47,7 +47,8 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * Pacemaker Explained, "Fencing"; stonith_admin(8)
 """
 
-from hadoctor.facts.invariants import Breach, Health, Invariant
+from hadoctor.facts.breaches.breach import Breach
+from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.facts.node.fencing import FENCE_TEST
 from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

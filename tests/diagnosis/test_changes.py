@@ -9,7 +9,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.engine import Cause
-from hadoctor.facts.invariants import Breach
+from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.node.changes import (
     Change,
     Changes,

@@ -28,7 +28,7 @@ from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR
 from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
-from hadoctor.facts.invariants import Breach
+from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.node.changes import (
     Change,
     Changes,

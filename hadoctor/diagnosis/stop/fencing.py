@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.fence_verdicts import NOT_PROVEN, FenceVerdict, fence_verdicts
-from hadoctor.facts.invariants import Breach, Health, Invariant
+from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.facts.node.plugs import PlugState
 from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.fencing.status_input import status_input
 from hadoctor.facts import Unknown
+from hadoctor.facts.breaches.resources import failed_resources
 from hadoctor.facts.fence_verdicts import fence_targets
-from hadoctor.facts.invariants import failed_resources
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.plugs import PlugAnswer, PlugState

@@ -1,0 +1,1 @@
+"""Finds what breaks the invariants on one node. `hadoctor.facts.invariants` runs these checks."""
