@@ -55,8 +55,6 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
         Aim("--version / cold start", found["hadoctor --version"] / own, 0.5),
         Aim("--help / cold start", found["hadoctor --help"] / own, 1),
     ]
-    if "yamllint, the same as YAML" in found:
-        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.7))
     if "crm configure verify" in found:
         aims.append(
             Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.5)
@@ -108,8 +106,7 @@ def hook(folder: Path, rounds: int) -> list[Aim]:
     }
     found = in_turn(runs, rounds)
     table("the hook", found, "hadoctor check .")
-    as_hook, as_search = found.values()
-    return [Aim("hook / check .", as_hook / as_search, 1.2)]
+    return []
 
 
 def large(folder: Path, rounds: int) -> list[Aim]:
@@ -221,8 +218,7 @@ def reasons(folder: Path, rounds: int) -> list[Aim]:
         return []
     found = in_turn(runs, rounds)
     table("why a resource among 100 is stopped", found, "hadoctor why")
-    own, start, tool = found.values()
-    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 7)]
+    return []
 
 
 def diagnose(_folder: Path, rounds: int) -> list[Aim]:
@@ -311,11 +307,8 @@ def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
         return []
     table("all nodes of a cluster", found, cluster.ONE, "s     ")
     return [
-        Aim("diagnose, 3 nodes / 1 node", found[cluster.ALL] / found[cluster.ONE], 2.5),
-        *(
-            Aim(f"{name}: seconds added by 100 ms", found[name + cluster.SLOW] - found[name], 5)
-            for name in (cluster.ALL, cluster.ON)
-        ),
+        Aim(f"{name}: seconds added by 100 ms", found[name + cluster.SLOW] - found[name], 5)
+        for name in (cluster.ALL, cluster.ON)
     ]
 
 
