@@ -1,7 +1,10 @@
 """Input texts and positions in them.
 
 Corosync reads its file as bytes, so offsets are byte offsets. A source is decoded as Latin-1 for parsing
-(one character per byte, never fails) and as UTF-8 only for display."""
+(one character per byte, never fails) and as UTF-8 only for display.
+
+Columns for people count characters.
+"""
 
 from __future__ import annotations
 

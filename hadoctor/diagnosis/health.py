@@ -1,4 +1,8 @@
-"""Decides whether a cluster is healthy. Every format prints this verdict, and decides nothing itself."""
+"""Decides whether a cluster is healthy. Every format prints this verdict, and decides nothing itself.
+
+A service on a node that was not asked is named, but does not count against the verdict: otherwise no run
+without ssh could ever be OK.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,8 @@
 of a cluster.
 
 An incident whose node or resource is still down becomes part of the finding that shows this. Any other
-one is mentioned in a single line."""
+one is mentioned in a single line. So rule codes, exit codes and repairs do not depend on the logs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Compares the pasted lists of members, which no rule about one node can do."""
+"""Compares the pasted lists of members, which no rule about one node can do.
+
+Without prompts, a node that is listed again begins another list, unless its ID differs. The last list that
+has a node counts for it.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,10 @@
 """Ranks findings and causes by their urgency.
 
 Current problems come before future risks, oversights before deliberate choices, errors before
-warnings, and then lower layers before higher ones."""
+warnings, and then lower layers before higher ones.
+
+A finding `by_exclusion` ranks below a measured defect of the same nodes.
+"""
 
 from __future__ import annotations
 

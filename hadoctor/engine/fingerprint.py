@@ -1,6 +1,8 @@
 """Identifies a finding without its line, file name or wording, so that a later run recognises it.
 
-Baselines store these values: a change here brings back the findings that users have accepted."""
+Baselines store these values: a change here brings back the findings that users have accepted.
+That is why this module keeps a pattern of its own for passwords.
+"""
 
 from __future__ import annotations
 

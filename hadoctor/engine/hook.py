@@ -1,4 +1,10 @@
-"""Decides which findings count, which means that they affect the exit code of a check or of the hook."""
+"""Decides which findings count, which means that they affect the exit code of a check or of the hook.
+
+The hook decides by the kind of finding. Severity says how much is at stake, not whether it was meant:
+fencing that is off is an error, but advice, and a misspelt parameter is a warning, but a mistake. A false
+stop is worse than a miss, so a mistake that other text could cure is advice. A plain `check` still decides
+by the kind of file, so that pipelines keep passing.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,15 @@
 """Decides whether a mistake in a script, playbook, template or document holds although the text may be only a
-part of a configuration. Other files, other branches or the existing cluster may provide the rest."""
+part of a configuration. Other files, other branches or the existing cluster may provide the rest.
+
+A mistake is only advice if:
+
+* another file may provide what is missing. An unknown name is still a mistake if it misspells a name that
+  this or another script defines, or if the script or playbook sets up the whole cluster.
+* the conflicting commands are alternatives: branches of one condition, plays for different hosts, or
+  separate commands of a guide. So is a command whose ID another command defines too.
+* a guide shortens the command, or has a sample value.
+* another release accepts the text, and there is no `--target`.
+"""
 
 from __future__ import annotations
 

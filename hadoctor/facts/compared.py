@@ -4,7 +4,11 @@ itself is in `hadoctor.diagnosis.compare`.
 Facts and their parts are records (named tuples). Every field is compared unless the record says otherwise
 with `@compared`. None and Unknown are not compared, and neither are floats, which are measurements. A
 record without `@compared` is named after its class, and its integers are left out, as most of them are
-counters."""
+counters.
+
+`@ignored_when_comparing_snapshots` leaves a whole fact out. `tests/lab/test_differences.py` fails if a fact
+differs between two healthy nodes or two runs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Combines all corosync.conf files of a run into one fact, for the rules that compare clusters."""
+"""Combines all corosync.conf files of a run into one fact, for the rules that compare clusters.
+
+Files are assigned to clusters through dictionaries, so no pairs are compared.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The nodes of one cluster, as one fact for the rules that compare them."""
+"""The nodes of one cluster, as one fact for the rules that compare them.
+
+A comparison blames the minority. Without a majority, it blames the node that shows the defect itself, or
+else names all nodes. It ignores the outdated CIB of a stopped node.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""A corosync.conf as corosync reads it: the stored map and the effective settings."""
+"""A corosync.conf as corosync reads it: the stored map and the effective settings.
+
+A file is judged for one node. Some errors depend on which node reads the file. Outside a cluster it is
+judged for the first node that its addresses could identify. What fails only on another node is an error
+that names that node, without `blocks`.
+"""
 
 from __future__ import annotations
 

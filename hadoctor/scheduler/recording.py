@@ -2,7 +2,12 @@
 
 crm_simulate does the same, but searches the whole CIB for each action, which takes nearly all of its
 time in a large cluster. Nothing is decided here: the scheduler plans the actions, and reads the
-result. Transitions with anything unusual are left to crm_simulate."""
+result. Transitions with anything unusual are left to crm_simulate.
+
+A verdict takes this shortcut from 20 resources on, but not with remote or guest nodes, or with live
+migration. `tests/report/html/test_corpus.py` checks the shortcut. `plan --stop` takes it too, but only if
+nothing has failed, no node is fenced, and the scheduler then has nothing left to do.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,12 @@
 """Says whether the remaining nodes have quorum after others are lost or stopped.
 
-It finds the votes of the cluster in what is known, and `model.vote_counting` counts them."""
+It finds the votes of the cluster in what is known, and `model.vote_counting` counts them.
+
+After a stop, corosync.conf alone leaves quorum unknown if it depends on a quorum device,
+`last_man_standing`, or earlier members. With only a list of nodes, each has one vote, and the answer for
+one of two is unknown. Remote and guest nodes have no vote. With `no-quorum-policy=ignore`, only DLM and SBD
+without a disk still need quorum.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,11 @@
 """Parses corosync.conf into a tree with positions. Any input gives a tree and a list of problems.
 
 The grammar finds the lines and nests the sections (`grammars/corosync.lark`). This module builds the
-nodes from these lines, and reports their errors."""
+nodes from these lines, and reports their errors.
+
+Corosync reads nothing but lines, and a token for each word would be much slower. So Lark builds the tree
+from lines, and plain Python splits each line as its release does.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,10 @@
 """Finds the arguments of the unknown programs that a text quotes, as any of them may be a password.
 
 Arguments are shown only for the programs that hadoctor understands, whose secrets `secret_places`
-finds. This module also runs under Python 3.6."""
+finds. This module also runs under Python 3.6.
+
+A list of the options that take a password is never complete.
+"""
 
 from __future__ import annotations
 

@@ -10,6 +10,12 @@ members drop out. The usual causes are a bad cable, a duplex mismatch, a dead me
 `--probe`, `--all` and `--on` send 20 pings, and 70 more if one is lost. They are sent at two rates, because a firewall
 that limits the rate of pings loses more of the faster ones. That is not reported, nor is a node that answers no ping.
 
+A loss of 8 % or more is reported. The measurement can miss a loss below 10 %, or one that comes and goes. Use
+`--probe --watch` for those. Filtered or rate-limited pings are listed as not checked. A round trip above 2.5 s or a
+loss above about 85 % looks the same.
+
+knet's own counters cannot replace the measurement, because they include the times when the other node was down.
+
 ## When to ignore it
 
 If the network drops pings at random, but not corosync's packets.

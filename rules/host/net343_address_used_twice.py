@@ -11,6 +11,9 @@ and ssh may reach the wrong host. Often it is a copy of a virtual machine, or a 
 all addresses is not reported, nor is any answer in a cloud. Two answers for another node may come from two of its
 interfaces, so they are only an info finding while its link works.
 
+At most 31 floating addresses are probed on each node. A host that takes the address of a dead node looks like that
+node.
+
 ## When to ignore it
 
 If both hardware addresses belong to the node, or a router answers for it on purpose.

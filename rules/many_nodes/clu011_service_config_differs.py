@@ -16,6 +16,17 @@ That covers the files that a configuration includes, and a unit's drop-ins and e
 The finding is only information if the nodes differ in nothing but tuning, such as log levels and the sizes of
 caches. A limit that can refuse a client, such as `maxmemory`, is not tuning.
 
+A request that has passed does not settle a difference, because other clients may ask for other things. hadoctor
+cannot tell which node is right, and skips the settings that must differ, such as `server_id`.
+
+The comparison misses:
+
+* a mistake that all nodes share, or a value that was changed only in the running server;
+* differences after a word such as `password`, `key`, `auth` or `user`, or after the 100th character of a line;
+* the same lines in another order or block, also in pg_hba.conf;
+* files that a configuration only names, such as certificates;
+* a configuration that only a wrapper knows, as with Debian's `postgresql@.service`.
+
 ## When to ignore it
 
 If the file must differ in more than the host's own names and addresses, as for nodes with different amounts of

@@ -11,7 +11,13 @@ hadoctor reads the promotion scores and attributes of the agents for PostgreSQL,
 Redis on its socket. It asks MySQL and MariaDB only before planned work, as with `plan --stop`.
 Of any other agent it only knows whether it forbids the promotion of every replica.
 
-A replica that is catching up is only mentioned. Right after a start or a failover, replicas get time to connect.
+A replica that is catching up is only mentioned.
+
+The agent's information can be one monitor interval old. With a bundle or pasted text, `plan` has nothing else.
+After a start or a failover, hadoctor gives a replica 15 s to connect, plus one monitor interval if it relies on the
+agent.
+
+The query of DRBD was tested with DRBD 8.4, but not with DRBD 9.
 
 ## When to ignore it
 

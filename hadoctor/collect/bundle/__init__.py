@@ -9,4 +9,8 @@ local machine or runs a program.
 * `cib_status` derives the state of the cluster from the status section of a CIB, with
   `operation_history`.
 * `firewall` reads the recorded firewall rules, with `nft_text` and `iptables_listing`.
-* `logs` and `fence_history` read what has happened."""
+* `logs` and `fence_history` read what has happened.
+
+An archive is unpacked once, and its logs are scanned for incidents on the way, even if the cluster turns
+out to be healthy. The logs are only read again if an input is not an archive, or is not used.
+"""

@@ -1,4 +1,8 @@
-"""Turns a corosync.conf, or a file in uidgid.d, into facts."""
+"""Turns a corosync.conf, or a file in uidgid.d, into facts.
+
+Without matching braces, only lines are judged. Such a file gives the fact `CorosyncFile` but not
+`Corosync`, so rules that need the meaning of the whole file are skipped.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,23 @@
 """Identifies the notation of an input: by its content, or by its name if the content is ambiguous.
 
-Anything that is not in a known notation or saved facts is neither checked nor changed."""
+Anything that is not in a known notation or saved facts is neither checked nor changed.
+
+Another way to write a Pacemaker configuration needs a reader and two table rows. The rules see only the
+model.
+
+1. Write the reader in `hadoctor/collect/inputs/pacemaker.py`, and add it to `_READERS` there. It is a
+   function from a `Source` and the `Targets` to a `PacemakerFile`, a `Pacemaker` and the comments for
+   hadoctor. Build the CIB's elements, with places in the user's file. `from_crm` is an example.
+2. Add a row with the same key to `NOTATIONS`: how to detect it, its programs, how a report says that it is
+   rejected, and its file names. The first row that detects a text wins. If `unsupported.py` refuses such
+   texts so far, delete that entry.
+3. Add samples to `tests/collect/inputs/test_language.py`, and a row to the table in `docs/input.md`.
+
+`check` then reads it from files, folders and standard input, and `convert` takes it as input. Writing it
+(`PACEMAKER_FORMATS` in `generate/conversion/pacemaker.py`), completion in editors (`_SLOT_FINDERS` in
+`cli/lsp/assistance.py`) and limits of its own (`_COUNTS` in `collect/inputs/size_limits.py`) are separate
+steps.
+"""
 
 from __future__ import annotations
 

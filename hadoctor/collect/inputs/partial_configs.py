@@ -1,5 +1,10 @@
 """Marks a Pacemaker configuration as incomplete, so that the rules do not report what may be defined
-elsewhere."""
+elsewhere.
+
+A crm text is a whole configuration if it has nodes, or both resources and cluster properties. Commands of
+pcs are one if they have resources and one `cluster setup`, or are a plain list with resources and
+properties. If pcs commands set no properties, hadoctor does not report missing fence devices.
+"""
 
 from __future__ import annotations
 

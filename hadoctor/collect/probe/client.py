@@ -1,5 +1,11 @@
 """Acts as a client of services, for `World.request`: runs the site's commands, and sends GETs. This module
-also runs under Python 3.6."""
+also runs under Python 3.6.
+
+The site's command must contain the address, or a try of a replica could reach the primary. With all nodes,
+it runs on the service's node and the next one: it then crosses the network, but the number of logins does
+not grow with the cluster. A GET comes only from the service's node then, as a firewall may rightly keep the
+other nodes out.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Probes for the firewall rules, now and after the next boot, and for the services that load them."""
+"""Probes for the firewall rules, now and after the next boot, and for the services that load them.
+
+To learn the firewall rules of the next boot, nft or iptables loads its file in a temporary network
+namespace. So the same code judges current and future rules, and the host's don't change.
+"""
 
 from __future__ import annotations
 

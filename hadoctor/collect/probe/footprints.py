@@ -1,7 +1,13 @@
 """Learns what the services need from their processes and scripts, and checks that on the other nodes.
 
 It takes two questions to each node, however many resources there are. The first is part of the probe of
-`Readiness`. The second can only be asked once all nodes have answered the first."""
+`Readiness`. The second can only be asked once all nodes have answered the first.
+
+What a service needs is measured, and the active node is the control. Its processes show programs,
+libraries, groups and connections. Every node is then asked the same questions, and a problem only counts if
+the active node lacks it. A path that merely exists there proves nothing, as the service may create it. The
+catalogue's program and user stay for starters such as `pg_ctl`, and for nodes that are examined alone.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Runs all probes, and returns all facts about this node."""
+"""Runs all probes, and returns all facts about this node.
+
+The probes run in parallel, so the state of the resources is read before and after them. If it has changed,
+rules that compare it with addresses or units are reported as not checked.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Says what the requests of clients show about a stop: which services were tried where they would serve."""
+"""Says what the requests of clients show about a stop: which services were tried where they would serve.
+
+A promotion never counts as tried.
+"""
 
 from __future__ import annotations
 

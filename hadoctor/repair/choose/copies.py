@@ -1,4 +1,10 @@
-"""Chooses which nodes get which version of corosync.conf and the authkey, if these differ."""
+"""Chooses which nodes get which version of corosync.conf and the authkey, if these differ.
+
+hadoctor never copies a file that corosync rejects, or one that lists a single node. Each node saves its old
+file, and tests the new corosync.conf with `corosync -t`.
+
+A masked comment that both files have is no obstacle: each node keeps its own.
+"""
 
 from __future__ import annotations
 

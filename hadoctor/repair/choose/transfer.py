@@ -1,5 +1,9 @@
 """Plans the copy of corosync.conf or the authkey to one node, or says why the node must not get it. It
-also writes the commands for such a copy by hand."""
+also writes the commands for such a copy by hand.
+
+No file is copied to a node of another cluster, or to one that would lose a setting of its own. A key that
+its digest would give away is not copied.
+"""
 
 from __future__ import annotations
 

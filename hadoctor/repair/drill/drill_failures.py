@@ -1,4 +1,7 @@
-"""Finds the failures that a drill has caused, and what is still down at its end."""
+"""Finds the failures that a drill has caused, and what is still down at its end.
+
+The drill clears only new failures of what it has moved, and each only once.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,9 @@
 """The repair plan: everything that hadoctor could do, as jobs that have passed the gate, harmless ones
-first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it."""
+first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it.
+
+The order is: corosync.conf and the key; the firewalls and other repairs that disrupt nothing; the daemons
+that do not yet use those files; the rest. `permit/job_choice.py` then puts first what ends an outage.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Finds the stops and demotions that a comparison of two states does not show, such as a restart in place.
 
-The same function judges the scheduler's actions before a step, and the recorded ones after it."""
+The same function judges the scheduler's actions before a step, and the recorded ones after it.
+
+Consent is per resource, as the scheduler may choose another node than in the simulation.
+"""
 
 from __future__ import annotations
 

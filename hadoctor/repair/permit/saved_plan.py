@@ -1,6 +1,10 @@
 """The file of `--output plan=FILE`, which `--approve` reads. Its schema is in `report/`.
 
-Nothing in it is executed: it only says which of the jobs of a new plan may run."""
+Nothing in it is executed: it only says which of the jobs of a new plan may run.
+
+The plan names the machines by their IDs and hardware addresses, as a test cluster often has the same names.
+A change counts as done already only if its findings were checked and are gone.
+"""
 
 from __future__ import annotations
 

@@ -4,4 +4,10 @@
   node whose peers were not. `script` prints the same steps, with `shell_writer` and `sed`.
 * `node_plan` calls the `planners` of one node, with a `context` and its `sound_peers`. `intents`, `urgency`
   and `failed_before` refine the result.
-* `cib_prediction` asks the scheduler about an edit, and `cib_aside` removes a wrong CIB."""
+* `cib_prediction` asks the scheduler about an edit, and `cib_aside` removes a wrong CIB.
+
+The same functions correct and activate the files for all nodes, for one node whose peers are unreached, and
+for one node that assumes its peers to be like it. The last view gives the printed procedures, whose first
+step checks the assumption. Scripts have always been allowed to apply those. What only the facts of all
+hosts support is a proposal, which needs a person.
+"""

@@ -1,4 +1,10 @@
-"""Builds the actions that install files and make corosync use them, with the least disruption."""
+"""Builds the actions that install files and make corosync use them, with the least disruption.
+
+An old key is repaired by a reload where possible. The daemon with the old key is usually the one that runs
+the services, as nobody dared to restart it. Since 3.1, knet reads the key again in a reload and loses no
+member. The times of a file only choose between daemons that reject each other; corosync.conf is compared by
+its content, which the daemon shows.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The repair that sets a node's CIB aside, so that the node takes that of the cluster when it joins."""
+"""The repair that sets a node's CIB aside, so that the node takes that of the cluster when it joins.
+
+It is a job of its own, so that it serves every kind of join. Without ssh, only an empty CIB is offered: a
+yes on each node could otherwise remove every copy of the resources.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Plans the steps after which the nodes that were reached are one cluster with the wanted files."""
+"""Plans the steps after which the nodes that were reached are one cluster with the wanted files.
+
+Another cluster's packets can freeze the ring. Pacemaker cannot stop then. So the repair drops them with
+`iptables` until the multicast address has changed. It needs that program, and cannot be undone.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 """Plans the share of one node in a change of the cluster, for when the others cannot be reached.
 
-It is a rollout of this node alone. The same command on the other nodes does their shares."""
+It is a rollout of this node alone. The same command on the other nodes does their shares.
+
+A node that is alone takes the multicast address or port of the others only if it has no quorum and runs
+nothing.
+"""
 
 from __future__ import annotations
 

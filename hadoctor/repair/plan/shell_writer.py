@@ -1,4 +1,8 @@
-"""Writes the actions of a rollout as shell commands, which reach other nodes with ssh or pcs."""
+"""Writes the actions of a rollout as shell commands, which reach other nodes with ssh or pcs.
+
+Procedures avoid `crm cluster stop --all`, which skips a silent node and still reports success, and
+`crm corosync push`, which does not test the file.
+"""
 
 from __future__ import annotations
 

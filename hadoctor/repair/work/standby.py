@@ -1,5 +1,7 @@
 """Builds the commands that begin and end the standby of a drill or a rollout. They only set the
-transient attribute `standby`, which disappears when the node restarts."""
+transient attribute `standby`, which disappears when the node restarts.
+So nobody can forget it, and the configuration does not change.
+"""
 
 from __future__ import annotations
 

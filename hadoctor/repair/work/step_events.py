@@ -1,5 +1,8 @@
 """Says which events in the cluster each kind of step can cause. A step that is not listed has no answer,
-and the gate refuses it."""
+and the gate refuses it.
+
+The commands of rollouts and of an undo get their events from a table, as the stored formats have none.
+"""
 
 from __future__ import annotations
 

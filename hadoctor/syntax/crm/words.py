@@ -1,4 +1,7 @@
-"""Splits a logical line of crm text into words as the shell does, with the position of every character."""
+"""Splits a logical line of crm text into words as the shell does, with the position of every character.
+
+The shell joins lines before it looks for quotes, so the words are split here, and not by the grammar.
+"""
 
 from __future__ import annotations
 

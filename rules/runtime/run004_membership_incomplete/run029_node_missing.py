@@ -13,6 +13,17 @@ answers for the node's address, whether its packets arrive here and are accepted
 Where it only shows in which direction packets are lost, the finding says that, and lists the possible reasons.
 `hadoctor diagnose --probe` also measures the path, and `--all` compares the nodes.
 
+The packets show where the traffic is lost, even if tc, BPF or a firewall rule that hadoctor cannot read drops it.
+Listening has limits:
+
+* Evidence for one direction says nothing about the other.
+* Silence proves nothing with udp and udpu, or with knet and a token timeout above 4 s. Corosync may send nothing in
+  that time.
+* A switch or network card may hide packets to another multicast address. `--all` compares the addresses.
+* hadoctor cannot follow outgoing packets with IPsec, or count those behind the firewall with SCTP. Packets that XDP
+  drops seem never to arrive.
+* hadoctor finds less if corosync does not answer its own tools.
+
 ## When to ignore it
 
 While a node is down on purpose.

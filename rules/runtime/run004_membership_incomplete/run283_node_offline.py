@@ -10,6 +10,8 @@ others. Only the node itself can tell which. Where corosync's members are known,
 If two pasted lists of members have no node in common, both sides run, but cannot hear each other. The lists may come
 from Pacemaker's status or from corosync's tools. A node that is both online and offline in one status has a second entry.
 
+Lists that are more than 30 minutes apart are not compared.
+
 ## When to ignore it
 
 If the node was stopped on purpose.

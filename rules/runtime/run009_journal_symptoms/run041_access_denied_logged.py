@@ -10,6 +10,9 @@ On a node, denials count if they hit the cluster's own programs or the service o
 count. One with `permissive=1` has blocked nothing yet, and is reported only in pasted text. One that made an action
 fail is reported as the cause of that failure instead.
 
+On a live node, hadoctor reads the journal and the last 8 MiB of `/var/log/audit/audit.log`. A sos report or
+supportconfig includes audit.log; add it to a crm_report with `-E`.
+
 ## When to ignore it
 
 When the denied access is not needed.

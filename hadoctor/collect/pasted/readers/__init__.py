@@ -1,4 +1,17 @@
-"""Recognises and reads each kind of pasted output, in a module for each tool."""
+"""Recognises and reads each kind of pasted output, in a module for each tool.
+
+To add a reader:
+
+1. Add a `Reader` to the file of its program; `SBD_READERS` in `sbd.py` is an example. It has patterns for
+   the first and further lines of the output, and for the commands that print it. List it in `READERS`: if
+   several readers fit a line, the first one wins.
+2. Its function yields `PastedNodeData` for a `PastedPart`. Prefer `outputs` or `files`, which the probes
+   parse; give `facts` only if no probe reads this form. Pasted text is often cut off, so answer only what
+   it shows.
+3. Add a folder to `fixtures/pasted/`, with the text and a file `expected`.
+   `tests/collect/pasted/test_folders.py` describes and runs it.
+4. Name the output in the table in `docs/paste.md`.
+"""
 
 from hadoctor.collect.pasted.readers.agent_by_hand import AGENT_BY_HAND_READERS
 from hadoctor.collect.pasted.readers.audit import AUDIT_READERS

@@ -1,7 +1,12 @@
 """Finds since when the temporary settings and orderly stops of a node have been in effect, and who made
 them.
 
-Such a time must never be earlier than the evidence shows: a person decides by it whether to end a setting."""
+Such a time must never be earlier than the evidence shows: a person decides by it whether to end a setting.
+
+* "Or earlier" means that the stored versions of the CIB go back no further.
+* The author of a stop is known only if they used sudo.
+* A standby that lasts only until Pacemaker restarts has no known author.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Tests again what a daemon logged as the reason of its failed start, as that may be over."""
+"""Tests again what a daemon logged as the reason of its failed start, as that may be over.
+
+It can test names, addresses, files, permissions, ports, free space and libraries.
+"""
 
 from __future__ import annotations
 

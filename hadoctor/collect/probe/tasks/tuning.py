@@ -1,5 +1,8 @@
 """Recognises the settings that only tune a service: they change its speed or logging, but not its
-answer to a request. This module also runs under Python 3.6."""
+answer to a request. This module also runs under Python 3.6.
+
+Any setting that is not recognised stays a doubt.
+"""
 
 from __future__ import annotations
 

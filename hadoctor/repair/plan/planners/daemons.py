@@ -1,4 +1,8 @@
-"""Starts, resumes and restarts the daemons of the cluster."""
+"""Starts, resumes and restarts the daemons of the cluster.
+
+A start is not offered while the reason of the last failure still holds. A drop-in stays if another node
+runs with it.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,8 @@
 """Plans to raise SBD's timeouts. The timeouts with which Pacemaker and systemd wait for SBD are raised
-first, so the cluster is safe after each step."""
+first, so the cluster is safe after each step.
+
+SBD's timeouts are only raised, and not beyond those of the fence device.
+"""
 
 from __future__ import annotations
 

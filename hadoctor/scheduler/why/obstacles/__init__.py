@@ -7,7 +7,19 @@ This module has the base class. The obstacles are in `resource_history`, `locati
 `nodes`, `settings` and `dependencies`. They are looked for in a `cluster_view`, and edit a `cib_draft`.
 
 To lift an obstacle is to edit it out of a copy of the CIB. That must only ever permit more: the search
-blames an obstacle if the goal is reached without it, so any other effect would produce false reasons."""
+blames an obstacle if the goal is reached without it, so any other effect would produce false reasons.
+
+To add an obstacle:
+
+1. Derive a class from `Obstacle`, in the file of its topic; `NoQuorum` is a small example. `lift` removes
+   it from the copy, `as_factor` describes it, and `remedy_options` gives the steps that remove it, with
+   commands from `self.cluster.shell`.
+2. Give it a `FactorKind` as `kind` (`why/answer.py`). The order of the kinds says which factor people would
+   rather change.
+3. Yield it from that file's function, such as `node_obstacles`. Add the function of a new file to
+   `_suspects` in `why/search.py`.
+4. Add a cluster that has the obstacle to `tests/scheduler/why/test_reasons.py`.
+"""
 
 from __future__ import annotations
 
