@@ -6,7 +6,6 @@ What a recipe only describes, such as an edit, is done here by hand.
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterator
 from itertools import pairwise
 
@@ -33,11 +32,17 @@ pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 LIMIT = 180.0
 CONF = "/etc/corosync/corosync.conf"
 METRICS = "/var/lib/prometheus/node-exporter/hadoctor.prom"
+NEW_NODE = """\
+    node {
+        name: n3
+        nodeid: 3
+        ring0_addr: 10.10.0.3
+    }
+"""
 IN_THE_LAB = {
     r"10\.0\.0\.": "10.10.0.",
     "fence_ipmilan": "fence_lab",
     r" ip=10\.9\S+ username=\S+ password_script=\S+": "",
-    r"ip --parameter-value 10\.9\S+": "pcmk_reboot_timeout --parameter-value 70s",
 }
 """The lab has other addresses, and a fence agent without parameters of its own."""
 
@@ -215,30 +220,38 @@ def prepare(cluster: Cluster) -> None:
     hosts = "".join(f"{node.address()} {node.name}\n" for node in cluster.nodes)
     for node in cluster.nodes:
         node.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
-    recipe.type(5, 6, 7, 8)
+    recipe.type(5, 6, 8)
 
 
 def add(cluster: Cluster, shell: str) -> None:
     first = cluster["n1"]
     recipe = Recipe(cluster, "nodes.md", "Add it to the cluster", shell)
+    by_hand = Recipe(cluster, "nodes.md", "Join by hand")
     recipe.type(1)
-    entry = textwrap.indent(for_the_lab(recipe.fences[2][0].content), "    ")
-    conf = first.read("/root/new.conf").replace("    two_node: 1\n", "")
-    first.write("/root/new.conf", conf.replace("}\n\nquorum", f"{entry}}}\n\nquorum"))
-    assert recipe.shows("A reload applies the change.", recipe.type(3))
-    recipe.type(4, 5, 6, 7)
+    conf = first.read(CONF).replace("    two_node: 1\n", "")
+    first.write("/root/new.conf", conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum"))
+    assert by_hand.shows("A reload applies the change.", by_hand.type(1))
+    for name in ("n1", "n2"):
+        first.run("scp", "/root/new.conf", f"{name}:{CONF}", timeout=LIMIT, check=True)
+    first.run("corosync-cfgtool", "-R", timeout=LIMIT, check=True)
+    by_hand.type(2, 3)
     wait_for("Online: [ n1 n2 n3 ]", first)
-    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(8))
-    recipe.type(9, 10, 11)
+    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))
+    recipe.type(4, 5, 6)
 
 
 def replace(cluster: Cluster) -> None:
-    recipe = Recipe(cluster, "nodes.md", "Replace a node")
-    recipe.type(1, 2, 3, 4)
-    wait_for("Online: [ n1 n2 n3 ]", cluster["n1"])
-    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(5))
-    assert "nginx" not in recipe.type(6, may_find=True)
-    recipe.type(7)
+    first = cluster["n1"]
+    recipe = Recipe(cluster, "nodes.md", "Add it to the cluster")
+    recipe.type(1)
+    Recipe(cluster, "nodes.md", "Join by hand").type(2, 3)
+    wait_for("Online: [ n1 n2 n3 ]", first)
+    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))
+    # The lab's fence agent has no address to change.
+    update = ("--set-parameter", "pcmk_reboot_timeout", "--parameter-value", "70s")
+    first.run("crm_resource", "--resource", "fence-n3", *update, timeout=LIMIT, check=True)
+    assert "nginx" not in recipe.type(5, may_find=True)
+    recipe.type(6)
 
 
 def check_the_new_node(cluster: Cluster) -> None:
