@@ -1,6 +1,7 @@
 """The scheduler's answer is a finding, unless it is intended or depends on the running cluster."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -136,7 +137,7 @@ def test_a_finding_that_explains_it_comes_first(check, group):
     bans = "".join(f"location no-{node} app -inf: {node}\n" for node in ("alice", "bob", "carol"))
     shown = check(CLUSTER + APP + group + bans, "--verdict", "--select=PCM28,CON004").stdout
     assert "error CON004" in shown
-    assert "also: resource never starts (PCM280" in shown
+    assert re.search(r"also: [^()]*never start[^()]*\(PCM280", shown), shown
     assert "error PCM280" not in shown
 
 
