@@ -61,6 +61,7 @@ _OUTPUT_OF_COROSYNC_2 = (
     r"(?m)^(?:RING ID \d|runtime\.totem\.pg\.|[ *]{0,8}Current DC: \S+ \(version 1\.)"
 )
 """Lines of its corosync-cfgtool and its cmap, and the status of Pacemaker 1, which was shipped with it."""
+_REFUSAL_OF_PCS = r"(?m)^ {0,8}(?:Usage: pcs |Error: )"
 _STATED_RELEASE = r"Corosync Cluster Engine(?:, version)? \(?'?(\d\.\d{1,2}\.\d{1,3})"
 """What corosync logs at its start, and prints for `-v`."""
 
@@ -75,6 +76,7 @@ def pasted_members(
     shared = [part for part in parts if applies_to_all_nodes(part)]
     latest = max(part.extracted.collected_at for part in parts) or current_time
     common_release = _shown_corosync(parts)
+    pcs_has_refused = any(map(_shows_refusal_of_pcs, parts))
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
         shared_parts = [
@@ -100,12 +102,16 @@ def pasted_members(
             node,
             prefix,
             configurations,
-            _with_settled_pcs(targets(shown)),
+            _with_settled_pcs(targets(shown)) if pcs_has_refused else targets(shown),
         )
         # The rules from `undecided_rules`, and all rules about name resolution (the layer "names"), may miss
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
+
+
+def _shows_refusal_of_pcs(part: ParsedPart) -> bool:
+    return any(re.search(_REFUSAL_OF_PCS, text) for text in (part.source.part.text, *part.unread))
 
 
 def _with_settled_pcs(targets: Targets) -> Targets:

@@ -82,6 +82,9 @@ def test_diagnose_reports_the_errors_of_check(errors, path):
     if path.parent.name == "status-with-a-wrong-bindnetaddr":
         # Only `diagnose` reads the host's addresses, and the status that shows corosync 2.
         assert (dict(checked).keys(), dict(diagnosed).keys()) == ({"COR008"}, {"NET006"})
+    elif path.parent.name == "pcs-colocation-without-with":
+        # Only `diagnose` reads the answer of pcs, which rules out the release that accepts this form.
+        assert (checked, dict(diagnosed).keys()) == (set(), {"PCM271"})
     else:
         assert diagnosed <= checked
         assert of_a_paste(checked) <= diagnosed
