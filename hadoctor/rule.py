@@ -157,7 +157,7 @@ class Trait(Flag):
     WRONG_BUT_IGNORED = auto()
     """Its info findings are wrong values without effect. Their author relies on them, so they get a line."""
     REPEATED_VALUE = auto()
-    """Its first note may have the same value as its place, although the two must differ."""
+    """Its first note may be the same value in another node, although the two must differ."""
 
 
 class Rule(NamedTuple):

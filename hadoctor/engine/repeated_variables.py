@@ -24,7 +24,7 @@ _LOGIC = re.compile(r"\{%|<%(?!=)|\{\{-?\s*(?:else|end|if|range|with)\b|\{\{[#/^
 
 
 def about_repeated_variable(finding: Finding, reading: Reading) -> Finding | None:
-    """Returns the finding with the variable in place of its stand-in value, if it and its first note point at
+    """Returns the finding with a message that names the variable, if it and its first note point at
     the same variable. Returns None otherwise."""
     if not finding.notes:
         return None
@@ -41,11 +41,7 @@ def about_repeated_variable(finding: Finding, reading: Reading) -> Finding | Non
     between = earlier._replace(start=earlier.end, end=later.start)
     if _LOGIC.search(between.text):
         return None
-    stand_in = finding.at.text.rpartition(":")[2].strip()
-    before, found, after = finding.message.rpartition(stand_in)
-    if not found:
-        return None
-    message = before + second["placeholder"] + after
+    message = f"two nodes get this value from the same variable: {second['placeholder']}"
     return finding._replace(
         message=message, notes=(note,), fix=guided("use another variable for one of them")
     )

@@ -30,7 +30,9 @@ def duplicates(suffix, addresses=("10.0.0.1", "10.0.0.2"), nodeids=("1", "2"), b
     if suffix == "sh":
         text = f"#!/bin/bash\ncat >/etc/corosync/corosync.conf <<END\n{text}END\n"
     findings = hadoctor.check(text=text, name=f"corosync.conf.{suffix}").findings
-    return [item.finding.message for item in findings if item.code in ("COR010", "COR023")]
+    return [
+        (item.code, item.finding.message) for item in findings if item.code in ("COR010", "COR023")
+    ]
 
 
 @pytest.mark.parametrize(
@@ -38,12 +40,9 @@ def duplicates(suffix, addresses=("10.0.0.1", "10.0.0.2"), nodeids=("1", "2"), b
     [("j2", ("{{a}}", "{{ a }}")), ("erb", ("<%= @a %>", "<%= @a %>")), ("sh", ("$A", "${A}"))],
 )
 def test_one_variable_for_two_nodes(suffix, values):
-    assert duplicates(suffix, addresses=values) == [
-        f"two nodes with the same address '{values[1]}'"
-    ]
-    assert duplicates(suffix, nodeids=values) == [
-        f"nodes 'web1' and 'web2' have the same nodeid {values[1]}"
-    ]
+    message = f"two nodes get this value from the same variable: {values[1]}"
+    assert duplicates(suffix, addresses=values) == [("COR010", message)]
+    assert duplicates(suffix, nodeids=values) == [("COR023", message)]
 
 
 @pytest.mark.parametrize(
