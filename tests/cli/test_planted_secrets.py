@@ -141,6 +141,7 @@ def test_no_other_command_shows_it(cli, seed):
     [
         *(f"plan old.conf --against new.conf --format {form}" for form in PLAN_FORMATS),
         "generate --from new.conf --describe",
+        "check new.conf --format html",
     ],
 )
 def test_a_name_in_corosync_conf_does_not_show_it(cli, line):

@@ -9,6 +9,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
 from hadoctor.phrase import PLAN_FIRST, listed
 from hadoctor.report.forecast.markdown import code_span, table
+from hadoctor.report.masking import masked
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.scheduler.plan.corosync import (
     CorosyncAction,
@@ -17,7 +18,6 @@ from hadoctor.scheduler.plan.corosync import (
     CorosyncStep,
 )
 from hadoctor.syntax.derived import original_span
-from hadoctor.util.secrets import mask_named_secrets
 
 Quote = Callable[[str], str]
 """A function that formats a name or value from the configuration for the terminal, Markdown or JSON."""
@@ -117,12 +117,12 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
         "release": plan.release or None,
         "running": plan.running,
         "needs": _needs_name(plan.required_action),
-        "rejected": _masked(plan.rejected) or None,
-        "unknown": list(map(_masked, plan.unknown)),
+        "rejected": masked(plan.rejected) or None,
+        "unknown": list(map(masked, plan.unknown)),
         "edits": [
             {
-                "key": _masked(edit.key),
-                "node": _masked(edit.node) or None,
+                "key": masked(edit.key),
+                "node": masked(edit.node) or None,
                 "kind": "changed" if edit.old and edit.new else "added" if edit.new else "removed",
                 "old": None if edit.key == NODE_PATH else _masked_value(edit.old),
                 "new": None if edit.key == NODE_PATH else _masked_value(edit.new),
@@ -136,12 +136,12 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
         "steps": [
             {
                 "action": step.action.value,
-                "nodes": list(map(_masked, step.nodes)),
+                "nodes": list(map(masked, step.nodes)),
                 "quorum": step.quorum and step.quorum._asdict(),
             }
             for step in plan.steps
         ],
-        "notes": [{"kind": note.kind, "text": _format_note(note, _masked)} for note in plan.notes],
+        "notes": [{"kind": note.kind, "text": _format_note(note, masked)} for note in plan.notes],
     }
 
 
@@ -154,18 +154,12 @@ def _describe_baseline(plan: CorosyncPlan) -> str:
     return f" (corosync {plan.release}, compared with {basis})" if plan.release else ""
 
 
-def _masked(text: str) -> str:
-    """Returns a text without secrets. Even a name can have one, as corosync reads a comment behind it as a
-    part of it."""
-    return mask_named_secrets(text.encode(errors="surrogatepass")).decode(errors="replace")
-
-
 def _for_terminal(text: str) -> str:
-    return printable(_masked(text))
+    return printable(masked(text))
 
 
 def _for_markdown(text: str) -> str:
-    return code_span(_masked(text))
+    return code_span(masked(text))
 
 
 def _masked_value(entry: Entry | None) -> str | None:

@@ -13,6 +13,7 @@ from hadoctor.facts.subject import NODE, PACEMAKER, Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.report.masking import masked
 from hadoctor.scheduler.verdict import Verdict
 
 T = TypeVar("T")
@@ -63,7 +64,7 @@ class DrawnCluster(NamedTuple):
     def name(self) -> str:
         setting = self.pacemaker.property("cluster-name") if self.pacemaker else None
         configured = self.corosync.text("totem.cluster_name") if self.corosync else None
-        return configured or (setting.value if setting else None) or self.path
+        return masked(configured or (setting.value if setting else None) or self.path)
 
     def members(self) -> dict[str, NodelistNode | None]:
         """Returns the nodelist entry of each node that runs corosync, by its name in Pacemaker."""
@@ -81,7 +82,9 @@ class DrawnCluster(NamedTuple):
             # An entry is matched to Pacemaker's node by its name in any case, or by its id if it has no
             # name.
             unnamed = None if node.name else by_id.get(str(node.nodeid))
-            entries.setdefault(spelled.get(node.label.lower()) or unnamed or node.label, node)
+            entries.setdefault(
+                spelled.get(node.label.lower()) or unnamed or masked(node.label), node
+            )
         others = (*ids, *(self.verdict.nodes if self.verdict else ()))
         return entries | {name: None for name in others if name not in entries}
 

@@ -13,6 +13,7 @@ from hadoctor.model.votes import Votes
 from hadoctor.phrase import listed
 from hadoctor.report.html.clusters import DrawnCluster, first_fact
 from hadoctor.report.html.markup import Html, tag
+from hadoctor.report.masking import masked
 
 EMPTY_CELL = tag("td")
 
@@ -37,8 +38,8 @@ def membership(cluster: DrawnCluster, columns: Mapping[str, NodelistNode | None]
             lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in down_links]
             words = "down" if len(lost) == len(names) - 1 else f"down to {listed(lost)}"
             note = tag("b", words, class_="error") if lost else ""
-            cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
-        yield _membership_row(f"link {link}", corosync.transport, cells)
+            cells.append(tag("td", masked(node.addresses[link].text), " ", note, class_="link"))
+        yield _membership_row(f"link {link}", masked(corosync.transport), cells)
     if corosync.votes.uses_votequorum:
         votes = (tag("td", str(node.votes)) if node else EMPTY_CELL for node in columns.values())
         yield _membership_row("votes", _quorum(corosync.votes), votes)

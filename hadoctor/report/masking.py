@@ -1,0 +1,9 @@
+"""Masks the values of a configuration that a report shows outside its findings."""
+
+from hadoctor.util.secrets import mask_named_secrets
+
+
+def masked(text: str) -> str:
+    """Returns a text without secrets. Even a name can have one, as corosync reads a comment behind it as a
+    part of it."""
+    return mask_named_secrets(text.encode(errors="surrogatepass")).decode(errors="replace")
