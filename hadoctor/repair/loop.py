@@ -2,7 +2,7 @@
 
 A job runs only if all of this holds:
 
-1. The run may change something: it is no dry run, it has root, and it has a way to get consent.
+1. The run may change something: it is not a dry run, it has root, and it has a way to get consent.
 2. The job is in the latest plan, and has not had its turn yet. The planner leaves out the work to which the
    gate objects, and the kinds that the scope does not permit. A transfer needs no gate.
 3. Its node is locked, and no job that must come first is left.

@@ -39,7 +39,7 @@ _SCRIPT_SETTINGS = (
 )
 """Match the command that prints a secret, in the ways that crm text, XML and pcs write a parameter."""
 VALUE_UNLESS_PATH = rb"=(?:\\?[\"']|&quot;|&apos;)?(?![/$%{])((?:(?!&quot;|&apos;)[^\s\"'<\\])+)"
-"""Matches `=` and a word that is no path or variable."""
+"""Matches `=` and a word that is not a path or variable."""
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
