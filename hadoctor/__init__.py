@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
     from hadoctor.engine import Report
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 
 def check(
