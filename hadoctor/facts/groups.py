@@ -1,4 +1,8 @@
-"""Decides which inputs of a run are checked together."""
+"""Decides which inputs of a run are checked together.
+
+All inputs are grouped before the first rule runs, so each rule checks each group of its scope once. Only
+the rules of the scopes in use are loaded. The CIB that a cluster's nodes share is read and judged once.
+"""
 
 from __future__ import annotations
 

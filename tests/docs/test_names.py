@@ -1,4 +1,4 @@
-"""The manual names everything that the program has, and nothing else."""
+"""The manual and the help name everything that the program has, and nothing else."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from hadoctor.cli.exit import Exit
 from hadoctor.engine.registry import all_rules, find_group, find_rule
 from hadoctor.model.pacemaker import agents
 from hadoctor.report import FORMATS
+from tests.cli.conftest import cli
 
 from . import rule_list
 from .pages import PAGES, ROOT, inline, text_of
 from .words import options
 
+__all__ = ["cli"]
 MANUAL = "\n".join(map(text_of, PAGES))
 OPTION = re.compile(r"(?<![\w-])--[a-z][\w-]*")
 OTHER_PROGRAM = re.compile(r"(pcs|crm|crm_\w+|cibadmin)\b")
@@ -28,12 +30,13 @@ def known(*commands: str) -> set[str]:
 
 
 @pytest.mark.parametrize("command", ["", *COMMANDS])
-def test_each_option_is_on_a_page_that_names_its_command(command):
+def test_each_option_is_in_the_help_or_on_a_page_that_names_its_command(cli, command):
     assert f"hadoctor {command}" in MANUAL
     text = "\n".join(
         one for one in map(text_of, PAGES) if re.search(f"(`|hadoctor ){command}", one)
     )
-    written = set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", text)) | {"--help"}
+    text += cli(f"{command} --help").out
+    written = set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", text))
     assert [names for names in options(command) if not written.intersection(names)] == []
 
 

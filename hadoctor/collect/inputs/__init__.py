@@ -20,4 +20,8 @@
   incomplete. `other_scripts` reads the scripts near an input. `repeated_commands` says which
   duplicate pcs commands are not alternatives.
 * `snapshot` holds everything known about one node. `node_subjects` prepares it for the rules,
-  `snapshot_secrets` masks it, and `saved_facts` saves and loads it."""
+  `snapshot_secrets` masks it, and `saved_facts` saves and loads it.
+
+`notations.recognise` unpacks, restores and measures every input, once.
+Rules see the restored text, and `Subject.allows_edit` decides which edits may reach the file.
+"""

@@ -1,6 +1,10 @@
 """Decides how far an input can be taken at face value: as a whole configuration, a fragment or an example.
 
-This happens before the text is parsed. The engine weighs the findings by the level of their input."""
+This happens before the text is parsed. The engine weighs the findings by the level of their input.
+
+Apart from that, a file gets the same findings by name, alone in a folder, and on standard input. A
+configuration with a line of dots is an excerpt, and is treated as a document.
+"""
 
 from __future__ import annotations
 

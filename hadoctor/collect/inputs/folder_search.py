@@ -1,5 +1,9 @@
 """Searches a folder for configurations, reads them, and marks those whose findings do not affect the exit
-code."""
+code.
+
+To recognise a file, it reads the first 64 KiB. It reads 1 MiB of a document or shell script, and all of a
+playbook.
+"""
 
 from __future__ import annotations
 

@@ -37,10 +37,13 @@ name of an option whose value is taken from `option=...` within the parameter.""
 
 
 class ServiceEntry(NamedTuple):
-    """What is known about a service. docs/site-rules.md describes the fields.
+    """What is known about a service. docs/site-rules.md describes the common fields.
 
     In the catalogue, values can have placeholders for parameters; `service_of` replaces them. `binary`,
-    `config`, `data`, `user`, `socket` and `tester` list alternatives: the first one that exists counts."""
+    `config`, `data`, `user`, `socket` and `tester` list alternatives: the first one that exists counts.
+
+    `also_reads`, `repeatable`, `per_node`, `per_replica` and `folders` name settings in lower case, with `_`
+    for `-`. All of these except `also_reads` accept `*` as a wildcard."""
 
     name: str
     agents: tuple[str, ...] = ()
@@ -50,14 +53,15 @@ class ServiceEntry(NamedTuple):
     config: tuple[str, ...] = ()
     includes: tuple[str, ...] = ()
     compared: tuple[str, ...] = ()
-    """The files that must be equal on all nodes."""
+    """The files that must be equal on all nodes. A folder ends with `/`."""
     data: tuple[str, ...] = ()
     logs: tuple[str, ...] = ()
     log_setting: str = ""
     """The setting in the configuration file that names a further log."""
     refuses: tuple[str, ...] = ()
     """Regular expressions for the log lines that say that it refuses clients. The next two fields have those
-    that end a refusal, and those that explain it."""
+    that end a refusal, and those that explain it. A capture group names the affected part, such as a
+    backend. Without `recovers`, a refusal counts for 30 seconds."""
     recovers: tuple[str, ...] = ()
     refusal_reasons: tuple[str, ...] = ()
     user: tuple[str, ...] = ()
@@ -73,13 +77,17 @@ class ServiceEntry(NamedTuple):
     invalid_line: str = "hadoctor_invalid_setting = 1"
     """What `test` must reject at the end of `config`."""
     test_as_user: bool = False
+    """Whether `test` must run as `user`."""
     folders: tuple[str, ...] = ()
     """Patterns for the settings that name a folder which the service does not create."""
     compare_settings: bool = False
     """Whether the settings in `config` and `also_reads` must be equal on all nodes, except those that match
-    `per_node`. Only the last line of a setting counts, unless it matches `repeatable`."""
+    `per_node`. Only the last line of a setting counts, unless it matches `repeatable`. Each line must begin
+    with a name."""
     also_reads: tuple[str, ...] = ()
+    """Further files to compare: paths, which can use `{data}`, or the settings that name them."""
     per_node: tuple[str, ...] = ()
+    """The settings that may differ between nodes, as `name` or `section/name`."""
     repeatable: tuple[str, ...] = ()
     backends: tuple[str, ...] = ()
     """The settings that name a server. Only site rules read them, as footprints show the servers."""

@@ -1,4 +1,7 @@
-"""Runs the pcs commands of a text on a model, and returns the configuration that they produce."""
+"""Runs the pcs commands of a text on a model, and returns the configuration that they produce.
+
+If an ID is created twice, the later definition is checked.
+"""
 
 from __future__ import annotations
 

@@ -4,6 +4,12 @@ An old key is repaired by a reload where possible. The daemon with the old key i
 the services, as nobody dared to restart it. Since 3.1, knet reads the key again in a reload and loses no
 member. The times of a file only choose between daemons that reject each other; corosync.conf is compared by
 its content, which the daemon shows.
+
+Restarts use maintenance mode where they can. They use a standby with SBD or DLM, if a node attribute
+would be lost, or if a resource's unit would stop with corosync. So does a node with a guest node or a
+bundle: their connection ends with Pacemaker, and they would be fenced. Other units that stop with
+corosync, such as `corosync-notifyd`, are started again. A printed procedure takes the units of all nodes
+to be like those of the node that printed it.
 """
 
 from __future__ import annotations

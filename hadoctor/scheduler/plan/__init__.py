@@ -1,7 +1,11 @@
 """`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
 
 The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
-what `diagnosis.stop` needs to say whether nodes may be stopped."""
+what `diagnosis.stop` needs to say whether nodes may be stopped.
+
+The scheduler gets two minutes for the change, and two more for the loss of nodes. To find the line behind
+an action, hadoctor tries at most 100 sets of edits per commit.
+"""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ REDIS_REFUSALS = {
 
 
 class RefusalPatterns(NamedTuple):
-    """The regular expressions of a service in the catalogue; see docs/site-rules.md."""
+    """The regular expressions of a service in the catalogue; see `ServiceEntry.refuses`."""
 
     refuses: Sequence[str]
     recovers: Sequence[str]

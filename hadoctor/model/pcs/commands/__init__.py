@@ -1,7 +1,20 @@
 """The handlers for the pcs commands that change the configuration, one function for each command.
 
 Each module is named after what its commands change. `unchecked` has the commands whose effect is
-unknown."""
+unknown.
+
+To add a command, write a function with `@command`, such as `resources.set_meta`. It gets the words after
+the command's name, and changes the CIB as pcs would. Store the words themselves, so that findings point
+at them.
+
+Add its arguments and options to `forms.txt`; the function only gets words that fit. Add an option that
+takes a value to `grammars/pcs.lark`. Before you change anything, raise `InvalidCommandError` for anything
+else that pcs rejects, or `NotUnderstoodError` to list the command as not checked. A command that only
+reads or operates belongs in `_IGNORED_COMMANDS` in `catalogue.py`.
+
+Compare the result with that of the real pcs (`tests/pcs/oracle.py`). `tests/pcs/test_usage.py` fails if
+the usage text of pcs has a command that hadoctor does not know, or drops from a script.
+"""
 
 from __future__ import annotations
 
