@@ -14,6 +14,7 @@ import commands
 import completions
 import library
 import manpage
+import manual
 import pyz
 import website
 
@@ -34,10 +35,8 @@ def build(out: Path, stage: Path, release: int) -> None:
         (stage / f"hadoctor.{shell}").write_text(completions.script(shell, described))
     for script in (HERE / "scripts").iterdir():
         (stage / script.name).write_text(script.read_text().replace("@FIND_PYTHON@\n", find_python))
-    shutil.copytree(HERE.parent / "docs", stage / "doc", copy_function=shutil.copyfile)
+    manual.write(stage / "doc")
     shutil.copyfile(HERE.parent / "LICENSE", stage / "doc/copyright")
-    for sample in (*HERE.glob("ansible/*.yml"), *HERE.glob("prometheus/*.yml")):
-        shutil.copyfile(sample, stage / "doc" / sample.name)
     nfpm = Path(sysconfig.get_path("scripts"), "nfpm")
     values = {"PACKAGER": "hadoctor", **os.environ, "VERSION": __version__, "RELEASE": str(release)}
     for kind in ("deb", "rpm"):

@@ -13,6 +13,7 @@ import tempfile
 from pathlib import Path
 
 import library
+import manual
 import runtime
 
 from hadoctor import __version__
@@ -26,8 +27,8 @@ def assemble(folder: Path, python: Path, scratch: Path) -> None:
     own_python = folder / "python" / runtime.PROGRAM
     library.collect(folder / "lib", scratch, own_python)
     _copy_licences(folder / "lib", folder / "licences")
-    shutil.copytree(library.ROOT / "docs", folder / "docs")
-    # The manual links to these by their paths.
+    manual.write(folder / "docs")
+    # Users' scripts may name the samples by these paths.
     for samples in ("packaging/ansible", "packaging/prometheus"):
         shutil.copytree(library.ROOT / samples, folder / samples)
     shutil.copyfile(library.ROOT / "packaging/scripts/portable.sh", folder / "hadoctor")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import runpy
 from collections.abc import Iterator
 from itertools import pairwise
 
@@ -12,7 +13,14 @@ import pytest
 from .pages import PAGES, ROOT, inline, tokens
 
 DOCUMENTS = sorted(
-    {*PAGES, "bench/README.md", "tests/README.md", *(one.name for one in ROOT.glob("*.md"))}
+    {
+        *PAGES,
+        *(one.name for one in ROOT.glob("*.md")),
+        *(
+            f"{folder}/README.md"
+            for folder in ("bench", "fixtures", "fixtures/released", "grammars", "tests")
+        ),
+    }
 )
 SOURCES = ("hadoctor", "rules", "grammars", "packaging", "bench", "Makefile", "action.yml")
 
@@ -43,6 +51,15 @@ def is_broken(link: str) -> bool:
 @pytest.mark.parametrize("page", DOCUMENTS)
 def test_links_lead_somewhere(page):
     assert list(filter(is_broken, links(page))) == []
+
+
+def test_links_lead_somewhere_in_the_manual_of_the_packages(tmp_path):
+    folder = tmp_path / "doc"
+    runpy.run_path(ROOT / "packaging/manual.py")["write"](folder)
+    found = [link for page in folder.glob("*.md") for link in links(str(page))]
+    assert {f"{folder}/rolling-update.yml", f"{folder}/report-v1.schema.json"} <= set(found)
+    assert list(filter(is_broken, found)) == []
+    assert "`ARCHITECTURE.md` in the repository" in (folder / "decisions.md").read_text()
 
 
 @pytest.mark.parametrize("source", [*SOURCES, "fixtures/demo", "CONTRIBUTING.md"])
