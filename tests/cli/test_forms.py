@@ -6,7 +6,6 @@ import io
 import json
 import lzma
 import textwrap
-import time
 import zipfile
 from pathlib import Path
 
@@ -20,6 +19,7 @@ from hadoctor.collect.logs.files import read_log_files
 from hadoctor.collect.pasted.lines import restored_lines
 from hadoctor.collect.pasted.split import split
 from hadoctor.facts.logs.timestamps import parse_stamp
+from tests.patience import ends
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 SAMPLES = FIXTURES / "forms"
@@ -368,9 +368,10 @@ def test_the_output_of_several_hosts_is_kept_apart(typed):
 
 
 @pytest.mark.parametrize("piece", [" ", "1", "a: ", "> ", "a" + " " * 19, "pdsh -w ", "a(", "\n"])
-def test_hostile_lines_are_restored_quickly(piece):
+def test_hostile_lines_are_read_to_their_end(piece):
     data = f"{LOG[:40]}{piece * 50_000}\n{piece * 50_000}\nn1: a\n".encode()
-    start = time.process_time()
-    restored_lines(data)
-    list(restored_stream([data])[0])
-    assert time.process_time() - start < 5
+    with ends():
+        lines = restored_lines(data).lines
+        stream = b"".join(restored_stream([data])[0])
+    assert "n1: a" in lines
+    assert stream.endswith(b"\nn1: a\n")

@@ -11,6 +11,7 @@ import threading
 import time
 from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -86,16 +87,29 @@ def program(tmp_path, monkeypatch):
             os.kill(left.ready(), signal.SIGKILL)
 
 
+@pytest.fixture
+def pauses(monkeypatch):
+    """The pauses of `end_programs`. Only they advance its clock, so the machine's load does not."""
+    made = []
+
+    def sleep(seconds):
+        made.append(seconds)
+        time.sleep(seconds)
+
+    clock = SimpleNamespace(monotonic=lambda: sum(made), sleep=sleep)
+    monkeypatch.setattr(processes, "time", clock)
+    return made
+
+
 IN_CHILD = "sh -c '{}' & wait"
 
 
 @pytest.mark.parametrize("around", ["{}", IN_CHILD], ids=["the program", "its child"])
-def test_there_is_time_to_clean_up(program, around):
+def test_there_is_time_to_clean_up(program, pauses, around):
     slow = program(f"sleep 0.2; {RECORDS}", around)
-    process, started = slow.start(), time.monotonic()
-    end_programs([process])
+    end_programs([slow.start()])
     assert slow.received() == "TERM"
-    assert time.monotonic() - started < PATIENCE
+    assert sum(pauses) < processes.GRACE_SECONDS
 
 
 def test_a_stopped_program_gets_sigterm(program):
@@ -112,12 +126,12 @@ def test_a_stopped_program_gets_sigterm(program):
     [("{}", -signal.SIGKILL), (IN_CHILD, -signal.SIGTERM)],
     ids=["the program", "its child"],
 )
-def test_sigkill_follows_the_grace_period(program, monkeypatch, around, code):
+def test_sigkill_follows_the_grace_period(program, pauses, monkeypatch, around, code):
     monkeypatch.setattr(processes, "GRACE_SECONDS", 0.3)
     deaf = program(IGNORES, around)
-    process, started = deaf.start(), time.monotonic()
+    process = deaf.start()
     end_programs([process])
-    assert time.monotonic() - started >= 0.3
+    assert sum(pauses) >= processes.GRACE_SECONDS
     assert (deaf.received(), process.wait(PATIENCE)) == ("", code)
 
 

@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import subprocess
-import time
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -13,6 +12,8 @@ import pytest
 
 import hadoctor
 from tests.collect.inputs.test_forms import fixed
+from tests.growth import assert_linear
+from tests.patience import ends
 from tests.required import require, require_crm
 from tests.scheduler.plan.planning import CLUSTER, plan  # noqa: F401 a fixture
 from tests.scheduler.verdict import available
@@ -201,7 +202,12 @@ def test_a_backslash_at_the_end_of_the_text():
 
 
 @pytest.mark.parametrize("piece", ["\r", '="', DASH, "\\ \n", "\\ \r", '\\"', " '", "key"])
-def test_long_lines_are_fast(piece):
-    started = time.process_time()
-    hadoctor.check(text=f"{BASH}{PCS} {DASH} {piece * 20_000}x\n", name="setup.sh")
-    assert time.process_time() - started < 10
+def test_the_work_for_a_long_line_grows_linearly(piece):
+    def prepare(count):
+        text = f"{BASH}{PCS} {DASH} {piece * count}x\n"
+        return lambda: hadoctor.check(text=text, name="setup.sh")
+
+    assert_linear(prepare, 100, 400)
+    # The counted calls do not show a regular expression that backtracks.
+    with ends():
+        prepare(20_000)()
