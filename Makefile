@@ -1,7 +1,7 @@
 # make demo           install hadoctor into .venv and show the three uses at the top of the README
 # make quick          run the tests that need no real program and start no process
 # make test           lint, check types, and run the tests that need no cluster software; installs only into .venv
-# make test-real      run the tests against the real programs; as root on Debian, it installs those with apt
+# make test-real      run the whole sweeps, and the tests against the real programs; as root on Debian, it installs those
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
 # make lab LAB=all    run every test; this takes hours. TESTS=FILE... runs a part, and SEED=N a tenth of the exhaustive cases
 # make mutants        measure the tests of the functions that have changed; BASE=COMMIT says since when
@@ -46,16 +46,16 @@ COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules test
 PYTEST := $(BIN)/python -m pytest --dist loadfile --durations 20
 
 quick: $(VENV)/.dev
-	PYTHONDONTWRITEBYTECODE= $(PYTEST) -n auto -m "not real and not lab and not installed" $(TESTS)
+	PYTHONDONTWRITEBYTECODE= $(PYTEST) -n auto --sample -m "not real and not slow and not lab and not installed" $(TESTS)
 
 test:
 	@$(MAKE) --no-print-directory -j 2 lint bytecode
-	$(PYTEST) -n $(or $(WORKERS),auto) -m "not real and not lab" $(TESTS)
+	$(PYTEST) -n $(or $(WORKERS),auto) --sample -m "not real and not slow and not lab" $(TESTS)
 
 # Tests often wait for a real program, so two cores have work for more than two workers.
 test-real:
 	@$(MAKE) --no-print-directory -j 2 stack bytecode
-	$(PYTEST) -n $(or $(WORKERS),3) -m "real and not lab" $(TESTS)
+	$(PYTEST) -n $(or $(WORKERS),3) -m "(real or sweep or slow) and not lab" $(TESTS)
 
 # STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
 lab:

@@ -24,6 +24,7 @@ from tests.required import require
 from tests.scheduling import Scheduling
 from tests.stacks import selection
 from tests.stacks.stack import HOST, Stack
+from tests.tiers import sampled
 
 # Failed assertions there are explained as in the tests themselves.
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
@@ -70,6 +71,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="store_true",
         help="During each fault of the lab, also diagnose the logs that somebody would paste.",
     )
+    parser.addoption("--sample", action="store_true", help="Run only a fixed tenth of each sweep.")
     parser.addoption(
         "--tenth", type=int, metavar="SEED", help="Run only a tenth of the exhaustive cases."
     )
@@ -118,6 +120,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     items[:] = filter(selection.is_meant_for_its_stack, items)
     for item in filter(selection.is_exhaustive_on_its_stack, items):
         item.add_marker(pytest.mark.exhaustive)
+    if config.getoption("sample"):
+        items[:] = sampled(items)
     if (seed := config.getoption("tenth")) is not None:
         cases = sorted(item.nodeid for item in items if item.get_closest_marker("exhaustive"))
         drawn = {*random.Random(seed).sample(cases, len(cases) // 10)}

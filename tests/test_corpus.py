@@ -63,6 +63,7 @@ CASES = [
 ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("target", "row"), CASES)
 def test_verdict(target: str, row: dict[str, Any]) -> None:
     report = as_loaded(row["file"], target)
@@ -74,6 +75,7 @@ def test_verdict(target: str, row: dict[str, Any]) -> None:
     agree(report, row)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("row", list(recorded("verdicts-3.1.10.jsonl")), ids=lambda r: r["file"])
 def test_verdict_of_a_later_patch_release(row: dict[str, Any]) -> None:
     if row["file"] in CHANGED_SINCE:
@@ -95,6 +97,7 @@ def agree(report: Any, row: dict[str, Any]) -> None:
         assert needs_the_node(report, said), (codes(report), said)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("target", "row"),
     [

@@ -56,12 +56,14 @@ def loaded(name: str, targets: Targets) -> LoadedCrm:
     return load(Source(name, (CORPUS / name).read_bytes()), targets)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_verdict(case: Case) -> None:
     ours = loaded(case.record["file"], case.targets)
     assert ours.accepted == case.record["accepted"], ours.refusals
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_configuration(case: Case) -> None:
     if case.record["accepted"]:
@@ -69,6 +71,7 @@ def test_configuration(case: Case) -> None:
         assert canonical(ours.configuration) == case.record["cib"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_dump(case: Case) -> None:
     if case.record["accepted"]:

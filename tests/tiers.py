@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import math
+import zlib
+from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any, TypeVar
 
@@ -25,3 +28,18 @@ def by_tier(rows: Iterable[Any], *marks: pytest.MarkDecorator) -> list[Any]:
 def exhaustive(*values: object) -> Any:
     """Returns a case of a test that only runs with LAB=all."""
     return pytest.param(*values, marks=pytest.mark.exhaustive)
+
+
+def sampled(items: list[pytest.Item]) -> list[pytest.Item]:
+    """Keeps a tenth of the cases of each sweep, rounded up, and all other tests.
+
+    A checksum of the names chooses them. Taking every tenth could miss all but one value of a parameter."""
+    sweeps = defaultdict(list)
+    for item in items:
+        if item.get_closest_marker("sweep"):
+            sweeps[item.nodeid.partition("[")[0]].append(item.nodeid)
+    left_out = set()
+    for cases in sweeps.values():
+        cases.sort(key=lambda name: zlib.crc32(name.encode()))
+        left_out.update(cases[math.ceil(len(cases) / 10) :])
+    return [item for item in items if item.nodeid not in left_out]

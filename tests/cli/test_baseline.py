@@ -105,10 +105,11 @@ def test_passwords_leave_no_trace():
     assert recorded("hunter2") == recorded("swordfish") != []
 
 
-def test_comments_bring_nothing_back():
-    for path in sorted(CORPUS.glob("*.conf")):
-        data = path.read_bytes()
-        before = hadoctor.check(text=data, name="a/corosync.conf")
-        after = hadoctor.check(text=b"# new\n\n" + data, name="b/corosync.conf")
-        if [one.code for one in before.findings] == [one.code for one in after.findings]:
-            assert without_known(after, entries_of(before, "x"), "x", []).findings == (), path
+@pytest.mark.sweep
+@pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda path: path.name)
+def test_comments_bring_nothing_back(path):
+    data = path.read_bytes()
+    before = hadoctor.check(text=data, name="a/corosync.conf")
+    after = hadoctor.check(text=b"# new\n\n" + data, name="b/corosync.conf")
+    if [one.code for one in before.findings] == [one.code for one in after.findings]:
+        assert without_known(after, entries_of(before, "x"), "x", []).findings == (), path

@@ -43,6 +43,7 @@ def dropped_lines(report):
     return [number for entry in report.get("dropped", ()) for number in entry["lines"]]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", PASTES, ids=lambda path: f"{path.parent.name}/{path.name}")
 def test_a_line_at_any_place_of_a_paste_is_read_or_recorded(path):
     lines = path.read_bytes().split(b"\n")

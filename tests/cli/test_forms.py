@@ -257,6 +257,7 @@ CUT_AWAY = {
 """The pastes whose fault shows only beyond column 80, each with the words that show it."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("folder", FAULTY_PASTES, ids=lambda folder: folder.name)
 def test_no_form_of_a_faulty_paste_passes(cli, folder):
     """The only exception is a cut that leaves no mark, and takes away the words that show the fault."""

@@ -58,6 +58,7 @@ def assert_few_simulations(monkeypatch):
     return check
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", ["check", "diagnose"])
 def test_saved_nodes_of_one_cluster(command, tmp_path, name):
     def prepare(saved):
@@ -99,6 +100,7 @@ def test_nodes_in_a_corosync_conf(command, write):
     assert_linear(prepare, 12, 96)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("notation", "file"), [("crm", "a.crm"), ("pcs", "a.sh"), ("cib", "a.xml")]
 )
@@ -138,6 +140,7 @@ def test_resources_of_a_node_that_stops(command, tmp_path, assert_few_simulation
     assert_few_simulations(prepare, 20, 60)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", [".", pytest.param("--pre-commit", marks=pytest.mark.real)])
 def test_scripts_with_findings(command, write, arguments):
     def prepare(count):
@@ -170,6 +173,7 @@ def test_task_files_of_a_role(command, tmp_path):
     assert_linear(prepare, 4, 20, spare_calls=300)
 
 
+@pytest.mark.slow
 def test_task_files_with_findings(command, tmp_path):
     """A file with a mistake is read again for other releases."""
 

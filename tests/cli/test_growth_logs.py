@@ -76,6 +76,7 @@ def sos_report(added):
     return tar_of(files | {f"{top}/{name}": data for name, data in added.items()})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("make_entries", "small"),
     [(routine_lines, 500), (repeated(lost_node), 20), (repeated(failed_resource), 20)],
@@ -114,6 +115,7 @@ def test_incidents(tmp_path):
     assert_linear(prepare, 40, 320)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("use", ["history", "diagnose"])
 def test_files_in_a_bundle(use, tmp_path):
     def prepare(count):

@@ -461,6 +461,7 @@ FURTHER_COMMANDS = (
 WRAPPERS = {"setup.sh": "#!/bin/sh\n{}".format, "site.yml": playbook, "README.md": guide}
 
 
+@pytest.mark.slow
 @settings(max_examples=rounds(20), deadline=None)
 @given(
     st.sampled_from(sorted(WRAPPERS)),

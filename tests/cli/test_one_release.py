@@ -100,6 +100,7 @@ def test_the_way_in_does_not_matter(file, installed):
     assert named == found == piped
 
 
+@pytest.mark.slow
 @settings(max_examples=rounds(20))
 @given(file=COMMANDS, installed=INSTALLED)
 @example(file=NOTATIONS[2](SETUP + RESOURCES), installed={})

@@ -187,6 +187,7 @@ def test_a_later_start_makes_a_failure_less_urgent(diagnosed):
     assert found[0]["message"] == "/dev/sdx could not be mounted"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("piece", ["a", "a ", "a(", "1", " ", "[1] ", "crmd ", "error: ", "a.log:"])
 def test_hostile_lines_end(piece):
     with ends():

@@ -112,6 +112,7 @@ def test_no_answer_without_the_input(cli):
     assert answer(cli("check --target pve9 --format json missing.conf"))["ready"] is None
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("target", "resource", "blocked"),
     [
@@ -134,6 +135,7 @@ def test_resources(cli, write, target, resource, blocked):
     assert answer(cli(f"check --target {target} --format json a.crm"))["ready"] is not blocked
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", DISTRIBUTIONS)
 def test_a_good_file_suits_every_distribution_with_corosync_3(cli, name):
     done = cli(f"check --target {name} --format json {FIXTURES}/good/pcs-two-nodes.conf")

@@ -47,6 +47,7 @@ def identity(incident):
     return incident["trigger"], incident["node"], incident["fenced"], incident["start"][11:19]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", RECORDED)
 def test_pasted_journals(run, tmp_path, name):
     journals = sorted((FIXTURES / "incidents" / name).glob("*/journal.log.gz"))

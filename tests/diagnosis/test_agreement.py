@@ -67,6 +67,7 @@ def agree(text, report, page):
         assert set(re.findall(r"\b[A-Z]{2,3}\d{3}\b", consequences)) == set(follows)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", sorted(one.stem for one in FOLDER.glob("*.json")))
 def test_check_and_diagnose_on_a_saved_cluster(said, tmp_path, name):
     files = saved(tmp_path, recorded(name))

@@ -141,6 +141,7 @@ def test_safe_fixes_change_nothing_for_the_cluster(label: str, tmp_path: Path) -
     assert any(action.startswith("start ") for action in transition)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("label", CASES)
 def test_all_fixes_leave_what_loads(label: str) -> None:
     case = CASES[label]
@@ -180,6 +181,7 @@ def test_the_real_shell_loads_what_was_fixed(
     assert covered > (10 if classes is SAFE else 100)
 
 
+@pytest.mark.slow
 def test_every_rule_with_a_safe_fix_was_tried() -> None:
     """A fix may only be called safe if it was tested: on a text that loaded before."""
     tried = set()

@@ -39,6 +39,7 @@ def comments(data: bytes) -> Counter[bytes]:
     return Counter(line for line in lines if line.startswith(b"#"))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("classes", [SAFE, BOTH], ids=["safe", "unsafe"])
 @pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda p: p.stem)
 def test_corpus_comes_to_rest(path: Path, classes: frozenset[Applicability]) -> None:

@@ -56,6 +56,7 @@ def failures(site_rule, folder):
                 yield f"{name}: {len(report.findings)} findings"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_rules_of_a_release_find_what_their_pages_show(release, tmp_path):
     sources = released_sources(release)

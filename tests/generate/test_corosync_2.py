@@ -37,6 +37,7 @@ def for_corosync_2(seed):
     return read_description(to_toml(data | {"versions": {"corosync": "2.4"}}))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_rule_finds_anything(seed):
     cluster = for_corosync_2(seed)
@@ -59,6 +60,7 @@ def test_the_real_daemon_starts():
             assert f"totem.interface.{len(own) - 1}.bindnetaddr" in ran.cmap, (conf, ran)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("platform", PLATFORMS)
 @pytest.mark.parametrize("kind", ["hana", "hana-classic", "s4hana"])
 def test_sap(kind, platform):

@@ -66,6 +66,7 @@ def test_diff_passes_an_untouched_folder(name: str) -> None:
     assert (done.returncode, "README.md" in done.stdout) == (0, True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("records_description", [True, False])
 @pytest.mark.parametrize("edited", ["cluster.toml", "corosync.conf", "install-n1.sh"])
 def test_diff_fails_after_an_edit(edited: str, records_description: bool, tmp_path: Path) -> None:

@@ -60,6 +60,7 @@ def test_the_tutorial() -> None:
     assert any("cluster-2" in one for one in found.dropped_parts)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(0, rounds(21), 3))
 def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
     """A generated folder contains its whole description, except for host settings and deliberate

@@ -31,6 +31,7 @@ def files(cluster, *allow):
     return {name: data.decode() for name, data in made.files.items()}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("kind", "platform", "tables"), list(product(KINDS, PLATFORMS, VARIANTS)))
 def test_no_rule_finds_anything(kind, platform, tables):
     if kind == "hana-classic" and "quorum" in tables:

@@ -34,6 +34,7 @@ def recorded() -> list[Any]:
     ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("target", "row"), recorded())
 def test_recorded_verdict(target: str, row: dict[str, Any]) -> None:
     data = (CORPUS / row["file"]).read_bytes()

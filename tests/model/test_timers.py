@@ -44,6 +44,7 @@ def load(data: bytes, target: str) -> Corosync:
     return corosync
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("target", "row"), started())
 def test_recorded_start(target: str, row: dict[str, Any]) -> None:
     corosync = load((CORPUS / row["file"]).read_bytes(), target)

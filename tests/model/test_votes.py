@@ -42,6 +42,7 @@ def load(data: bytes, target: str) -> tuple[Corosync, Votes]:
     return corosync, read_votes(corosync.cmap, corosync.nodes, COROSYNC_TARGETS[target])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("target", "row"), started())
 def test_recorded_start(target: str, row: dict[str, Any]) -> None:
     corosync, model = load((CORPUS / row["file"]).read_bytes(), target)

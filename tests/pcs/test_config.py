@@ -84,6 +84,7 @@ PASTES = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("paste", PASTES)
 @pytest.mark.parametrize("release", OUTPUTS)
 def test_pasting_changes_nothing(release, paste):
@@ -103,6 +104,7 @@ def test_lost_indentation(release):
     assert not findings(text) - real_findings()
 
 
+@pytest.mark.sweep
 @each_release
 def test_an_excerpt_has_no_findings_of_its_own(release):
     rows, chance = OUTPUTS[release].splitlines(keepends=True), random.Random(release)

@@ -75,6 +75,7 @@ def test_the_real_pcs_takes_the_result(host_pcs, code, case):
     assert code not in [one.code for one in report.findings]
 
 
+@pytest.mark.slow
 def test_each_fix_of_an_example_removes_its_finding_and_breaks_no_command():
     tried = set()
     for title, (texts, _) in clusters().items():

@@ -2,8 +2,11 @@
 
 from collections import Counter
 from functools import cache
+from itertools import islice
 from pathlib import Path
 from xml.etree import ElementTree
+
+import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine.examples import FILE_NAMES, rule_examples
@@ -56,10 +59,12 @@ def _texts():
 
 
 @cache
-def clusters():
-    """Those that pcs has commands for, in each notation. `cluster setup` gives the nodes."""
+def clusters(step=1):
+    """Those that pcs has commands for, in each notation. `cluster setup` gives the nodes.
+
+    With a `step` of 10, only every tenth text is read."""
     found = {}
-    for title, text, name, targets in _texts():
+    for title, text, name, targets in islice(_texts(), 0, None, step):
         kind = "crm" if name.endswith(".crm") else "cib"
         read = list(configurations(Source(name, text.encode()), kind, targets))
         forms = [convert(read, to) for to in ("pcs", "cib")]
@@ -100,13 +105,24 @@ def findings(texts, kind, targets):
     return Counter(f"{one.code} {one.severity.name}" for one in own)
 
 
-def test_the_findings_are_the_same():
+def differences(compared):
     differing = {}
-    for title in dict.fromkeys((*clusters(), *ABOUT_THE_NOTATION)):
-        texts, targets = clusters()[title]
+    for title, (texts, targets) in compared.items():
         pcs, *others = (findings(texts, kind, targets) for kind in reversed(texts))
         lost = {key for one in others for key in one - pcs} - NOT_FOR_PCS.keys()
         if found := lost | {key for one in others for key in pcs - one}:
             differing[title] = found
+    return differing
+
+
+def test_the_findings_are_the_same_in_a_sample():
+    sample = clusters(step=10)
+    assert len(sample) > 20
+    assert differences(sample).keys() == ABOUT_THE_NOTATION.keys() & sample.keys()
+
+
+@pytest.mark.slow
+def test_the_findings_are_the_same():
+    differing = differences(clusters())
     assert len(clusters()) > 300
     assert differing.keys() == ABOUT_THE_NOTATION.keys(), differing

@@ -23,6 +23,7 @@ def test_the_schema_is_one() -> None:
     Draft202012Validator.check_schema(SCHEMA)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda p: p.stem)
 def test_reports_follow_the_schema(path: Path) -> None:
     stream = io.StringIO()

@@ -26,6 +26,7 @@ def test_the_demo_is_short_and_has_its_evidence(monkeypatch):
     assert "udp dport 5405 drop" in summary["causes"][0]["evidence"][0]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CLUSTERS)
 def test_the_terminal_prints_the_same(name):
     made = diagnosed(recorded(name))

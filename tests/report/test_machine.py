@@ -26,6 +26,7 @@ def rendered(name: str, report: Report) -> str:
     return stream.getvalue()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", FILES, ids=lambda p: p.stem)
 def test_every_format_names_every_finding(path: Path) -> None:
     report = check(path.read_bytes())
@@ -35,6 +36,7 @@ def test_every_format_names_every_finding(path: Path) -> None:
             assert reported.code in text, name
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", FILES, ids=lambda p: p.stem)
 def test_sarif(path: Path) -> None:
     report = check(path.read_bytes())
@@ -48,6 +50,7 @@ def test_sarif(path: Path) -> None:
         assert region["endColumn"] >= 1
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", FILES, ids=lambda p: p.stem)
 def test_junit(path: Path) -> None:
     report = check(path.read_bytes())

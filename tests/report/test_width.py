@@ -85,6 +85,7 @@ def of_input(capsys, *paths):
     return capsys.readouterr().out
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name",
     [

@@ -110,6 +110,7 @@ def test_one_cluster_copied_to_two_nodes() -> None:
     assert "3 files, 2 clusters" in summary(report)
 
 
+@pytest.mark.slow
 def test_a_thousand_clusters(tmp_path: Path) -> None:
     for number in range(1000):
         place = tmp_path / f"c{number:03}"
@@ -127,6 +128,7 @@ def test_a_thousand_clusters(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_thousand_clusters_that_share_everything() -> None:
     texts = [conf(f"c{n}", "10.0.0.1", prefix="node") for n in range(1000)]
     report = report_on(*texts)

@@ -7,6 +7,8 @@ import re
 from pathlib import Path
 from textwrap import indent
 
+import pytest
+
 from hadoctor.collect.inputs import folder_search
 from tests.cli.conftest import cli  # noqa: F401 pytest finds fixtures by name
 from tests.generated import rounds
@@ -30,6 +32,7 @@ def as_playbook(script, guard=""):
     return f"- hosts: first\n  tasks:\n{indent(''.join(tasks), '    ')}"
 
 
+@pytest.mark.slow
 def test_a_mistake_gets_one_answer_in_every_notation(cli, monkeypatch):  # noqa: F811
     monkeypatch.setattr(folder_search, "tracked_files", folder_search.walk)
     dice = random.Random(os.environ.get("HADOCTOR_SEED", "1"))

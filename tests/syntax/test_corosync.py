@@ -220,6 +220,7 @@ def test_name_on_the_line_above_the_brace() -> None:
 MANY = 50_000
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "data",
     [

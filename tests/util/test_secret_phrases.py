@@ -142,6 +142,7 @@ def test_a_configuration_loses_only_the_word():
     assert mask_named_secrets(plain(text)) == masked(text)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "word",
     [

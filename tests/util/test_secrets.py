@@ -184,6 +184,7 @@ def test_fingerprints_of_lines_with_secrets_are_those_of_the_last_release():
     assert [fingerprint(one) for one in report.findings] == ["6cb4d50a88b59434a4788271de9b3ea7"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "word",
     ["token ", "params password=", 'name="secret" ', "<nvpair name='pwd' ", 'pass="\\', "key\n"],

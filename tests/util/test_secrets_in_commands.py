@@ -83,6 +83,7 @@ def test_what_explains_a_failure_stays(message: bytes) -> None:
     assert mask_secrets(message) == message
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "piece",
     [b"a -x ", b"a -x; ", b"Executing: ", b"a -x '", b"crm_resource -p ", b"a -b ,,,", b" ", b"\\\n",

@@ -73,6 +73,7 @@ FORMS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("name", "form"),
     [("fenced-crmsh5", "tar"), ("fenced-supportconfig2", "tar")]

@@ -201,6 +201,7 @@ def test_a_backslash_at_the_end_of_the_text():
     assert not damage(f"{PCS} \\", "session.txt")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("piece", ["\r", '="', DASH, "\\ \n", "\\ \r", '\\"', " '", "key"])
 def test_the_work_for_a_long_line_grows_linearly(piece):
     def prepare(count):

@@ -101,6 +101,7 @@ def fixed(data, name="<text>"):
     ).data
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("kind", TEXTS)
 def test_one_finding_names_the_cause(kind, form):

@@ -17,6 +17,7 @@ from hadoctor.cli.options import Options
 FOLDERS = sorted((Path(__file__).parents[3] / "fixtures/pasted").glob("*/expected"))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("expected", FOLDERS, ids=lambda path: path.parent.name)
 def test_a_paste_gives_its_causes(expected, tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(expected.parent)

@@ -99,6 +99,7 @@ CLUSTERS = {
 """For each fault: the words of its cause, the outputs that show it, and more outputs of that cluster."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("words", "enough", "more"), CLUSTERS.values(), ids=CLUSTERS)
 def test_the_cause_stays_first(causes, words, enough, more):
     texts = [enough, enough + more, more + enough]
@@ -107,6 +108,7 @@ def test_the_cause_stays_first(causes, words, enough, more):
         assert words in causes(*text)[0], "".join(text)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("first", "second"), list(product(TOOLS, TOOLS)))
 def test_any_two_lists_of_members_show_a_split(causes, first, second):
     found = causes(alone(first, 1), alone(second, 2))

@@ -72,6 +72,7 @@ def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
             )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("failure", FAILURES)
 def test_a_command_without_an_answer_adds_no_finding(failure):
     whole = node.probe_node(Frozen(answers())).node

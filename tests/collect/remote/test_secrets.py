@@ -123,6 +123,7 @@ def test_positions_never_move():
         assert len(masks.text(text)) == len(masks.messages(text)) == len(text), text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("word", [b"password=", b"key", b"<nvpair name='passwd' ", b"--pass "])
 def test_a_long_line_ends(word):
     with ends():

@@ -153,6 +153,7 @@ def assert_outages_fit(name, found):
         assert outage.end is None or any(fits(outage, one) for one in measured), outage
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", SAYS)
 def test_all_logs(name):
     assert_right(name, build_history(logs(name)).incidents)
@@ -186,6 +187,7 @@ def test_without_the_last_seconds_before_a_reset(name):
     assert_outages_fit(name, found)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("release", RELEASES)
 @pytest.mark.parametrize("name", ["admin-move", "failed-stop", "migration-threshold", "power-loss"])
 def test_wordings_of_other_releases(name, release, tmp_path):

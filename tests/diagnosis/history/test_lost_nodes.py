@@ -70,6 +70,7 @@ SESSIONS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("stamps", [list, without_fractions])
 def test_each_fault_is_told_with_its_outage(name, stamps):
@@ -85,6 +86,7 @@ def test_each_fault_is_told_with_its_outage(name, stamps):
             )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("part", ["journal", "pacemaker", "corosync", "n1/", "n2/", "n3/"])
 def test_no_wrong_cause_from_a_part_of_the_logs(name, part):

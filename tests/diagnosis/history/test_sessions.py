@@ -47,6 +47,7 @@ SESSIONS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("stamps", [list, without_fractions])
 def test_each_step_is_told(name, stamps):

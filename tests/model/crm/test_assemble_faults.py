@@ -165,6 +165,7 @@ def test_operations_that_the_agent_does_not_offer(text: str, places: list[str]) 
     assert [r.at.text for r in assembled(text, "5").refusals] == places
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "text",
     [

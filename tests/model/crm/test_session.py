@@ -107,6 +107,7 @@ def test_what_a_session_names_may_be_in_the_cluster() -> None:
     assert not found.refusals
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "text",
     [

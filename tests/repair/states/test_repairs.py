@@ -15,6 +15,7 @@ __all__ = ["fake_clock"]
 pytestmark = pytest.mark.parametrize("state", STATES, ids=str)
 
 
+@pytest.mark.sweep
 def test_with_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     before = texts_of(model)
@@ -29,6 +30,7 @@ def test_with_ssh(state, monkeypatch):
         assert b"tokn" not in node.files[CONF]
 
 
+@pytest.mark.sweep
 def test_without_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     before = texts_of(model)

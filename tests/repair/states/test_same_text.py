@@ -43,6 +43,7 @@ SLIPS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("ssh", [True, False], ids=["ssh", "no ssh"])
 @pytest.mark.parametrize("daemons", [RUNS, STOPS])
 @pytest.mark.parametrize("slip", SLIPS.values(), ids=SLIPS)
@@ -60,6 +61,7 @@ def test_all_nodes_have_the_slip(slip, daemons, ssh, monkeypatch):
     assert {node.files[CONF] for node in model.nodes.values()} == {expected}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda path: path.stem)
 def test_a_file_of_the_corpus(path):
     """The repair may go further than the safe fixes, but it leaves none of them out."""

@@ -19,6 +19,7 @@ __all__ = ["fake_clock"]
 RELEASED = Path(__file__).parents[3] / "fixtures/released"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("ssh", [True, False])
 @pytest.mark.parametrize("state", random.Random(1).sample(STATES, 20), ids=str)
 def test_plan_and_approve(state, ssh, monkeypatch):

@@ -20,6 +20,7 @@ RECORDS = [
 ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("state", STATES, ids=str)
 def test_each_change_was_permitted_before(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
