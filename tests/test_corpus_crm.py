@@ -92,6 +92,7 @@ def shown(record: dict[str, Any]) -> str:
     return path.with_suffix(".show").read_text(encoding="utf-8")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", sorted(path.name for path in CORPUS.glob("*.show")))
 def test_a_dump_is_read_and_dumped_again(name: str) -> None:
     ours = loaded(name, OLD)

@@ -368,6 +368,7 @@ def test_the_output_of_several_hosts_is_kept_apart(typed):
     ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("piece", [" ", "1", "a: ", "> ", "a" + " " * 19, "pdsh -w ", "a(", "\n"])
 def test_hostile_lines_are_read_to_their_end(piece):
     data = f"{LOG[:40]}{piece * 50_000}\n{piece * 50_000}\nn1: a\n".encode()

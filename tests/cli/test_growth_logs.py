@@ -102,6 +102,7 @@ def test_a_pasted_log_that_is_large_enough_to_be_condensed(tmp_path, monkeypatch
     assert_linear(prepare, 3000, 15_000)
 
 
+@pytest.mark.slow
 def test_incidents(tmp_path):
     def prepare(count):
         entries = repeated(lambda at: [*lost_node(at), *failed_resource(at + 1800)])(count // 2)

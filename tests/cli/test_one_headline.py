@@ -28,6 +28,7 @@ def first_cause(cli, path):
     return words(re.split(r"\n(?:also found|what happened)", cli(f"diagnose {path}").out)[0])
 
 
+@pytest.mark.slow
 def test_the_commands_agree_on_the_logs_of_the_fixtures(cli):
     compared = 0
     for path in LOGS:

@@ -83,6 +83,7 @@ def test_a_cluster_command_in_a_sudo_line(shown, command):
     shown(f"diagnose {logs}")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "message",
     [

@@ -58,6 +58,7 @@ def test_a_folder_is_generated_again(name: str, tmp_path: Path) -> None:
     assert sums.returncode == 0
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name", ["generate/web", "generate/lab", "5dcbf26/generate/web", "ad235615/generate/shop"]
 )

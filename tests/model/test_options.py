@@ -35,12 +35,14 @@ def test_no_overlap_between_the_targets_either() -> None:
         assert [path for path, rows in paths.items() if rows > 1] == [], mark
 
 
+@pytest.mark.sweep
 @each_row
 def test_range_of_releases(row: Option) -> None:
     if row.since and row.until:
         assert release(row.since) < release(row.until)
 
 
+@pytest.mark.sweep
 @each_row
 def test_texts(row: Option) -> None:
     assert row.meaning
@@ -52,6 +54,7 @@ def test_texts(row: Option) -> None:
     assert row.source in SOURCES
 
 
+@pytest.mark.sweep
 @each_row
 def test_words(row: Option) -> None:
     assert row.words or row.kind is not Kind.WORD
@@ -62,6 +65,7 @@ def test_words(row: Option) -> None:
         assert row.default in row.words
 
 
+@pytest.mark.sweep
 @each_row
 def test_limits(row: Option) -> None:
     assert row.low is None or row.high is None or row.low <= row.high
@@ -82,11 +86,13 @@ def test_numbers(row: Option) -> None:
         assert not row.default[0].isdigit() or " " in row.default
 
 
+@pytest.mark.sweep
 @each_row
 def test_transports(row: Option) -> None:
     assert TRANSPORTS.issuperset(row.transports.split())
 
 
+@pytest.mark.sweep
 @each_row
 def test_dead_options_are_not_reloadable(row: Option) -> None:
     assert not (row.why_ignored and row.reloadable)

@@ -36,6 +36,7 @@ def too_long(text):
     return [line for line in text.splitlines() if width(line) > PAGE_WIDTH]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", sorted(one.stem for one in FOLDER.glob("*.json")))
 def test_clusters(name):
     found = diagnosed(recorded(name))
@@ -101,6 +102,7 @@ def test_pasted_text_and_bundles(name, capsys, monkeypatch):
     assert too_long(shown) == []
 
 
+@pytest.mark.slow
 def test_the_finding_of_each_rule(tmp_path):
     wrong = []
     for rule in all_rules():

@@ -230,6 +230,7 @@ def test_too_many_things() -> None:
     assert problem(comments).message.startswith("too large: hadoctor reads only 400000 elements")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "data",
     [

@@ -18,6 +18,7 @@ FACTS = {"format": "hadoctor-facts-1", "node": "n1", "texts": {}, "facts": {}}
 EMPTY = ("bad-comments-only.conf", "bad-empty-file.conf")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name", [path.name for path in CORPUS.glob("*.conf") if path.name not in EMPTY]
 )
@@ -26,6 +27,7 @@ def test_corosync_conf(name: str) -> None:
     assert recognise("x", (CORPUS / name).read_bytes()).kind == "corosync.conf"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", [path.name for path in CRM_CORPUS.glob("*.crm")])
 def test_crm_text(name: str) -> None:
     assert recognise("x", (CRM_CORPUS / name).read_bytes()).kind == "crm"

@@ -136,6 +136,7 @@ def _damaged(lines, every, chance):
     return b"\n".join(lines)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(3))
 def test_damaged_text_breaks_nothing(seed, tmp_path, capsys):
     chance, path = random.Random(seed), tmp_path / "paste.txt"

@@ -86,6 +86,7 @@ def test_each_case_is_one_incident_with_its_cause(tmp_path, name):
     assert not found.skews
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CASES)
 def test_without_the_victims_log_no_other_cause_is_told(tmp_path, name):
     for incident in told(tmp_path, CASES[name], only=("ash", "elm")).incidents:
@@ -94,6 +95,7 @@ def test_without_the_victims_log_no_other_cause_is_told(tmp_path, name):
             assert "oak" in incident.logs_wanted_from
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CASES)
 def test_the_victims_log_alone_does_not_blame_the_others(tmp_path, name):
     incidents = told(tmp_path, CASES[name], only=("oak",)).incidents
@@ -118,6 +120,7 @@ def test_an_excerpt_does_not_prove_that_all_was_well(tmp_path):
     assert second.cause == "corosync lost the token; the logs do not show what followed"
 
 
+@pytest.mark.slow
 def test_any_part_of_the_logs_gives_a_consistent_result(tmp_path):
     chance = random.Random(1)
     for number, entries in enumerate(CASES.values()):

@@ -172,6 +172,7 @@ def test_lines_without_a_host_belong_to_their_folder(tmp_path):
     assert list(times(logs)) == ["alpha"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "tools", ["crmsh4", "crmsh5", "pcs", "sos1 sos2", "supportconfig1 supportconfig2"]
 )
