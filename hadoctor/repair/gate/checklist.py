@@ -10,12 +10,12 @@ from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import Action, Execute, nodes_of
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Events, Run, Step
 from hadoctor.repair.work.step_events import step_events
 
 _BY_HAND = ("If you know that it is safe, do it by hand.",)
-_CONNECT = ("Find out why:", "  hadoctor diagnose --all")
+_CONNECT = ("Find out why:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
 
 
 class Checklist:

@@ -60,13 +60,13 @@ from hadoctor.repair.work.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
 from hadoctor.scheduler.cib_xml import expected_members
 
 _FIX = "  hadoctor diagnose --fix"
 _WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
-_FIND_CAUSE = ("Find out why, as root:", "  hadoctor diagnose --all")
+_FIND_CAUSE = ("Find out why, as root:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
 _COMPARE_CIBS = (
     "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
     f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
@@ -149,7 +149,10 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (*_WITH_SSH, *by_hand), needs_ssh=True)
         return
     for path in paths:
-        copy = ("Give all nodes the same file first:", "  hadoctor diagnose --all --fix")
+        copy = (
+            "Give all nodes the same file first:",
+            f"  hadoctor diagnose --all --fix{OR_FROM_A_WORKSTATION}",
+        )
         if unread := [name for name in members if model.file(name, path) is None]:
             yield Unmet(f"{path} cannot be read on {listed(unread)}", copy)
         elif len({model.file(name, path) for name in members}) > 1:
@@ -291,7 +294,10 @@ def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
         outside = sorted({*status.running(PACEMAKER), *unread} - model.partitions[node])
         if outside and not is_complete:
             why = f"{node} could get quorum while {listed(outside)} may run services"
-            connect = ("First connect the nodes:", "  hadoctor diagnose --all --fix")
+            connect = (
+                "First connect the nodes:",
+                f"  hadoctor diagnose --all --fix{OR_FROM_A_WORKSTATION}",
+            )
             yield Unmet(why, connect, needs_ssh=bool(unread))
     elif not any(other.quorate for other in status.nodes.values()):
         yield from _fencing_of_sound_nodes(occasion)

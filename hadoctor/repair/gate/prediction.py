@@ -10,13 +10,13 @@ from hadoctor.repair.observe.health import (
     LiveLoss,
     LossKind,
 )
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
 from hadoctor.repair.work.step import ClusterEvent, Disruption
 
 T = TypeVar("T")
 _RESOLVE_FIRST = (
     "Resolve that first. This shows the state of all nodes:",
-    "  hadoctor diagnose --all",
+    f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}",
 )
 
 

@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+OR_FROM_A_WORKSTATION = "    # from a workstation, add --on NODE"
+"""Follows a command with --all in a way forward, as the gate does not know where its user is."""
+
 
 class Unmet(NamedTuple):
     """A precondition that does not hold, or that could not be read."""
