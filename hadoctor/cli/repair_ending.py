@@ -72,6 +72,8 @@ def print_ending(
     match extent:
         case FinalReport.FULL:
             dialogue.show_diagnosis(diagnosis)
+        case FinalReport.ADVICE:
+            dialogue.show(short_report_lines(diagnosis, with_advice=True))
         case FinalReport.SHORT:
             dialogue.show(short_report_lines(diagnosis))
         case FinalReport.SERVICES:

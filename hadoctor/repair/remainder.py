@@ -75,6 +75,8 @@ class FinalReport(Enum):
 
     FULL = auto()
     """Only for a run that has nothing to do. After a change, it would push the result off the screen."""
+    ADVICE = auto()
+    """The short report, with what to do by hand about each cause."""
     SHORT = auto()
     """The services and the current problems."""
     SERVICES = auto()
@@ -92,6 +94,10 @@ def final_report(
         return FinalReport.SHORT
     if outcome.failed:
         return FinalReport.SHORT
+    if lacks_next_step(outcome, diagnosis, remainder) and not (
+        remainder.referral or remainder.to_confirm
+    ):
+        return FinalReport.ADVICE
     if outcome.results:
         return FinalReport.SHORT if _has_problem(diagnosis) else FinalReport.SERVICES
     # Without a next step on this node, the user needs the advice of the whole diagnosis.

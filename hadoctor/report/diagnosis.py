@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
+from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
+from hadoctor.report.entry import has_lines, labelled, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
-from hadoctor.report.short_entry import severity_and_code
+from hadoctor.report.short_entry import is_in_live_cib, severity_and_code
 from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
@@ -20,7 +22,7 @@ from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.finding import Reported
+    from hadoctor.finding import Fix, Reported
 
 
 def render_diagnosis(
@@ -64,12 +66,16 @@ def render_diagnosis(
 class ShortCause(NamedTuple):
     code: str
     line: list[Piece]
+    fix: Fix | None
 
 
-def short_report_lines(diagnosis: Diagnosis) -> Lines:
-    """Yields the services and the short causes, as the introduction to a repair."""
+def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Lines:
+    """Yields the services and the short causes, before or after a repair."""
     yield services_line(service_overview(diagnosis.snapshots))
-    yield from (cause.line for cause in short_causes(diagnosis))
+    for cause in short_causes(diagnosis):
+        yield cause.line
+        if with_advice and cause.fix:
+            yield from (labelled(word, text) for word, text in labelled_alternatives(cause.fix))
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
@@ -95,4 +101,8 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
 def _short_cause(label: str, reported: Reported) -> ShortCause:
     message = "plain", printable(reported.finding.message)
     line = [HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]
-    return ShortCause(reported.code, line)
+    at = reported.finding.at
+    if compares_nodes(reported.code) and has_lines(at) and not is_in_live_cib(at):
+        # The message may name only the other of the two files.
+        line.append(("dim", f" ({printable(at.source.name)}:{at.line})"))
+    return ShortCause(reported.code, line, reported.finding.fix)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.engine import Cause
-from hadoctor.finding import Applicability, Fix, Severity
+from hadoctor.finding import Applicability, Fix, Severity, guided
 from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
@@ -272,6 +272,28 @@ def test_the_ending_names_the_cause_and_the_warning_that_remains(
         f"{label}: {code} {code} is wrong",
         f"exit code 1: {code} is still found",
     ]
+
+
+@table("helps", {"after a repair": True, "not after a failure": False})
+def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps):
+    blocked = finding("RUN432")
+    left = Cause(blocked._replace(finding=blocked.finding._replace(fix=guided("accept tcp/80"))))
+    before, after = diagnosed(CLUSTER, left, "SEC003"), diagnosed(CLUSTER, left)
+    monkeypatch.setattr(
+        FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied and helps else before
+    )
+    said = diagnose(FakeCluster([Fault(repair(), helps=helps)]), "--all --fix", "y\n").stdout
+    assert ("RUN432 is wrong\n  = fix: accept tcp/80\n" in said) == helps
+
+
+@table("code, is_named", {"a comparison": ("CLU001", True), "another rule": ("TOT001", False)})
+def test_the_introduction_names_the_file_that_differs(code, is_named):
+    (cause,) = short_causes(diagnosed(CLUSTER, code))
+    assert ("x:1" in "".join(text for _, text in cause.line)) == is_named
+
+
+def test_a_refusal_has_a_way_forward_for_a_workstation():
+    assert "add --on NODE" in Prediction().way_forward[1]
 
 
 def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypatch):
