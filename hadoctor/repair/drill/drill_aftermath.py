@@ -52,7 +52,7 @@ def open_doubts(before: Examination, answer: StopPlan) -> tuple[str, ...]:
     """Returns the doubts about a stop that remain after its standby. A request from a node does not show
     that differing settings suit every client."""
     takeover = TakeoverJudge(before.cluster, answer.nodes, answer.handover or Handover({}, {}))
-    return (
+    doubts = (
         *(why for change in answer.changes for why in change.doubts),
         *takeover.lost_servers(),
         *(
@@ -61,6 +61,7 @@ def open_doubts(before: Examination, answer: StopPlan) -> tuple[str, ...]:
             for why in (*boot.obstacles, *boot.doubts)
         ),
     )
+    return tuple(dict.fromkeys(doubts))
 
 
 def untried_services(

@@ -153,10 +153,10 @@ def test_a_service_that_is_down_already_needs_allow_down(trial, allow_down, expe
     )
 
 
-def test_a_request_does_not_cancel_a_doubt(trial):
+def test_a_doubt_remains_once_despite_a_request(trial):
     trial.answers = {"n1": SITE, "n2": SITE}
     preview = given_preview(trial.first.cluster, "n1", trial.expected)
-    changes = (preview.answer.changes[0]._replace(doubts=("its settings differ",)),)
+    changes = (preview.answer.changes[0]._replace(doubts=("its settings differ",) * 2),)
     expected, asked = preview._replace(answer=preview.answer._replace(changes=changes)), []
     outcome = trial.run(expected=expected, confirm_working=lambda ids: not asked.extend(ids))
     assert (asked, outcome.doubts) == (["app"], ("its settings differ",))
