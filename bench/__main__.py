@@ -25,9 +25,8 @@ def main() -> int:
         with tempfile.TemporaryDirectory() as folder:
             aims = PARTS[name](Path(folder), chosen.rounds)
         for aim in aims:
-            sign = ">=" if aim.at_least else "<="
             mark = "reached" if aim.reached else "MISSED"
-            print(f"  aim: {aim.name:<52} {aim.value:7.3f} {sign} {aim.limit:<5.3g} {mark}")
+            print(f"  aim: {aim.name:<52} {aim.value:7.3f} <= {aim.limit:<5.3g} {mark}")
             missed = missed or not aim.reached
     return int(chosen.check and missed)
 

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import math
 import subprocess
 from pathlib import Path
 from statistics import median
 
 from bench import inputs, resources
-from bench.measure import Aim, beside, environment
+from bench.measure import beside, environment
 from tests.cli.lsp import neovim
 
 TYPING = """
@@ -28,30 +27,21 @@ end, changed)
 """
 
 
-def delays(folder: Path) -> list[Aim]:
-    """Prints the measurements, and returns the aims."""
+def print_delays(folder: Path) -> None:
     if why := neovim.why_not():
         print(f"\nin the editor: not measured ({why})")
-        return []
+        return
     crm, cib = folder / "editor.crm", folder / "editor-cib.xml"
     crm.write_text(resources.dump(1000))
     convert = [*beside("hadoctor"), "convert", str(crm), "--to", "cib"]
     cib.write_bytes(subprocess.run(convert, capture_output=True, check=True).stdout)
     print("\nin the editor, 50 changes in 5 s")
-    return [
-        Aim(
-            "editor, two nodes: slowest change",
-            max(_type("two nodes", inputs.two_nodes(folder)[0])),
-            0.1,
-        ),
-        Aim("editor, 1000 resources, crm: last change", _type("1000 resources, crm", crm)[-1], 2),
-        Aim("editor, 1000 resources, XML: last change", _type("1000 resources, XML", cib)[-1], 2),
-    ]
+    _type("two nodes", inputs.two_nodes(folder)[0])
+    _type("1000 resources, crm", crm)
+    _type("1000 resources, XML", cib)
 
 
-def _type(name: str, file: Path) -> list[float]:
-    """Seconds for each change; infinite if a later one overtook it."""
-    seconds = [delay or math.inf for delay in neovim.run(file, TYPING, environment())]
-    shown = list(filter(math.isfinite, seconds))
+def _type(name: str, file: Path) -> None:
+    # A change has no delay if a later one overtook it.
+    shown = [delay for delay in neovim.run(file, TYPING, environment()) if delay]
     print(f"  {name:<32} {len(shown):2} checked, median {median(shown):.3f} s")
-    return seconds

@@ -35,24 +35,34 @@ print(used() - before)
 
 
 class Aim(NamedTuple):
-    """A goal: `value` must be at most `limit` (for a speed, at least)."""
+    """A goal: `value` must be at most `limit`."""
 
     name: str
     value: float
     limit: float
-    at_least: bool = False
 
     @property
     def reached(self) -> bool:
-        return self.value >= self.limit if self.at_least else self.value <= self.limit
+        return self.value <= self.limit
+
+
+def linear(name: str, time_ratio: float, size_ratio: float) -> Aim:
+    """The aim that the time grows no faster than the input, with a tenth more for noise."""
+    return Aim(name, time_ratio, 1.1 * size_ratio)
 
 
 def cpu(
-    command: list[str], env: Mapping[str, str] | None = None, folder: Path | None = None
+    command: list[str],
+    env: Mapping[str, str] | None = None,
+    folder: Path | None = None,
+    *,
+    must_answer: bool = False,
 ) -> float:
-    """One run of a command, in a folder."""
+    """One run of a command, in a folder. `must_answer` rejects an exit code above 1."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    subprocess.run(command, env={**environment(), **(env or {})}, cwd=folder, **QUIET)
+    done = subprocess.run(command, env={**environment(), **(env or {})}, cwd=folder, **QUIET)
+    if must_answer and done.returncode not in (0, 1):
+        raise RuntimeError(f"{' '.join(command)} gave no answer")
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 

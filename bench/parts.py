@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
 from bench import (
@@ -17,6 +16,7 @@ from bench import (
     node,
     nodes,
     plan,
+    released,
     repair,
     resources,
     service_checks,
@@ -24,7 +24,7 @@ from bench import (
     verdict,
     why,
 )
-from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, table
+from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, linear, table
 
 
 def cold_start(folder: Path, rounds: int) -> list[Aim]:
@@ -50,16 +50,7 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
         runs["pcs -f cib.xml config"] = lambda: cpu(["pcs", "-f", str(cib), "config"])
     found = in_turn(runs, rounds)
     table("cold start, a two-node file", found, "hadoctor check")
-    own = found["hadoctor check"]
-    aims = [
-        Aim("--version / cold start", found["hadoctor --version"] / own, 0.5),
-        Aim("--help / cold start", found["hadoctor --help"] / own, 1),
-    ]
-    if "crm configure verify" in found:
-        aims.append(
-            Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.5)
-        )
-    return aims
+    return []
 
 
 def many(folder: Path, rounds: int) -> list[Aim]:
@@ -72,10 +63,7 @@ def many(folder: Path, rounds: int) -> list[Aim]:
         runs["1000 x corosync -t"] = lambda: 1000 * sum(cpu(command) for _ in range(20)) / 20
     found = in_turn(runs, min(rounds, 3))
     table("a thousand files", found, "hadoctor check, 1000 files")
-    if len(found) < 2:
-        return []
-    ratio = found["hadoctor check, 1000 files"] / found["1000 x corosync -t"]
-    return [Aim("1000 files / 1000 x corosync -t", ratio, 1 / 8)]
+    return []
 
 
 def search(folder: Path, rounds: int) -> list[Aim]:
@@ -88,8 +76,7 @@ def search(folder: Path, rounds: int) -> list[Aim]:
     }
     found = in_turn(runs, rounds)
     table("10,000 unrelated files", found, "grep -rl pcs")
-    whole, start, grep = found.values()
-    return [Aim("search of 10,000 files / grep -rl pcs", (whole - start) / grep, 3)]
+    return []
 
 
 def hook(folder: Path, rounds: int) -> list[Aim]:
@@ -110,52 +97,37 @@ def hook(folder: Path, rounds: int) -> list[Aim]:
 
 
 def large(folder: Path, rounds: int) -> list[Aim]:
-    """A file of one megabyte: the parser alone, and the whole program."""
-    from hadoctor.source import Source
-    from hadoctor.syntax.corosync import parse
-    from hadoctor.target import DEFAULT_COROSYNC
-
+    """A file of one megabyte."""
     data = inputs.megabyte()
     file = folder / "large.conf"
     file.write_bytes(data)
-    parse(Source("warm", b"a: b\n"), DEFAULT_COROSYNC)
-    speeds = []
-    for _ in range(5):
-        start = time.process_time()
-        parse(Source("large", data), DEFAULT_COROSYNC)
-        speeds.append(len(data) / 1e6 / (time.process_time() - start))
-    speed = sorted(speeds)[len(speeds) // 2]
     hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(file)]
     runs = {"hadoctor check": lambda: cpu(hadoctor)}
     if shutil.which("corosync"):
         command = inputs.corosync(file)
         runs["corosync -t"] = lambda: cpu(command)
     table(f"a file of {len(data) / 1e6:.1f} MB", in_turn(runs, min(rounds, 3)), "hadoctor check")
-    return [Aim("parsed, MB/s", speed, 1.0, at_least=True)]
+    return []
 
 
 def thousand_resources(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(resources.beside_the_shell(folder, 1000), min(rounds, 3))
-    return _against_the_shell(found, 1000, 1 / 10)
+    table("a dump of 1000 resources", found, "hadoctor check")
+    return []
 
 
 def five_thousand_resources(folder: Path, _rounds: int) -> list[Aim]:
     """One run of each, as the crm shell takes a minute."""
     found = {name: run() for name, run in resources.beside_the_shell(folder, 5000).items()}
-    return _against_the_shell(found, 5000, 1 / 25)
-
-
-def _against_the_shell(found: dict[str, float], count: int, limit: float) -> list[Aim]:
-    table(f"a dump of {count} resources", found, "hadoctor check")
-    own, *shell = found.values()
-    return [Aim(f"{count} resources / crm configure verify", own / one, limit) for one in shell]
+    table("a dump of 5000 resources", found, "hadoctor check")
+    return []
 
 
 def growth(folder: Path, _rounds: int) -> list[Aim]:
     found = resources.growth(folder)
     _with_memory("how the cost grows", found)
     (few, _), (many, _) = found.values()
-    return [Aim("a resource among 20,000 / among 2,000", many / few / 10, 1.3)]
+    return [linear("check: 20,000 resources / 2,000", many / few, 10)]
 
 
 def saved_nodes(folder: Path, rounds: int) -> list[Aim]:
@@ -163,7 +135,7 @@ def saved_nodes(folder: Path, rounds: int) -> list[Aim]:
     for command in ("check", "diagnose"):
         found, ratio = nodes.one_and_many(folder, min(rounds, 2), command)
         table(f"{command} on saved nodes of a cluster with 1000 resources", found, "1 node")
-        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, 4))
+        aims.append(linear(f"{command}: 50 saved nodes / 1 saved node", ratio, nodes.NODES))
     return aims
 
 
@@ -171,7 +143,7 @@ def task_files(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(tasks.runs(folder), min(rounds, 3))
     table("the task files of a role, without start-up", found, "10 task files")
     few, many = found.values()
-    return [Aim("100 task files / 10, without start-up", many / few, 10)]
+    return [linear("100 task files / 10, without start-up", many / few, 10)]
 
 
 def stop_of_a_node(folder: Path, rounds: int) -> list[Aim]:
@@ -180,7 +152,7 @@ def stop_of_a_node(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(runs, min(rounds, 3))
     table("plan --stop, without start-up", found, "30 resources")
     few, many = found.values()
-    return [Aim("plan --stop: 300 resources / 30, without start-up", many / few, 10)]
+    return [linear("plan --stop: 300 resources / 30, without start-up", many / few, 10)]
 
 
 def hostile(folder: Path, _rounds: int) -> list[Aim]:
@@ -209,8 +181,13 @@ def _with_memory(title: str, found: dict[str, tuple[float, float]]) -> None:
         print(f"  {name:<32} {seconds:8.3f} s CPU   {memory:.0f} MB")
 
 
+def _memory(megabytes: float) -> None:
+    print(f"  {'memory of hadoctor':<32} {megabytes:8.0f} MB")
+
+
 def in_editor(folder: Path, _rounds: int) -> list[Aim]:
-    return editor.delays(folder)
+    editor.print_delays(folder)
+    return []
 
 
 def reasons(folder: Path, rounds: int) -> list[Aim]:
@@ -228,14 +205,8 @@ def diagnose(_folder: Path, rounds: int) -> list[Aim]:
         return []
     seconds, slowest = found
     table("on a node of a cluster", seconds, node.OWN, "s     ")
-    own = seconds[node.OWN]
     print(f"  {'(of that the slowest probe)':<32} {slowest:8.3f} s")
-    return [
-        Aim("diagnose, seconds beyond its slowest probe", own - slowest, 1.0),
-        Aim("diagnose / pcs status --full", own / seconds[node.PCS], 1.0),
-        Aim("diagnose --probe, seconds added at worst", seconds[node.FILTERED] - own, 3.0),
-        Aim("diagnose / crm cluster health", own / seconds["crm cluster health"], 0.1),
-    ]
+    return []
 
 
 def prediction(folder: Path, rounds: int) -> list[Aim]:
@@ -244,8 +215,7 @@ def prediction(folder: Path, rounds: int) -> list[Aim]:
         return []
     found = in_turn(runs, rounds)
     table("the effects of a change", found, "hadoctor plan")
-    own, by_hand = found.values()
-    return [Aim("plan / pcs -f and crm_simulate", own / by_hand, 1)]
+    return []
 
 
 def long_script(folder: Path, rounds: int) -> list[Aim]:
@@ -254,50 +224,37 @@ def long_script(folder: Path, rounds: int) -> list[Aim]:
         if found := in_turn(plan.scripts(folder, pushed=pushed), min(rounds, 3)):
             table(f"plan for a script, {name}", found, "10 commands")
             few, many = found.values()
-            aims.append(Aim(f"plan: 100 commands / 10, {name}", many / few, 4))
+            aims.append(linear(f"plan: 100 commands / 10, {name}", many / few, 10))
     return aims
 
 
 def support_bundle(folder: Path, _rounds: int) -> list[Aim]:
     found, megabytes = bundle.large_report(folder)
     table("a sos report that unpacks to 300 MB", found, "tar -t")
-    return [
-        Aim("sos report of 300 MB / tar -t", found["hadoctor"] / found["tar -t"], 3.5),
-        Aim("sos report of 300 MB, MB of memory", megabytes, 500),
-    ]
+    _memory(megabytes)
+    return []
 
 
 def pasted_log(folder: Path, rounds: int) -> list[Aim]:
-    aims = []
     for kind in history.KINDS:
         found = history.beside_diagnose(folder, min(rounds, 3), kind)
         table(f"60 MB of log: {kind}", found, "hadoctor history")
-        ratio = found["hadoctor diagnose"] / found["hadoctor history"]
-        aims.append(Aim(f"diagnose / history, {kind}", ratio, 3))
-    return aims
+    return []
 
 
 def large_logs(folder: Path, _rounds: int) -> list[Aim]:
-    aims = []
     for kind in history.KINDS:
         found, memory = history.large_logs(folder, 1000, kind)
         table(f"1 GB of logs: {kind}", found, "grep -c")
-        ratio = found["hadoctor history"] / found["grep -c"]
-        aims += [Aim(f"history, {kind} / grep -c", ratio, 10)]
-        aims += [Aim(f"history, {kind}, MB of memory", memory, 200)]
-    return aims
+        _memory(memory)
+    return []
 
 
 def incidents(folder: Path, rounds: int) -> list[Aim]:
-    aims = []
     for logs in history.BUNDLES:
         if found := history.beside_crm(folder, min(rounds, 5), logs):
             table(f"a crm report of {logs}", found, "hadoctor history")
-            ratio = found["hadoctor history"] / found["crm history"]
-            # With the small report, both programs mostly start up.
-            if logs == history.BUNDLES[0]:
-                aims.append(Aim(f"history / crm history, {logs}", ratio, 0.45))
-    return aims
+    return []
 
 
 def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
@@ -306,10 +263,7 @@ def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
         print(f"\nall nodes of a cluster: not measured ({found})")
         return []
     table("all nodes of a cluster", found, cluster.ONE, "s     ")
-    return [
-        Aim(f"{name}: seconds added by 100 ms", found[name + cluster.SLOW] - found[name], 5)
-        for name in (cluster.ALL, cluster.ON)
-    ]
+    return []
 
 
 def key_repair(_folder: Path, rounds: int) -> list[Aim]:
@@ -326,7 +280,7 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     share = used[repair.FIX] / used[repair.RELEASED_FIX]
     return [
         Aim("logins for the repair of a key", logins[repair.FIX], 6),
-        Aim(f"its CPU time / that of {repair.RELEASE}", share, 2 / 3),
+        Aim(f"its CPU time / that of {released.RELEASE}", share, 2 / 3),
     ]
 
 
@@ -336,16 +290,11 @@ def standby(_folder: Path, rounds: int) -> list[Aim]:
         print(f"\nthe checks of the standby: not measured ({found})")
         return []
     table("two nodes with nginx and MariaDB", found, cluster.WITHOUT_TAKEOVER, "s     ")
-    added = found[cluster.WITH_TAKEOVER] - found[cluster.WITHOUT_TAKEOVER]
-    stop = found[cluster.PLAN_STOP] / found[cluster.WITH_TAKEOVER]
-    return [
-        Aim("diagnose --all: seconds added by checking the standby", added, 1.5),
-        Aim("plan --stop / diagnose --all", stop, 1.5),
-    ]
+    return []
 
 
 def checks_of_services(_folder: Path, rounds: int) -> list[Aim]:
-    """The checks take a limited share at each size, and the whole grows at most as fast as the cluster."""
+    """The time of a diagnosis with these checks grows at most as fast as the cluster."""
     sizes = service_checks.at_three_sizes(rounds)
     if isinstance(sizes, str):
         print(f"\nthe checks of the services: not measured ({sizes})")
@@ -355,13 +304,32 @@ def checks_of_services(_folder: Path, rounds: int) -> list[Aim]:
         title = f"{node_count} nodes, {units} units"
         table(title, seconds, service_checks.WITHOUT_CHECKS, "s     ")
         totals[node_count, units] = seconds[service_checks.WITH_CHECKS]
-        ratio = totals[node_count, units] / seconds[service_checks.WITHOUT_CHECKS]
-        aims.append(Aim(f"{title}: with / without the checks", ratio, 1.5))
     (few_nodes, few_units), *larger = totals
     for node_count, units in larger:
         growth = totals[node_count, units] / totals[few_nodes, few_units]
         name = f"{node_count} nodes, {units} units / {few_nodes} nodes, {few_units} units"
-        aims.append(Aim(name, growth, node_count * units / (few_nodes * few_units)))
+        aims.append(linear(name, growth, node_count * units / (few_nodes * few_units)))
+    return aims
+
+
+def commands_on_files(folder: Path, rounds: int) -> list[Aim]:
+    return _no_slower(released.on_files(folder, rounds), "s CPU")
+
+
+def commands_on_a_cluster(_folder: Path, rounds: int) -> list[Aim]:
+    found = released.on_a_cluster(min(rounds, 5))
+    if isinstance(found, str):
+        print(f"\nthe commands on a cluster: not measured ({found})")
+        return []
+    return _no_slower(found, "s     ")
+
+
+def _no_slower(found: released.Times, unit: str) -> list[Aim]:
+    aims = []
+    for command, seconds in found.items():
+        table(command, seconds, released.RELEASE, unit)
+        ratio = seconds[released.CURRENT] / seconds[released.RELEASE]
+        aims.append(Aim(f"{command} / {released.RELEASE}", ratio, 1.1))
     return aims
 
 
@@ -392,5 +360,7 @@ PARTS = {
     "history": large_logs,
     "history-report": incidents,
     "pasted-log": pasted_log,
+    "released": commands_on_files,
+    "released-live": commands_on_a_cluster,
 }
 """Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""

@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from bench.released import RELEASE
 from tests.lab import available, places
 from tests.lab.cluster import CHECKOUT, Cluster
 from tests.lab.everyday import KNET
@@ -24,11 +25,10 @@ from tests.lab.plan import Plan
 from tests.lab.released import on_lab_nodes
 from tests.lab.terminal import on_a_terminal
 
-RELEASE = "73a6a789"
-"""This is 0.5.0. Like the typed commands, it needs root's ssh between the nodes."""
 TYPED = "scp, systemctl restart"
 FIX = "hadoctor diagnose --fix"
 RELEASED_FIX = f"the same with {RELEASE}"
+"""Like the typed commands, it needs root's ssh between the nodes."""
 _COMMANDS = f"""set -e
 scp -p {KEY} n2:{KEY}
 ssh n2 systemctl restart corosync
