@@ -15,7 +15,7 @@ import pytest
 @pytest.mark.parametrize("number", range(12))
 def test_table(number): pass
 
-@pytest.mark.sweep
+@pytest.mark.sweep(always=["7"])
 @pytest.mark.parametrize("number", range(50))
 def test_corpus(number): pass
 
@@ -52,7 +52,8 @@ def cases_of(pytester):
 def test_make_test_has_a_fixed_sample_of_each_sweep(cases_of):
     cases = cases_of("test")
     tests = Counter(case.partition("[")[0] for case in cases)
-    assert tests == {"test_table": 12, "test_corpus": 5, "test_releases": 1}
+    assert tests == {"test_table": 12, "test_corpus": 6, "test_releases": 1}
+    assert "test_corpus[7]" in cases
     assert cases_of("quick") == cases
 
 

@@ -31,13 +31,15 @@ def exhaustive(*values: object) -> Any:
 
 
 def sampled(items: list[pytest.Item]) -> list[pytest.Item]:
-    """Keeps a tenth of the cases of each sweep, rounded up, and all other tests.
+    """Keeps a tenth of the cases of each sweep, rounded up, those in its `always`, and all other tests.
 
-    A checksum of the names chooses them. Taking every tenth could miss all but one value of a parameter."""
+    A checksum of the names chooses the tenth. Taking every tenth could miss all but one value of a parameter."""
     sweeps = defaultdict(list)
     for item in items:
-        if item.get_closest_marker("sweep"):
-            sweeps[item.nodeid.partition("[")[0]].append(item.nodeid)
+        test, _, case = item.nodeid.removesuffix("]").partition("[")
+        mark = item.get_closest_marker("sweep")
+        if mark and case not in mark.kwargs.get("always", ()):
+            sweeps[test].append(item.nodeid)
     left_out = set()
     for cases in sweeps.values():
         cases.sort(key=lambda name: zlib.crc32(name.encode()))

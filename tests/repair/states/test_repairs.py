@@ -15,7 +15,13 @@ __all__ = ["fake_clock"]
 pytestmark = pytest.mark.parametrize("state", STATES, ids=str)
 
 
-@pytest.mark.sweep
+@pytest.mark.sweep(
+    always=[
+        "2 nodes, port on all, n1 runs, n2 runs",
+        "2 nodes, port on all, n1 runs, n2 restarts",
+        "2 nodes, new key on n2, n1 runs, n2 stops, newer CIB",
+    ]
+)
 def test_with_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     before = texts_of(model)

@@ -20,7 +20,7 @@ RECORDS = [
 ]
 
 
-@pytest.mark.sweep
+@pytest.mark.sweep(always=["2 nodes, no key on all, n1 stops, n2 stops"])
 @pytest.mark.parametrize("state", STATES, ids=str)
 def test_each_change_was_permitted_before(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)

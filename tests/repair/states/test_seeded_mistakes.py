@@ -28,7 +28,7 @@ def repair(text_of, daemons, monkeypatch, *, ssh):
     return model
 
 
-@pytest.mark.sweep
+@pytest.mark.sweep(always=["12", "35"])
 @pytest.mark.parametrize("seed", range(60))
 def test_a_seeded_mistake(seed, monkeypatch):
     dice = random.Random(seed)
