@@ -33,7 +33,7 @@ def exhaustive(*values: object) -> Any:
 def sampled(items: list[pytest.Item]) -> list[pytest.Item]:
     """Keeps a tenth of the cases of each sweep, rounded up, those in its `always`, and all other tests.
 
-    A checksum of the names chooses the tenth. Taking every tenth could miss all but one value of a parameter."""
+    A checksum of the names chooses the tenth. A fixed step could meet only one value of a parameter."""
     sweeps = defaultdict(list)
     for item in items:
         test, _, case = item.nodeid.removesuffix("]").partition("[")
