@@ -50,7 +50,8 @@ class Plan(NamedTuple):
 def all_planners() -> Iterator[Planner]:
     for name in MODULES:
         module = import_module(f"hadoctor.repair.plan.planners.{name}")
-        yield from (value for value in vars(module).values() if isinstance(value, Planner))
+        # A list, as Python adds a name to the module if a planner causes a warning.
+        yield from [value for value in vars(module).values() if isinstance(value, Planner)]
 
 
 def plan_node(
