@@ -16,7 +16,11 @@ __all__ = ["fake_clock"]
 RELEASED = Path(__file__).parents[3] / "fixtures/released"
 RECORDS = [
     json.loads((RELEASED / path).read_bytes())
-    for path in ("permitted-changes.json", "v0.5.0/permitted-changes.json")
+    for path in (
+        "permitted-changes.json",
+        "v0.5.0/permitted-changes.json",
+        "v0.6.0/permitted-changes.json",
+    )
 ]
 
 
