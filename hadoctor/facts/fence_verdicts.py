@@ -15,6 +15,7 @@ from hadoctor.phrase import listed, quoted
 
 NOT_TRIED = "configured, not tried (use --probe-fencing)"
 NOT_PROVEN = "whether plugs are swapped, and whether the login may switch them"
+_BROKEN = PlugState.OFF, PlugState.FAILED
 _BEST_FIRST = PlugState.ON, PlugState.NO_TEST, PlugState.SKIPPED, PlugState.FAILED
 
 
@@ -26,7 +27,11 @@ class FenceVerdict(NamedTuple):
 
     @property
     def is_broken(self) -> bool:
-        return self.state in (PlugState.OFF, PlugState.FAILED)
+        return self.state in _BROKEN
+
+    @property
+    def broken_devices(self) -> frozenset[str]:
+        return frozenset(answer.device for answer in self.answers if answer.state in _BROKEN)
 
     @property
     def sentence(self) -> str:
@@ -76,9 +81,11 @@ def fence_verdicts(facts: Facts, leaving: Collection[str] = ()) -> tuple[FenceVe
 def _judge(
     node: str, answers: Sequence[PlugAnswer], predictor: FencingPredictor
 ) -> tuple[PlugState, str]:
-    # No other device makes up for this one, as the fencer tries none after a success.
+    # No other device makes up for a wrong plug, as the fencer tries none after a success.
     if off := _having(answers, PlugState.OFF):
         return PlugState.OFF, f"{_reasons(off[:1])}, although {node} is online"
+    if wrong := [answer for answer in answers if answer.is_wrong_plug]:
+        return PlugState.FAILED, _reasons(wrong)
     if not predictor.has_fencing_method:
         return PlugState.FAILED, "there is no fence device"
     if why := predictor.why_not_fenceable(node):

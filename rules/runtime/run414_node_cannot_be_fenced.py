@@ -8,7 +8,8 @@ In a healthy cluster, each node has a watchdog or a fence device that another no
 not failed. Otherwise the resources of a lost node stay down. hadoctor does not fence a node to test this.
 
 With `--probe-fencing`, the device must also say that the node's plug is on. If it says "off" for an online node, the plug
-belongs to another machine. A fencing then reports success while the node keeps running.
+belongs to another machine. A fencing then reports success while the node keeps running. The same holds if a device
+with a fixed `plug` or `port` serves several nodes.
 
 ## When to ignore it
 

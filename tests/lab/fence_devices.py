@@ -60,7 +60,7 @@ _VIRSH = """\
 #!/bin/sh
 cd {folder}
 echo "virsh $*" >> log
-[ "$1" = list ] && exec echo " Id Name State"
+[ "$1" = list ] && echo " Id Name State" && exec find . -name 'node?' -printf ' 1 %f running\\n'
 [ -e hang ] && rm -f hang && sleep 100
 [ -e "$2" ] || exec echo "error: failed to get domain '$2'"
 node=$(cat "$2")
@@ -167,6 +167,21 @@ def unreachable_board(site: Cluster) -> AbstractContextManager[None]:
     """Only node1 itself still reaches its board."""
     rule = f"INPUT -p udp --dport 623 ! -s {site['n1'].address()} -j DROP"
     return _on_desk(site, f"iptables -I {rule}", f"iptables -D {rule}")
+
+
+@contextmanager
+def fixed_plug_for_all(site: Cluster) -> Iterator[None]:
+    """Adds the device `fixed`, which always switches node2. It lists machines named like both nodes."""
+    first = site["n1"]
+    login = f"ip={site.desk.address()} ipport=2222 username=fencer password={PASSWORD}"
+    with _on_desk(site, "cp vm-node1 node1; cp vm-node2 node2", "rm node1 node2"):
+        create = f"pcs stonith create fixed fence_virsh {login} port=node2"
+        sh(first, create, "crm_resource --wait")
+        try:
+            yield
+        finally:
+            sh(first, "pcs stonith delete fixed", "crm_resource --wait")
+            site.wait_sound(LIMIT)
 
 
 def read_only_level(site: Cluster) -> AbstractContextManager[None]:

@@ -88,6 +88,15 @@ def test_a_node_that_cannot_be_fenced_may_not_be_stopped(site):
     assert "may not switch the power with privlvl=user" in said
 
 
+def test_a_fixed_plug_that_the_fencer_would_use_for_another_node(site):
+    with devices.fixed_plug_for_all(site):
+        assert "fixed" in site["n2"].run("stonith_admin", "-l", "node1", timeout=LIMIT).out.split()
+        code, said = probe(site, "diagnose", *ON)
+    assert "node1 cannot be fenced: 'fixed': it would switch its fixed plug 'node2'" in said
+    assert "node2 cannot be fenced" not in said
+    assert code == 1
+
+
 def test_a_stored_secret_and_the_actions_of_a_device_on_one_node(site):
     folder = "/var/lib/pacemaker/lrm/secrets/fence-node2"
     for node in site.nodes:
@@ -127,6 +136,8 @@ def test_a_hanging_device_does_not_delay_a_real_fencing(site):
         sh(node, "stonith_admin --fence node2")
         assert site["n2"].pid is None
         assert node.run("test", "-e", f"/proc/{hanging}").code == 0
-        assert "Connection timed out" in " ".join(test.result().out.split())
+        # The agent has no timeout of its own, and that of hadoctor is a minute.
+        sh(node, f"kill -KILL {hanging}")
+        assert "node2 cannot be fenced" in " ".join(test.result().out.split())
     assert devices.switches(site)[0] == "virsh destroy vm-node2"
     assert not until(lambda: agents_on(node), lambda found: not found, 5)

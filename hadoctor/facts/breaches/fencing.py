@@ -8,7 +8,7 @@ from hadoctor.facts import Facts
 from hadoctor.facts.breaches.breach import CRM_MON, Breach, CheckResults, known_or_none
 from hadoctor.facts.breaches.membership import remote_connections
 from hadoctor.facts.breaches.resources import failed_resources
-from hadoctor.facts.fence_verdicts import fence_verdicts
+from hadoctor.facts.fence_verdicts import FenceVerdict, fence_verdicts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FENCE_TEST, FenceDevices, FenceHistory
 from hadoctor.facts.node.processes import Stack
@@ -48,17 +48,18 @@ def check_fencing(facts: Facts) -> CheckResults:
         yield Breach("there is no fence device", CRM_MON, _CANNOT_FENCE)
     else:
         by_reason: dict[tuple[str, Severity], list[str]] = {}
+        by_devices: dict[frozenset[str], list[FenceVerdict]] = {}
         tested = {verdict.node: verdict for verdict in fence_verdicts(facts)}
         for name in targets:
             if why := predictor.why_not_fenceable(name):
                 by_reason.setdefault((why, Severity.ERROR), []).append(name)
             elif name in tested and tested[name].is_broken:
-                # No other finding replaces this one, as it may be a mere warning.
-                yield Breach(tested[name].sentence, FENCE_TEST, about=(node(name),))
+                by_devices.setdefault(tested[name].broken_devices, []).append(tested[name])
             elif why := _why_fencing_fails(name, predictor, cluster, facts):
                 lost = any(state.name == name and state.unclean for state in cluster.nodes)
                 severity = Severity.ERROR if lost and cluster.quorate else Severity.WARNING
                 by_reason.setdefault((why, severity), []).append(name)
+        yield from map(_failed_test, by_devices.values())
         for (why, severity), names in by_reason.items():
             yield Breach(
                 f"{listed(names)} cannot be fenced: {why}",
@@ -73,6 +74,15 @@ def check_fencing(facts: Facts) -> CheckResults:
 
 
 _CANNOT_FENCE = Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED | Condition.SBD_DOWN
+
+
+def _failed_test(verdicts: list[FenceVerdict]) -> Breach:
+    """Returns one breach for the nodes that depend on the same broken devices. No other finding replaces
+    it, as that may be a mere warning."""
+    names = [verdict.node for verdict in verdicts]
+    why = "; ".join(dict.fromkeys(verdict.why for verdict in verdicts))
+    text = f"{listed(names)} cannot be fenced: {why}"
+    return Breach(text, FENCE_TEST, about=tuple(map(node, names)))
 
 
 def _why_fencing_fails(

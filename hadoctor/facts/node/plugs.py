@@ -27,3 +27,5 @@ class PlugAnswer(NamedTuple):
     state: PlugState
     why: str = ""
     """Empty if the plugs are on."""
+    is_wrong_plug: bool = False
+    """Whether the device counts as failed because it would switch another machine."""

@@ -51,6 +51,11 @@ def test_the_actions_of_a_device_are_left_out():
     )
 
 
+@pytest.mark.parametrize(("own", "value"), [({}, b"true"), ({"disable_timeout": "no"}, b"no")])
+def test_timeouts_are_off_unless_the_device_wants_them(own, value):
+    assert b"disable_timeout=" + value in status_input("fence_aws", own, "n", "").split()
+
+
 PARSER = """
 import io, json, logging, sys
 sys.path.append("/usr/share/fence")
@@ -175,6 +180,28 @@ def bench(tmp_path):
 )
 def test_a_real_agent_switches_nothing(bench, agent, parameters, plug, answer):
     assert bench.ask(agent, parameters, plug, limit=8).split()[0] == answer
+
+
+BEHIND_A_PROXY = """
+import shutil, socket, subprocess, sys
+from concurrent.futures import ThreadPoolExecutor
+from hadoctor.collect.remote.agent.plugs import call_agent
+proxy = socket.create_server(("127.0.0.1", 3128))
+program = shutil.copy("/bin/cat", sys.argv[1] + "/pacemaker-fenced")
+with subprocess.Popen([program], stdin=subprocess.PIPE, env={"https_proxy": "http://127.0.0.1:3128"}):
+    login = {"ip": "127.0.0.2", "username": "u", "password": "p", "ssl_insecure": "1"}
+    with ThreadPoolExecutor() as pool, proxy:
+        pool.submit(call_agent, "fence_vmware_rest", login, "n1", "n1", 30)
+        proxy.settimeout(30)
+        with proxy.accept()[0] as client:
+            print(client.recv(100).decode())
+"""
+
+
+@pytest.mark.real
+def test_a_real_agent_uses_the_proxy_of_the_fencer(bench):
+    said = bench.run([sys.executable, "-c", BEHIND_A_PROXY, str(bench.folder)], "")
+    assert said.startswith("CONNECT 127.0.0.2:443")
 
 
 @pytest.mark.real

@@ -5,7 +5,7 @@ and agents report them like any other failure. So a device's first failure ends 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import chain, zip_longest
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ from hadoctor.facts.node.plugs import PlugAnswer, PlugState
 from hadoctor.model.pacemaker.fencing import FenceDevice, effective_timeout
 from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
 
 MAX_SECONDS = 60.0
 """The limit for one call, unless a real fencing has less time."""
@@ -42,7 +43,7 @@ def plugs_of(device: FenceDevice, node: str) -> list[str] | Unknown:
     argument = device.text("pcmk_host_argument") or "plug"
     if argument not in ("plug", "port", "none"):
         return Unknown("hadoctor has no safe test with its pcmk_host_argument")
-    fixed = {text for text in map(device.text, ("plug", "port")) if text and text != "dynamic"}
+    fixed = _fixed_plugs(device)
     if len(fixed) > 1:
         return Unknown("'plug' and 'port' differ")
     mapped = "" if argument == "none" else device.host_map.ports.get(node.lower(), node)
@@ -50,13 +51,32 @@ def plugs_of(device: FenceDevice, node: str) -> list[str] | Unknown:
     return next(iter(fixed), mapped).split(",")
 
 
-def _why_wrong_plug(device: FenceDevice, node: str) -> str:
-    """A fixed plug wins over the host map, so "on" may be the answer about another machine."""
-    mapped = device.host_map.ports.get(node.lower())
-    used = plugs_of(device, node)
-    if not mapped or isinstance(used, Unknown) or used in ([""], mapped.split(",")):
+def _fixed_plugs(device: FenceDevice) -> set[str]:
+    # For the plugins of cluster-glue, `port` may be a port of the network.
+    if not device.type.startswith("fence_"):
+        return set()
+    return {text for text in map(device.text, ("plug", "port")) if text and text != "dynamic"}
+
+
+def _why_wrong_plug(device: FenceDevice, node: str, served: Sequence[str]) -> str:
+    """A fixed plug replaces the target, so "on" may be the answer about another machine. `served` has the
+    nodes for which the fencer uses the device."""
+    if not _fixed_plugs(device) or isinstance(plugs_of(device, node), Unknown):
         return ""
-    return f"it would switch its fixed plug '{','.join(used)}', but its host map says '{mapped}'"
+    (fixed,) = _fixed_plugs(device)
+    ports = device.host_map.ports
+    mapped = ports.get(node.lower())
+    if mapped and mapped != fixed:
+        return f"it would switch its fixed plug '{fixed}', but its host map says '{mapped}'"
+    if node not in served or len(served) == 1:
+        return ""
+    owners = [name for name in served if ports.get(name.lower(), name).lower() == fixed.lower()]
+    if owners == [node]:
+        return ""
+    return (
+        f"it would switch its fixed plug '{fixed}' for each of {listed(served)}; "
+        "name only that plug's node in pcmk_host_list"
+    )
 
 
 class PlugSurvey:
@@ -74,19 +94,27 @@ class PlugSurvey:
         members = [node for node in cluster.nodes if node.type == "member"]
         self._online = [node.name for node in members if node.online]
         self._predictor = FencingPredictor(pacemaker, (node.name for node in members))
+        self._targets = fence_targets(cluster, pacemaker)
+        self._devices = {
+            node: dict.fromkeys(chain(*self._predictor.usable_levels(node)))
+            for node in (*(member.name for member in members), *self._targets)
+        }
+        """The devices that the configuration allows for each node, also for an offline member."""
         self._ended_devices: set[str] = set()
 
     def run(self) -> tuple[PlugAnswer, ...]:
         tests = [
-            self._answers(device, node)
-            for node in fence_targets(self._cluster, self._pacemaker)
-            for device in dict.fromkeys(chain(*self._predictor.usable_levels(node)))
+            self._answers(device, node) for node in self._targets for device in self._devices[node]
         ]
         # Every plug gets its first call before any gets its second, which might end the device's test.
         return tuple(answer for turn in zip_longest(*tests) for answer in turn if answer)
 
     def _answers(self, device: FenceDevice, node: str) -> Iterator[PlugAnswer]:
         """Makes the calls for an answer only when that answer is requested."""
+        surely_served, maybe_served = self._served_nodes(device)
+        if why := _why_wrong_plug(device, node, surely_served):
+            yield PlugAnswer(node, device.id, "", PlugState.FAILED, why, is_wrong_plug=True)
+            return
         questions = self._questions(device, node)
         allowed = [
             name
@@ -96,11 +124,12 @@ class PlugSurvey:
         examined = [name for name in allowed if name in self._fencers]
         askers = [name for name in examined if self._would_use(name, device, node)]
         if device.id in failed_resources(self._cluster):
-            state, why = PlugState.FAILED, "it has failed in the cluster, so it was not asked"
+            # The fencer still uses such a device, but a further wrong login could lock the account.
+            state, why = PlugState.SKIPPED, "it has failed in the cluster, so it was not asked"
         elif isinstance(questions, Unknown):
             state, why = PlugState.NO_TEST, questions.why
-        elif why := _why_wrong_plug(device, node):
-            state = PlugState.FAILED
+        elif _why_wrong_plug(device, node, maybe_served):
+            state, why = PlugState.SKIPPED, "its fixed plug may be that of another node"
         elif askers:
             for asker in askers[:MAX_ASKERS]:
                 yield PlugAnswer(node, device.id, asker, *self._ask_all(asker, questions))
@@ -112,6 +141,26 @@ class PlugSurvey:
         else:
             state, why = PlugState.FAILED, f"no other node's fencer lists it for {node}"
         yield PlugAnswer(node, device.id, "", state, why)
+
+    def _served_nodes(self, device: FenceDevice) -> tuple[list[str], list[str]]:
+        """Returns the nodes for which the fencer is known to use a device, and all for which it may."""
+        surely, maybe = [], []
+        for node, devices in self._devices.items():
+            if device not in devices:
+                continue
+            listings = [
+                device.id in entry.devices
+                for fencer in self._fencers.values()
+                if device.id in fencer.registered
+                for entry in fencer.coverage
+                if entry.node == node
+            ]
+            is_listed = device.targets is not None or any(listings)
+            if is_listed and self._predictor.knows_levels(node):
+                surely.append(node)
+            if is_listed or not listings:
+                maybe.append(node)
+        return surely, maybe
 
     def _would_use(self, asker: str, device: FenceDevice, node: str) -> bool:
         """The fencer knows all rules that ban a device, and the nodes that a device lists itself."""
@@ -153,6 +202,7 @@ class PlugSurvey:
                 return PlugState.SKIPPED, str(error)
             if state is PlugState.FAILED:
                 self._ended_devices.add(question.device)
+                return state, f"{why} (plug '{question.plug}')" if question.plug else why
             if state is PlugState.OFF:
                 why = f"the plug '{question.plug or question.node}' is off"
                 if "missing_as_off" in dict(question.pairs):

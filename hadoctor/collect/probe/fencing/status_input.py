@@ -24,7 +24,7 @@ def _texts(names: str) -> dict[str, str]:
     return dict.fromkeys(names.split(), _TEXT)
 
 
-_COMMON = _words("nodename plug login_timeout shell_timeout power_timeout")
+_COMMON = _words("nodename plug login_timeout shell_timeout power_timeout disable_timeout")
 _LOGIN = {**_COMMON, **_texts("username password"), **_words("password_script")}
 _HOST = {**_LOGIN, **_words("ip ipport inet4_only inet6_only")}
 _HTTPS = {**_HOST, **_words("ssl ssl_secure ssl_insecure notls")}
@@ -79,11 +79,11 @@ OLD_NAMES = {
 _LEFT_OUT = re.compile(
     "action|option|pcmk_.*|nodename|plug"
     "|method|delay|power_wait|retry_on|stonith_status_sleep|skip_os_shutdown|priority|separator"
-    "|disable_timeout|retries|retrysleep|quiet|verbose|verbose_level|debug|debug_file"
+    "|retries|retrysleep|quiet|verbose|verbose_level|debug|debug_file"
 )
 """What hadoctor sets itself, and what is only about switching, repeating or logging."""
-_TIMEOUTS = {"login_timeout": "15", "shell_timeout": "15"}
-"""The fencer switches the agent's timeouts off, so a sound device may be slower than their defaults."""
+_DEFAULTS = {"disable_timeout": "true"}
+"""Under the fencer, an agent's own timeouts are off unless the device says otherwise."""
 
 
 def status_input(
@@ -102,7 +102,7 @@ def status_input(
         if values.setdefault(name, value) != value:
             return _refused(f"'{name}' is set twice, under different names")
     lines = ["action=status\n"]
-    for name, value in {**_TIMEOUTS, **values}.items():
+    for name, value in {**_DEFAULTS, **values}.items():
         if not (value.isprintable() and re.fullmatch(AGENTS[agent][name], value)):
             return _refused(f"the value of '{name}' is empty or has unusual characters")
         lines.append(f"{name}={value}\n")

@@ -4,12 +4,14 @@ It reads the device's parameters itself, so that passwords stay on the node."""
 
 from __future__ import annotations
 
+import os
 import re
 import threading
 from collections.abc import Mapping
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
 from hadoctor.collect.probe.fencing.status_input import status_input
+from hadoctor.collect.probe.process_list import ProcessList
 from hadoctor.collect.probe.programs import end_running_programs, find_program, run_program
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks.cib_pairs import CIB_SECRET, pair_values
@@ -22,6 +24,9 @@ _SECRET_NAME = re.compile("passw(or)?d$|_key$|_kg$|community")
 _ERROR_LINE = re.compile(r"(?m)^[\d :,-]*ERROR:(?:root:)? *(?!Please use)(?:Failed: )?(\S.*)")
 _ENVIRONMENT = {name: value for name, value in ENVIRONMENT.items() if name != "HOME"}
 """The agents for clouds look for credentials in root's real home."""
+_FENCER_NAMES = ("pacemaker-fenced", "stonithd")
+_PROXY_VARIABLE = re.compile("(https?|all|no)_proxy", re.IGNORECASE)
+_URL_LOGIN = re.compile(r"[^\s/:]+:(?!//)\S*@")
 _asking = threading.Lock()
 
 
@@ -51,7 +56,8 @@ def plug_status(
     for name, value in parameters.items():
         if value and (_SECRET_NAME.search(name) or values[pairs[name]] == CIB_SECRET):
             text = text.replace(value.strip(' "') or value, "***")
-    return state, text[:200]
+    # An error may quote the URL of a proxy.
+    return state, _URL_LOGIN.sub("***@", text[:2000])[:200]
 
 
 def call_agent(
@@ -64,13 +70,34 @@ def call_agent(
     program = find_program(agent)
     if isinstance(program, Unknown):
         return PlugState.FAILED, program.why
+    environment = {**_ENVIRONMENT, **_fencer_proxies()}
     # `run_program` fills and closes the pipe before it starts the agent, so the input is never cut off.
     # With any argument, the agent would ignore that input.
-    result = run_program((program,), limit, stdin=text, environment=_ENVIRONMENT)
+    result = run_program((program,), limit, stdin=text, environment=environment)
     if isinstance(result, Unknown):
         has_run = result.kind is Missing.NO_ANSWER
         return PlugState.FAILED if has_run else PlugState.SKIPPED, result.why
     return read_answer(result)
+
+
+def _fencer_proxies() -> dict[str, str]:
+    """Returns the proxy variables of the running fencer, which its agents inherit."""
+    world = System()
+    fencers = ProcessList(lambda process: process).named(_FENCER_NAMES)
+    for fencer in () if isinstance(fencers, Unknown) else fencers:
+        # Any user can give a process that name, and the proxy may see the device's password.
+        status = world.read(f"/proc/{fencer.pid}/status")
+        if isinstance(status, Unknown) or b"\nUid:\t0\t" not in status:
+            continue
+        environ = world.read(f"/proc/{fencer.pid}/environ")
+        if not isinstance(environ, Unknown):
+            return proxy_variables(environ)
+    return {}
+
+
+def proxy_variables(environ: bytes) -> dict[str, str]:
+    pairs = (entry.partition("=") for entry in os.fsdecode(environ).split("\0"))
+    return {name: value for name, _, value in pairs if _PROXY_VARIABLE.fullmatch(name)}
 
 
 def read_answer(result: CommandResult) -> tuple[PlugState, str]:
