@@ -36,22 +36,26 @@ def poll_all_nodes(
     earlier: Sequence[NodeResult] = (),
     *,
     quiet: bool = False,
+    guessed: Sequence[str] = (),
 ) -> Survey:
     """Polls all nodes over ssh. Ends the program if no node answers, and says why unless `quiet`.
 
     `on` has the values of --on, and is empty for --all. `meanwhile` is called once, while ssh connects.
     `poll` collects the facts of one node, by default with all probes. `earlier` has the results of a previous
-    poll; a node among them is only tried by the ssh route that worked then."""
+    poll; a node among them is only tried by the ssh route that worked then. For `guessed`, see `survey`."""
     destinations = parse_destinations(on)
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    if destinations and any(not result.route.destination for result in earlier):
-        destinations.insert(
-            0, ""
-        )  # This machine was polled without ssh, and stays among the nodes.
     with showing_progress("waiting for the nodes"), counting_progress() as advance:
         node_survey = survey(
-            destinations, _ask_sudo_password, advance, meanwhile, poll, earlier, _sudo_accepted
+            destinations,
+            _ask_sudo_password,
+            advance,
+            meanwhile,
+            poll,
+            earlier,
+            _sudo_accepted,
+            guessed,
         )
     if not node_survey.node_results:
         if not quiet:

@@ -51,6 +51,8 @@ class Collector:
         loaded: ConfigAndRules | None = None,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
+        self._named = on
+        """The user's own --on. A repair adds guesses to `on` if a node has lost its nodelist."""
         self.for_planned_work, self.with_requests = for_planned_work, with_requests
         config, self.rules = loaded or load_config_and_rules(options)
         self.settings = config.settings()
@@ -69,7 +71,7 @@ class Collector:
 
     @property
     def _node_options(self) -> tuple[str, ...]:
-        on = self.on
+        on = self._named
         return () if on is None else ("--on", ",".join(on)) if on and all(on) else ("--all",)
 
     def _completed(self, diagnosis: Diagnosis) -> Diagnosis:
@@ -181,14 +183,20 @@ class Collector:
     def _snapshot_all_nodes(
         self, on: Sequence[str], thorough: bool, earlier: Sequence[NodeResult] = ()
     ) -> Snapshots:
-        from hadoctor.cli.all_nodes import poll_all_nodes
+        from hadoctor.cli.all_nodes import parse_destinations, poll_all_nodes
         from hadoctor.collect.remote.survey import run_all_probes
 
         def poll(world: RemoteWorld) -> NodeSnapshot:
             node = run_all_probes(world, thorough=thorough, is_repeated=bool(earlier))
             return self._with_account(world, node) if self.account else node
 
-        survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.for_planned_work)
+        named = parse_destinations(self._named or ())
+        guessed = [
+            destination for destination in parse_destinations(on) if destination not in named
+        ]
+        survey = poll_all_nodes(
+            named, self._preload, poll, earlier, quiet=self.for_planned_work, guessed=guessed
+        )
         if self.options.probe_fencing:
             from hadoctor.diagnosis.fence_test import survey_with_plugs
 

@@ -2,6 +2,7 @@
 
 * `survey` finds the nodes and runs the probes on each.
 * `reach` connects to a node by the first route that works, and `nodelist` reads which nodes it knows.
+* `membership` decides whether a host that the user has not named belongs to the cluster.
 * `world` presents a node as a `World`: the probes run here, and make remote calls. `simulator` runs a
   node's crm_simulate for `scheduler`.
 * `connection` starts an agent and calls its functions, and `errors` explains why that failed.

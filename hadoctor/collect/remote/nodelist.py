@@ -108,12 +108,12 @@ def _node_options(world: World) -> list[dict[str, str]]:
 def _resolve_entry(world: World, keys: dict[str, str]) -> NodelistEntry:
     written = [text for key, text in sorted(keys.items()) if key != "name"]
     addresses = dict.fromkeys(
-        address for text in written for address in _resolve_addresses(world, text)
+        address for text in written for address in resolve_addresses(world, text)
     )
     return NodelistEntry(keys.get("name") or written[0], tuple(addresses)[:MAX_ADDRESSES])
 
 
-def _resolve_addresses(world: World, text: str) -> Iterator[str]:
+def resolve_addresses(world: World, text: str) -> Iterator[str]:
     resolved = (text,) if isinstance(parse(text), IpLiteral) else world.resolve(text)
     for address in map(parse, () if isinstance(resolved, Unknown) else resolved):
         if (

@@ -28,6 +28,7 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
     from hadoctor.collect.remote.connection import Connection
+    from hadoctor.collect.remote.membership import Membership
     from hadoctor.collect.remote.nodelist import NodelistEntry, ReachedHost
     from hadoctor.collect.remote.world import RemoteWorld
 
@@ -68,9 +69,11 @@ def survey(
     collect_node: NodeCollector | None = None,
     earlier: Sequence[NodeResult] = (),
     accepted: dict[str, bool] | None = None,
+    guessed: Sequence[str] = (),
 ) -> Survey:
     """Collects the facts of all nodes. Starts with the destinations `on`, or with this machine; their
-    nodelists name the others.
+    nodelists name the others. `guessed` has further destinations, for a node that has lost its nodelist.
+    Only the hosts of `on` need not show that they belong to the cluster.
 
     `password` is called at most once, if sudo needs one. `progress` is called for each finished node, with
     the number of nodes. `meanwhile` is called once, while ssh connects to the other nodes. All three run in
@@ -83,7 +86,13 @@ def survey(
     if accepted is None:
         accepted = {}
     surveyor = _Surveyor(
-        routes, known, password, accepted, progress, collect_node or run_all_probes
+        routes,
+        [*map(SshRoute, guessed)],
+        known,
+        password,
+        accepted,
+        progress,
+        collect_node or run_all_probes,
     )
     return surveyor.run(meanwhile)
 
@@ -114,6 +123,7 @@ class _Surveyor:
     def __init__(
         self,
         start_routes: list[SshRoute],
+        guessed_routes: list[SshRoute],
         known_routes: dict[str, SshRoute],
         password: Callable[[], str | None],
         accepted: dict[str, bool],
@@ -122,6 +132,10 @@ class _Surveyor:
     ) -> None:
         self._collect_node = collect
         self._start_routes = start_routes
+        self._guessed_routes = guessed_routes
+        self._has_started_guesses = False
+        self._second_tries: list[tuple[str, Callable[[], NodeResult | None]]] = []
+        """For each guessed node that a nodelist names, how to reach it if the guess leads elsewhere."""
         self._known = known_routes
         """The routes that worked in an earlier survey, by node name."""
         self._progress = progress
@@ -155,12 +169,13 @@ class _Surveyor:
             while self._ended < self._started and not self._entries:
                 self._calls.get()()
             meanwhile()
-            while self._ended < self._started:
-                self._calls.get()()
+            self._wait_for_nodes()
+            self._retry_wrong_guesses()
             self._node_results = self._finish()
         finally:
             self._connections.close()
-        if self._node_results and not self._entries and len(self._start_routes) == 1:
+        is_alone = len(self._start_routes) == 1 and not self._guessed_routes
+        if self._node_results and not self._entries and is_alone:
             self._record_unnamed(
                 f"{self._node_results[0].name} has no corosync.conf with a nodelist"
             )
@@ -180,6 +195,17 @@ class _Surveyor:
             tuple(sorted(unreachable, key=position)),
             time.monotonic() - start,
         )
+
+    def _wait_for_nodes(self) -> None:
+        while self._ended < self._started:
+            self._calls.get()()
+
+    def _retry_wrong_guesses(self) -> None:
+        for name, work in self._second_tries:
+            if name in self._failed and self._failed[name].kind is ConnectionFailure.WRONG_HOST:
+                del self._failed[name]
+                self._start(name, work)
+        self._wait_for_nodes()
 
     def _finish(self) -> list[NodeResult]:
         """Lets each node check the footprints of the services on all nodes, and closes its connection."""
@@ -222,17 +248,25 @@ class _Surveyor:
             self._failed[name] = error
         self._progress(name, self._started)
 
-    def _add(self, listed: list[NodelistEntry], first_host: ReachedHost, route: SshRoute) -> None:
+    def _start_guesses(self, named: Membership) -> None:
+        if not self._has_started_guesses:
+            self._has_started_guesses = True
+            for route in self._guessed_routes:
+                self._start(route.host, partial(self._probe_first, route, named))
+
+    def _add(self, first: Membership, route: SshRoute) -> None:
         """Starts a thread for each node of a nodelist that is not known yet. The nodelist comes from
-        `first_host`, which was reached by `route`."""
+        `first`, which was reached by `route`."""
+        listed = first.nodelist
         if len(listed) > MAX_NODES:
             self._record_unnamed(f"the nodelist has more than {MAX_NODES} nodes")
         known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
         start_hosts = {start.host for start in self._start_routes}
-        if "" in start_hosts and self._start_routes[1:]:
+        if "" in start_hosts and (self._start_routes[1:] or self._guessed_routes):
             # This machine is among the start routes, and needs no login if another one lists it.
             start_hosts.add(os.uname().nodename)
-        first_entry = first_host.find_entry(listed)
+        guessed_hosts = {guess.host for guess in self._guessed_routes}
+        first_entry = first.host.find_entry(listed)
         for entry in listed[:MAX_NODES]:
             aliases = {entry.name, *entry.addresses}
             if not is_host(entry.name):
@@ -241,10 +275,13 @@ class _Surveyor:
                 )
             elif not aliases & known:
                 self._entries.append(entry)
-                if entry != first_entry and not aliases & start_hosts:
-                    self._start(
-                        entry.name, partial(self._probe_listed, entry, listed, first_host, route)
-                    )
+                if entry == first_entry or aliases & start_hosts:
+                    continue
+                work = partial(self._probe_listed, entry, first, route)
+                if guesses := aliases & guessed_hosts:
+                    self._second_tries.append((min(guesses), work))
+                else:
+                    self._start(entry.name, work)
 
     def _record_unnamed(self, why: str) -> None:
         """Records why some nodes of the cluster cannot be named."""
@@ -279,44 +316,52 @@ class _Surveyor:
             if all(world.connection is not connection for world in [*self._worlds.values()]):
                 connection.close()
 
-    def _probe_first(self, route: SshRoute) -> NodeResult | None:
-        """Probes a node that the survey starts with, and reports its nodelist."""
+    def _probe_first(self, route: SshRoute, named: Membership | None = None) -> NodeResult | None:
+        """Probes a node that the survey starts with, and reports its nodelist. If the route is a guess,
+        the host must belong to the cluster of `named`."""
         with self._reach([route]) as connection:
-            from hadoctor.collect.remote.nodelist import identify_host, read_nodelist
+            from hadoctor.collect.remote.membership import describe_foreign_host, read_membership
             from hadoctor.collect.remote.world import RemoteWorld
 
             world = RemoteWorld(connection)
-            reached, listed = identify_host(world), read_nodelist(world)
-            own_entry = reached.find_entry(entry for entry in listed if is_host(entry.name))
-            name = self._name(
-                reached, own_entry.name if own_entry else route.host or reached.hostname
-            )
-            self._calls.put(partial(self._add, listed, reached, route))
+            reached = read_membership(world, (guess.host for guess in self._guessed_routes))
+            if named and (foreign := describe_foreign_host(reached, named)):
+                raise _wrong_host_error(foreign)
+            host = reached.host
+            own_entry = host.find_entry(entry for entry in reached.nodelist if is_host(entry.name))
+            name = self._name(host, own_entry.name if own_entry else route.host or host.hostname)
+            self._calls.put(partial(self._start_guesses, reached))
+            self._calls.put(partial(self._add, reached, route))
             return self._probe(world, name) if name else None
 
     def _probe_listed(
-        self,
-        entry: NodelistEntry,
-        listed: list[NodelistEntry],
-        first_host: ReachedHost,
-        route: SshRoute,
+        self, entry: NodelistEntry, first: Membership, route: SshRoute
     ) -> NodeResult | None:
         """Probes a node from the nodelist, after checking that ssh has reached the right machine."""
-        from hadoctor.collect.remote.nodelist import identify_host
+        from hadoctor.collect.remote.membership import describe_wrong_host, read_membership
         from hadoctor.collect.remote.world import RemoteWorld
 
         routes = (
             [self._known[entry.name]] if entry.name in self._known else _routes_to(entry, route)
         )
+        wrong_host = ""
         while True:
-            with self._reach(routes) as connection:
-                world = RemoteWorld(connection)
-                reached = identify_host(world)
-                wrong_host = _describe_wrong_host(reached, entry, listed, first_host.cluster)
-                name = None if wrong_host else self._name(reached, entry.name)
-                if name:
-                    return self._probe(world, name)
-                wrong_host = wrong_host or self._hosts[reached]
+            try:
+                with self._reach(routes) as connection:
+                    world = RemoteWorld(connection)
+                    reached = read_membership(world)
+                    # A lost connection shows no addresses either.
+                    if connection.lost is not None:
+                        raise connection.lost
+                    wrong_host = describe_wrong_host(reached, entry, first)
+                    name = None if wrong_host else self._name(reached.host, entry.name)
+                    if name:
+                        return self._probe(world, name)
+                    wrong_host = wrong_host or self._hosts[reached.host]
+            except ConnectionLostError as error:
+                if wrong_host:
+                    raise _wrong_host_error(f"{wrong_host}; at its address, {error}") from error
+                raise
             # Another thread has already reached this node under this name.
             if wrong_host == entry.name:
                 return None
@@ -324,12 +369,7 @@ class _Surveyor:
             # So the route by name is dropped.
             routes = routes[1:]
             if connection.route.address or not routes:
-                hint = (
-                    "check the name in /etc/hosts and ~/.ssh/config, and who else has its address"
-                )
-                raise ConnectionLostError(
-                    ConnectionFailure.WRONG_HOST, f"ssh to it reaches {wrong_host}", hint
-                )
+                raise _wrong_host_error(wrong_host)
 
     def _probe(self, world: RemoteWorld, name: str) -> NodeResult:
         with self._probing:
@@ -368,22 +408,13 @@ def _routes_to(entry: NodelistEntry, first: SshRoute) -> list[SshRoute]:
     return routes
 
 
-def _describe_wrong_host(
-    reached: ReachedHost, entry: NodelistEntry, listed: list[NodelistEntry], cluster: str
-) -> str:
-    """Describes the machine that was reached instead of `entry`; empty if it is the right one.
-
-    A name like node2 may mean another machine on this computer than in the cluster."""
-    reached_entry = reached.find_entry(listed) or entry
-    if reached.addresses.intersection(reached_entry.addresses):
-        # A node that was given another node's address is still the one that was meant.
-        return (
-            ""
-            if reached_entry == entry or reached.is_named(entry)
-            else printable_last_line(reached_entry.name)
-        )
-    foreign = cluster and reached.cluster and reached.cluster != cluster
-    return f"a node of cluster '{printable_last_line(reached.cluster)}'" if foreign else ""
+def _wrong_host_error(description: str) -> ConnectionLostError:
+    hint = (
+        "check the name in /etc/hosts and ~/.ssh/config, and who else has its address; "
+        "or name the right hosts with --on NODE,NODE"
+    )
+    why = f"ssh to it reaches {description}"
+    return ConnectionLostError(ConnectionFailure.WRONG_HOST, why, hint)
 
 
 def running_nodes(

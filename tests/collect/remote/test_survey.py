@@ -81,6 +81,19 @@ def test_aliases_and_names_of_the_wrong_host(ssh):
     )
 
 
+def test_guessed_peers_must_belong_to_the_cluster(ssh):
+    """Only the nodelist of n2 shows that n3 belongs."""
+    ssh.node(1, {})
+    ssh.node(2, files(3))
+    ssh.node(3, {})
+    ssh.node(9, {"/etc/corosync/corosync.conf": conf(2).replace("10.0.0.", "10.9.0.")})
+    assert outcome(survey(["n1"], guessed=["n2", "n3", "n9"])) == (
+        ["n1", "n2", "n3"],
+        {"n9": ConnectionFailure.WRONG_HOST},
+    )
+    assert "n9" in outcome(survey(["n1", "n9"]))[0]
+
+
 @pytest.mark.parametrize(
     ("text", "missing"),
     [(conf(2).replace("}", "", 1), "n2"), ("", "other nodes")],

@@ -10,6 +10,7 @@ import pytest
 
 from hadoctor.cli import all_nodes
 from hadoctor.cli import repair as repair_command
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.targets import parse_targets
@@ -340,13 +341,17 @@ def test_only_a_person_is_led_to_the_peers_of_a_sample_file(scene, monkeypatch, 
     assert scene.polls == polls
 
 
-def test_this_machine_stays_among_the_nodes_of_another_poll(monkeypatch):
-    def survey(destinations, *_):
-        return SimpleNamespace(node_results=destinations)
+@pytest.mark.parametrize("named", [[], ["admin@n1"]])
+def test_guessed_peers_do_not_count_as_named_by_the_user(monkeypatch, named):
+    def poll_all_nodes(on, *_, quiet, guessed):
+        raise LookupError(on, guessed)
 
-    monkeypatch.setattr(all_nodes, "survey", survey)
-    assert all_nodes.poll_all_nodes(["n2"], earlier=[node_result("n1")]).node_results == ["", "n2"]
-    assert all_nodes.poll_all_nodes(["n2"]).node_results == ["n2"]
+    monkeypatch.setattr(all_nodes, "poll_all_nodes", poll_all_nodes)
+    collector = Collector(Options(), named)
+    collector.on = [*named, "n2"]
+    with pytest.raises(LookupError) as asked:
+        collector.poll()
+    assert asked.value.args == (named, ["n2"])
 
 
 @pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])

@@ -1,0 +1,98 @@
+"""Which hosts show that they belong to the cluster. All sites here have the same names."""
+
+import json
+
+import pytest
+
+from hadoctor.collect.remote.membership import describe_foreign_host, read_membership
+from tests.collect.probe.worlds import world
+from tests.collect.remote.standin import conf
+
+OURS = conf(2)
+THEIRS = OURS.replace("10.0.0.", "10.9.0.")
+BY_NAME = OURS.replace("10.0.0.", "n")
+RENAMED = OURS.replace("test", "other")
+SAMPLE = conf(1).replace("10.0.0.1", "127.0.0.1").replace("n1", "node1").replace("test", "debian")
+KEY = bytes(range(128))
+
+
+def host(name, addresses, text="", *, names=None, key=KEY, running="", guessed=()):
+    own = [{"family": "inet", "local": ip, "prefixlen": 24} for ip in addresses.split()]
+    interface = {"ifindex": 2, "ifname": "eth0", "flags": ["UP"], "addr_info": own}
+    files = {
+        "/proc/sys/kernel/hostname": name,
+        "/etc/corosync/corosync.conf": text,
+        "/etc/corosync/authkey": key,
+    }
+    commands = {"ip -j addr": json.dumps([interface]), "corosync-cmapctl": running}
+    return read_membership(world(files, commands, names=names or {}), guessed)
+
+
+def belongs(reached, named):
+    return not describe_foreign_host(reached, named)
+
+
+@pytest.mark.parametrize(
+    ("address", "text", "expected"),
+    [
+        ("10.0.0.2", OURS, True),
+        ("10.0.0.2", "", True),
+        ("10.0.0.2", SAMPLE, True),
+        ("10.0.0.2", THEIRS, True),
+        ("10.0.0.2", RENAMED, True),
+        ("10.9.0.2", OURS, True),
+        ("10.9.0.2", OURS.replace("10.0.0.2", "10.9.0.2"), True),
+        ("10.9.0.2", THEIRS, False),
+        ("10.9.0.2", RENAMED, False),
+        ("10.9.0.2", BY_NAME, False),
+        ("10.9.0.2", SAMPLE, False),
+        ("10.9.0.2", "", False),
+    ],
+)
+def test_an_address_or_the_nodelist_shows_it(address, text, expected):
+    assert belongs(host("n2", address, text), host("n1", "10.0.0.1", OURS)) is expected
+
+
+@pytest.mark.parametrize("text", ["", SAMPLE, BY_NAME, OURS.replace("10.0.0.", "192.0.2.")])
+def test_the_named_node_has_no_usable_nodelist(text):
+    named = host("n1", "10.0.0.1", text)
+    assert belongs(host("n2", "10.0.0.2", OURS), named)
+    assert not belongs(host("n2", "10.9.0.2", THEIRS), named)
+
+
+@pytest.mark.parametrize(("network", "expected"), [("10.0.0", True), ("10.9.0", False)])
+def test_each_host_resolves_the_names_and_loopback_does_not_count(network, expected):
+    named = host("n1", "10.0.0.1", BY_NAME, names={"n1": ("127.0.1.1",), "n2": ("10.0.0.2",)})
+    names = {"n1": (f"{network}.1",), "n2": ("127.0.1.1",)}
+    assert belongs(host("n2", "10.9.0.2 127.0.1.1", BY_NAME, names=names), named) is expected
+
+
+@pytest.mark.parametrize(("key", "expected"), [(KEY, True), (KEY[::-1], False), (b"", False)])
+def test_the_key_decides_if_no_name_resolves(key, expected):
+    named = host("n1", "10.0.0.1", BY_NAME, key=key and KEY)
+    assert belongs(host("n2", "10.0.0.2", BY_NAME, key=key), named) is expected
+
+
+@pytest.mark.parametrize(
+    "knowledge",
+    [
+        {"running": "runtime.members.2.ip (str) = r(0) ip(10.0.0.2)"},
+        {"guessed": ["n2"], "names": {"n2": ("10.0.0.2",)}},
+    ],
+)
+def test_all_files_are_lost(knowledge):
+    named = host("n1", "10.0.0.1", key=b"", **knowledge)
+    assert belongs(host("n2", "10.0.0.2"), named)
+    assert not belongs(host("n2", "10.9.0.2"), named)
+
+
+def test_a_private_link_with_the_same_addresses_on_both_sites():
+    def with_link(text):
+        for number in (1, 2):
+            line = f"nodeid: {number}"
+            text = text.replace(line, f"{line}\nring1_addr: 10.5.0.{number}")
+        return text
+
+    named = host("n1", "10.0.0.1 10.5.0.1", with_link(OURS))
+    assert belongs(host("n2", "10.9.0.2 10.5.0.2", with_link(OURS)), named)
+    assert not belongs(host("n2", "10.9.0.2 10.5.0.2", with_link(THEIRS)), named)
