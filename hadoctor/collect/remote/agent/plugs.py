@@ -84,7 +84,9 @@ def _fencer_proxies() -> dict[str, str]:
     """Returns the proxy variables of the running fencer, which its agents inherit."""
     world = System()
     fencers = ProcessList(lambda process: process).named(_FENCER_NAMES)
-    for fencer in () if isinstance(fencers, Unknown) else fencers:
+    if isinstance(fencers, Unknown):
+        return {}
+    for fencer in fencers:
         # Any user can give a process that name, and the proxy may see the device's password.
         status = world.read(f"/proc/{fencer.pid}/status")
         if isinstance(status, Unknown) or b"\nUid:\t0\t" not in status:
