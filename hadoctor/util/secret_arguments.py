@@ -75,12 +75,16 @@ RANDOM_WORD = (
 )
 """Matches a word with small letters, capitals and digits, as few names of hosts or users have."""
 _LIKELY_PASSWORD = (
-    rb"\s(?:-[aPpw] {0,9}|--auth[ =]|(?:-[uU]|--user)[ =]{0,9}[\"']?[\w.@\\-]{1,99}[:%])"
-    rb"(?![\"']?(?:[-/$%]|\S{0,99}:/|\d{1,5}(?:[.:]\d{1,5}){0,5}(?![^\s\"';])))"
+    rb"\s(?:-[aPpw] {0,9}|--auth[ =]|(?:-[uU]|--user)[ =]{0,9}[\"']?[\w.@\\-]{1,99}[:%]"
+    rb"|-(?:A|X(?![a-z]|X:)) {0,9}(?=\S{8}|[\"'].{8}))"
+    rb"(?![\"']?(?:[-/$%]|\S{0,99}:/|\d{1,5}(?:[.:]\d{1,5}){0,5}(?:/tcp|/udp)?(?![^\s\"';])))"
     rb"(?:'([^']+)'|\"([^\"]+)\"|([^\s\"']{4,}))|" + RANDOM_WORD
 )
 """Matches the value of an option with which clients take a password, unless it is a path, a variable, a port
-or an address."""
+or an address. `-A` and `-X` have the pass phrases of SNMP, which are at least eight characters long. Java's
+`-Xmx1024m` is none."""
+_WORKING_FOLDER = rb"\s-w [a-z]+"
+"""Matches an option of containers, whose agents take options without a program."""
 _ARGUMENT_PUNCTUATION = (
     rb"(?<![\w=\\])([ub]?(\\{0,3}[\"']))([^\"'\\\n]{1,200})\2(?:,\s{0,40}|(?!\w))|, "
 )
@@ -102,7 +106,13 @@ def with_plain_arguments(text: bytes) -> bytes:
 def likely_password_places(command: bytes) -> Iterator[tuple[int, int]]:
     """Yields those of the `quoted_argument_places` that look like a password. The other arguments of a
     command in a configuration must stay, as rules read them and repairs write them back."""
-    if re.match(rb"\s*[\w/$]", command) and re.search(_LIKELY_PASSWORD, command):
+    if re.match(rb"\s*--?[A-Za-z]", command):
+        # These are only options, so the program is unknown. The pattern needs a blank before the first.
+        for match in re.finditer(_LIKELY_PASSWORD, b" " + command):
+            if not re.fullmatch(_WORKING_FOLDER, match[0]):
+                start, end = match.span(match.lastindex or 0)
+                yield start - 1, end - 1
+    elif re.match(rb"\s*[\w/$]", command) and re.search(_LIKELY_PASSWORD, command):
         hidden = starred(command, quoted_argument_places(command))
         for match in re.finditer(_LIKELY_PASSWORD, command):
             start, end = match.span(match.lastindex or 0)

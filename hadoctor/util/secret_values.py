@@ -40,6 +40,14 @@ _SCRIPT_SETTINGS = (
 """Match the command that prints a secret, in the ways that crm text, XML and pcs write a parameter."""
 VALUE_UNLESS_PATH = rb"=(?:\\?[\"']|&quot;|&apos;)?(?![/$%{])((?:(?!&quot;|&apos;)[^\s\"'<\\])+)"
 """Matches `=` and a word that is not a path or variable."""
+_KEY_VALUE = rb"=(?![$%{]|/[a-z]{2,9}/)((?:(?!&#?\w{1,6};|-->)[^\s;\"'<\\]){1,2000})"
+_KEYS_IN_CONNECTION_STRING = (
+    rb";(?<=\S;)(?<!&quot;) ?(?:[A-Z][a-z]{1,20} ){0,3}\w{0,40}[Kk]ey" + _KEY_VALUE,
+    rb"[Kk]ey" + _KEY_VALUE + rb"(?=; ?[A-Za-z][\w ]{0,40}=)",
+    rb"Key(?==[\w+/-]{8})(?==[\w+/-]{0,99}\d)" + _KEY_VALUE,
+)
+"""Match a setting such as `AccountKey=` after or before another one, or alone if its value looks like a key.
+The name is not enough, as `HandlePowerKey=ignore` shows."""
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
@@ -117,6 +125,9 @@ def secret_value_places(
     for ending in (b"_PW", b"_pw", b"KEY"):
         if ending in text:
             yield from (match.span(1) for match in re.finditer(ending + VALUE_UNLESS_PATH, text))
+    if b"ey=" in text:
+        for pattern in _KEYS_IN_CONNECTION_STRING:
+            yield from (key.span(1) for key in re.finditer(pattern, text))
     position, has_corosync_conf = 0, is_corosync_conf(text)
     for name in suspect_names(text):
         if (

@@ -80,6 +80,12 @@ def parameter_places(text: bytes) -> Iterator[tuple[int, int]]:
         yield from _places_within(value, _command_places)
 
 
+def value_has_secret(value: str) -> bool:
+    """Returns whether a report would hide a part of a parameter's value."""
+    data = value.encode(errors="replace")
+    return bool(secret_places(data) or _command_places(data))
+
+
 @lru_cache(maxsize=256)
 def _command_places(command: bytes) -> tuple[tuple[int, int], ...]:
     keys = (match.span(1) for match in re.finditer(rb"[Kk]ey" + VALUE_UNLESS_PATH, command))

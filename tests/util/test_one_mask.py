@@ -12,9 +12,12 @@ from hadoctor.collect.inputs.snapshot import CIB, CONF, SBD, NodeText
 from hadoctor.model.redaction import shown_bytes
 from hadoctor.source import Source
 from hadoctor.util.masks import Masks
+from hadoctor.util.secrets import value_has_secret
 from tests.cli.conftest import cli
 from tests.cli.test_planted_secrets import PHRASES
+from tests.differential.scheduler import simulator
 from tests.patience import ends
+from tests.util.marked import masked, plain
 
 __all__ = ["cli"]
 
@@ -29,6 +32,8 @@ COMMANDS = [
     "sshpass -p {} scp a:/w/%f %p",
     "sqlplus system/{}@db",
     "--wsrep-sst-auth=sst:{}",
+    "-u app -p {}",
+    "-a {} -n 1",
 ]
 PARAMETER = '<cib><nvpair id="a" name="monitor_cmd" value="%s"/><nvpair id="b" value="c"/></cib>'
 PLACES = {
@@ -82,11 +87,49 @@ def test_a_command_in_a_parameter_loses_its_password(command, secret):
     [
         '<recipient id="a" value="https://chat.example.org/T01/%s"/>',
         '<nvpair name="hexadecimal_kg" value="%s"/>',
+        PARAMETER % "AccountName=shop;AccountKey=%s==;EndpointSuffix=example.org",
     ],
 )
 def test_both_have_the_same_stars(text):
     assert reported(text % SECRETS[0]) == saved(CIB, text % SECRETS[0])
     assert SECRETS[0] not in reported(text % SECRETS[0])
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "-u mon -l authPriv -a SHA -A «pineapple» -x AES -X «medlar-jam»",
+        "-A«pineapple» -X '«my medlar jam»'",
+        "snmptrap -v 3 -A «pineapple» host",
+        "AccountName=shop;AccountKey=«/Zq7+Xw9==»;EndpointSuffix=example.org",
+        "Host=db;license_key=«medlar»",
+        "SigningKey=«medlar»;Host=db",
+        "AccountKey=«Zq7Xw9Kv4J==»",
+    ],
+)
+def test_options_and_connection_strings_lose_only_their_secrets(value):
+    assert value_has_secret(plain(value).decode())
+    for frame in (PARAMETER, 'alert a /bin/a attributes options="%s" to b'):
+        text = plain(frame % value).decode()
+        assert reported(text) == saved(CIB, text) == masked(frame % value).decode()
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("value", ["-u mon -a SHA -A", "redis-cli -a"])
+def test_a_plan_shows_neither_the_old_password_nor_the_new_one(cli, tmp_path, value):
+    simulator()
+    for name in ("old", "new"):
+        alert = f'alert traps /bin/a attributes trap_options="{value} medlar-{name}" to 10.0.0.3'
+        (tmp_path / f"{name}.crm").write_text(
+            f"node 1: n1\nproperty stonith-enabled=false\n{alert}\n"
+        )
+    report = cli(f"plan --no-config {tmp_path}/new.crm --against {tmp_path}/old.crm").out
+    assert ("trap_options changes" in report, "medlar" in report) == (True, False)
+
+
+def test_a_connection_string_in_a_log_loses_its_key():
+    line = "cannot open AccountName=shop;AccountKey=«medlar» in time"
+    assert Masks(()).messages(plain(line)) == masked(line)
 
 
 def test_no_secret_within_a_value_is_shown(cli):
@@ -106,6 +149,10 @@ def test_no_secret_within_a_value_is_shown(cli):
         PARAMETER % "cp -p archive/%f %p",
         PARAMETER % "curl -f http://localhost:8080/healthCheck",
         PARAMETER % "-p 80:80 -w work",
+        PARAMETER % "-p 53:53/udp -Xmx16384m -XX:+UseG1GC",
+        PARAMETER % "curl -X POST http://localhost/",
+        PARAMETER % "Host=db;SslKey=/etc/ssl/db.key;KeyName=app",
+        "[Login]\n;HandlePowerKey=poweroff\nHandlePowerKey=ignore\n",
         PARAMETER % "secret1 secret2",
         '<recipient value="https://monitor.example.org/api/v2/alerts"/>',
         "totem {\n    # token = time to wait\n    # the secret lives in authkey\n}\n",
@@ -126,7 +173,9 @@ def test_json_stays_valid():
 
 
 @pytest.mark.parametrize("start", ["", 'a="b ', "# "])
-@pytest.mark.parametrize("piece", ["-p ", '=\\" ', "<!--", "&a", "'a=", "-u a", " ", "value: "])
+@pytest.mark.parametrize(
+    "piece", ["-p ", '=\\" ', "<!--", "&a", "'a=", "-u a", " ", "value: ", ";Key="]
+)
 def test_a_hostile_file_ends(start, piece):
     data = f'{start}{piece * 10_000}"'.encode()
     with ends():

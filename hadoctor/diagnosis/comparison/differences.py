@@ -20,7 +20,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_paths import mount_points, parameter_values
 from hadoctor.util.masks import Masks
 from hadoctor.util.secret_names import is_secret_name
-from hadoctor.util.secrets import secret_places
+from hadoctor.util.secrets import secret_places, value_has_secret
 
 _GUEST_INTERFACE = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")
 """Interfaces that come and go with virtual machines and containers."""
@@ -187,5 +187,5 @@ def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     text = f"{item.label} {value}".encode("utf-8", "replace")
     # `totem.token` sounds like a secret, but is a timeout.
     named = is_secret_name(name.encode("utf-8", "replace")) and not name.endswith("totem.token")
-    hidden = b"***" in text or name == "totem.key"
+    hidden = b"***" in text or name == "totem.key" or value_has_secret(value)
     return named or hidden or bool(secret_places(text)) or masks.words(text) != text

@@ -24,7 +24,7 @@ from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.util.secret_names import is_secret_name
-from hadoctor.util.secrets import secret_places
+from hadoctor.util.secrets import secret_places, value_has_secret
 
 _SECTION_TITLES = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
 _NVSET_TITLES = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
@@ -136,9 +136,9 @@ def _describe_value(name: str, before: str | None, after: str | None) -> str:
         return f"{name} is removed"
     if is_masked(before) and not is_masked(after):
         return f"{name} is set (its current value is masked)"
-    if is_secret_name(name.encode()) or secret_places(
-        f"{before} {after}\n{name}={before or ''}\n{name}={after}".encode("utf-8", "replace")
-    ):
+    settings = f"{name}={before or ''}\n{name}={after}".encode("utf-8", "replace")
+    is_secret = is_secret_name(name.encode()) or secret_places(settings)
+    if is_secret or value_has_secret(before or "") or value_has_secret(after):
         return f"{name} is set" if before is None else f"{name} changes"
     if before is None:
         return f"{name} is set to {_quote_shortened(after)}"
