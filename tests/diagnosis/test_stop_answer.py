@@ -529,6 +529,15 @@ def test_a_get_counts_if_it_got_a_page(ask, status):
     assert (plan.answer, plan.is_tried) == (YES, status == 200)
 
 
+@pytest.mark.parametrize("outcome", [ANSWERED, NOT_TRIED])
+def test_a_clone_only_loses_an_instance_if_its_request_was_made(ask, outcome):
+    shrinks = IDLE._replace(before={"db": ActiveNodes(("n1", "n2"))}, after={"db": ON_N2})
+    requests = asked(outcome, "n2", False)
+    crm = "primitive db Dummy\nclone dbs db\n"
+    plan = ask(cluster(3), "n1", crm=crm, handover=shrinks, on={"n2": [requests]}, live=True)
+    assert (requests.results[0].description in plan.unknown) is (outcome is NOT_TRIED)
+
+
 def test_a_refusal_does_not_count_against_the_node_that_has_asked(ask):
     requests = asked(REFUSED, "n1", False)
     seen = finding(shows=Condition.RESOURCE_FAULTY, data=requests.results[0])

@@ -1,5 +1,7 @@
 """The commands that programs get in the JSON of `plan --stop`."""
 
+import subprocess
+
 import pytest
 
 from hadoctor.diagnosis.stop.request_commands import may_be_printed
@@ -8,9 +10,19 @@ from hadoctor.model.pacemaker.services import read_catalogue, set_site_services
 from hadoctor.report.forecast.stop import document
 from tests.scheduler.plan.votes import cluster
 
-from .test_stop_answer import DATABASE, PROMOTION, WEB, WEB_MOVES, ask
+from .test_stop_answer import DATABASE, IDLE, PROMOTION, WEB, WEB_MOVES, ask
 
 __all__ = ["ask"]
+ASK_HADOCTOR = "hadoctor plan --stop=n1 --all --fail-on unsafe"
+PRIMARY = (
+    ResourceState("db", "ocf:pacemaker:Stateful", "Promoted", ("n1",), parent_kind="clone"),
+    ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n1",)),
+)
+
+
+def set_request(resource, program):
+    entry = f'[shop]\nresources = ["{resource}"]\nrequest = ["{program}", "{{address}}"]'
+    set_site_services(read_catalogue(entry))
 
 
 def commands(steps):
@@ -46,16 +58,35 @@ def test_an_idle_node_is_only_stopped(ask):
 def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_shown):
     request = f'["redis-cli", "-h", "{{address}}", "{option}", "4711", "ping"]'
     set_site_services(read_catalogue(f'[db]\nresources = ["db"]\nrequest = {request}\n'))
-    resources = (
-        ResourceState("db", "ocf:pacemaker:Stateful", "Promoted", ("n1",), parent_kind="clone"),
-        ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n1",)),
-    )
-    plan = ask(cluster(3)._replace(resources=resources), "n1", crm=DATABASE, handover=PROMOTION)
+    plan = ask(cluster(3)._replace(resources=PRIMARY), "n1", crm=DATABASE, handover=PROMOTION)
     stop = commands(document(plan)["commands"]["stop"])
     assert "crm_resource --locate --resource db | grep -E ' (Promoted|Master)$'" in stop
     assert (stop[-2] == "timeout 10 redis-cli -h 192.0.2.7 -p 4711 ping") is is_shown
     assert ("4711" in str(document(plan))) is is_shown
-    assert "hadoctor" not in str(stop)
+    assert ("hadoctor" not in str(stop)) is is_shown
+    assert (stop[-2] == ASK_HADOCTOR) is not is_shown
+
+
+@pytest.mark.parametrize("handover", [WEB_MOVES, IDLE], ids=["moves", "nothing moves"])
+@pytest.mark.parametrize("resource", ["web", "misspelt"])
+def test_hadoctor_makes_a_request_without_a_floating_address(ask, resource, handover):
+    set_request(resource, "try-shop")
+    said = document(ask(cluster(3), "n1", crm=WEB, handover=handover))
+    assert commands(said["commands"]["stop"])[-2:] == [ASK_HADOCTOR, "crm cluster stop"]
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("reply", "code"), [("PONG", 0), ("NOAUTH Authentication required.", 1)])
+def test_a_refusal_of_redis_fails_despite_the_exit_code(ask, tmp_path, reply, code):
+    client = tmp_path / "redis-cli"
+    client.write_text(f"#!/bin/sh\necho {reply}\n")
+    client.chmod(0o755)
+    set_request("db", client)
+    plan = ask(cluster(3)._replace(resources=PRIMARY), "n1", crm=DATABASE, handover=PROMOTION)
+    requests = [
+        line for line in commands(document(plan)["commands"]["stop"]) if str(client) in line
+    ]
+    assert subprocess.run(["sh", "-ec", "\n".join(requests)], check=False).returncode == code
 
 
 @pytest.mark.parametrize(

@@ -28,12 +28,12 @@ from hadoctor.util.certificates import read_certificate
 LINES_MAX, LINE_LENGTH_MAX = 20, 1000
 _NOT_STARTED = (126, 127)
 """The exit codes with which a shell, `env` and the like say that they could not start a program."""
-_REDIS_ERROR = re.compile(
-    r"AUTH failed: |(?:ERR|NOAUTH|NOPERM|WRONGPASS|READONLY|NOREPLICAS|MASTERDOWN|MISCONF|OOM|LOADING) \S"
+REDIS_ERROR = re.compile(
+    r"AUTH failed: |(ERR|NOAUTH|NOPERM|WRONGPASS|READONLY|NOREPLICAS|MASTERDOWN|MISCONF|OOM|LOADING) \S"
 )
 """redis-cli exits with 0 after such a line unless it has `-e`. After a failed login, it even goes on as the
 default user."""
-_REDIS_CLIENT = re.compile(r"(?:redis|valkey)-cli")
+REDIS_CLIENT = re.compile(r"(?:redis|valkey)-cli")
 _STATUS_LINE = re.compile(rb"(?m)^HTTP/1\.[01] ([2-5][0-9][0-9])")
 _CA_BUNDLES = (
     "/etc/ssl/certs/ca-certificates.crt",
@@ -67,8 +67,8 @@ def run_request(command: Sequence[str], limit: float = REQUEST_TIMEOUT) -> Reply
     printed = (*result.err.splitlines(), *result.out.splitlines()[-LINES_MAX:])
     lines = [line.strip()[:LINE_LENGTH_MAX] for line in printed if line.strip()]
     if result.ok:
-        errors = tuple(filter(_REDIS_ERROR.match, lines))[:1]
-        is_refused = bool(errors) and any(map(_REDIS_CLIENT.search, command))
+        errors = tuple(filter(REDIS_ERROR.match, lines))[:1]
+        is_refused = bool(errors) and any(map(REDIS_CLIENT.search, command))
         return Reply(is_refused=True, lines=errors) if is_refused else Reply()
     is_started = result.code not in _NOT_STARTED
     text = f"{os.path.basename(program)} exited with {result.code}"

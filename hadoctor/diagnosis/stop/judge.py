@@ -185,13 +185,16 @@ class _StopJudge:
 
     def _service_faults(self, changes: Sequence[ResourceChange]) -> list[Unmet]:
         """A node on standby is the way back for the services, so all of them must work. Before that, only a
-        refused request counts, unless the move may cure it."""
+        refused request counts, unless the move may cure it. No drill tries a clone that only loses an
+        instance, so its request must have been made."""
         faults = self.cluster.service_faults()
         if on_standby(self.state, self.leaving):
             return faults
         moving = {change.resource for change in changes if change.action in ("move", "promote")}
-        refused = (fault for fault in faults if fault.condition == "requests" and is_seen(fault))
-        return [fault for fault in refused if fault.resource not in moving]
+        shrinking = {change.resource for change in changes if change.action == "continue"}
+        requests = (fault for fault in faults if fault.condition == "requests")
+        failed = (fault for fault in requests if is_seen(fault) or fault.resource in shrinking)
+        return [fault for fault in failed if fault.resource not in moving]
 
     def _property(self, name: str) -> str:
         return setting_text(self.pacemaker.property(name))

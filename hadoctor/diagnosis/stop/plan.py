@@ -89,7 +89,7 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
     )
     wait = _diagnose(cluster, "--wait", str(WAIT_SECONDS))
     emptied = _nodes_to_empty(plan, cluster)
-    emptying = emptying_commands(plan, cluster, emptied) if emptied else ()
+    emptying = emptying_commands(plan, cluster, emptied)
     retreat = retreat_commands(plan, cluster, emptied) if emptied else ()
     return plan._replace(
         stop_commands=(*drills, *stops),

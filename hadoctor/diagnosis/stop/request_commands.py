@@ -1,17 +1,18 @@
-"""Writes the requests to the services as shell commands, unless that could show a password."""
+"""Writes the requests to the services as shell commands that show no password."""
 
 from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.probe.client import REDIS_CLIENT, REDIS_ERROR
 from hadoctor.collect.probe.world import REQUEST_TIMEOUT
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
 from hadoctor.facts.node.request_targets import request_targets
 from hadoctor.facts.node.requests import RequestResult
-from hadoctor.model.pacemaker.services import ADDRESS
+from hadoctor.model.pacemaker.services import ADDRESS, requests_without_resource
 
 _HARMLESS_OPTIONS = {
     "psql": r"-[AXqtw]*[hpUdcv]?",
@@ -32,24 +33,43 @@ _MAY_BE_SECRET = re.compile(r"(?i)pass|pwd|auth|secret|token|identified|://.*[@?
 
 
 def request_commands(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
-    """Returns the requests to floating addresses, which stay the same after a move."""
-    targets = list(request_targets(cluster.situation.pacemaker, cluster.state))
+    """Returns commands that fail if a request is refused. Only those to floating addresses are printed, as
+    these stay the same after a move. hadoctor makes the site's other requests."""
+    pacemaker = cluster.situation.pacemaker
+    targets = list(request_targets(pacemaker, cluster.state))
     floating = {str(target.floating) for target in targets if target.floating}
-    commands = [
-        sh(
-            "timeout {} {}",
-            int(REQUEST_TIMEOUT),
-            target.site_entry.request_command(target.floating),
-        )
-        for target in targets
-        if target.site_entry and target.floating and may_be_printed(target.site_entry.request)
-    ]
+    commands: list[Command] = []
+    needs_hadoctor = bool(requests_without_resource(pacemaker))
+    for target in targets:
+        if not target.site_entry:
+            continue
+        if target.floating and may_be_printed(target.site_entry.request):
+            commands += _site_request(target.site_entry.request_command(target.floating))
+        else:
+            needs_hadoctor = True
     commands += (
         _curl(result)
         for result in plan.requests.of_clients
         if result.url and result.has_served and result.address in floating
     )
+    if needs_hadoctor:
+        options = (*cluster.source_options, *cluster.config_options)
+        commands.append(stop_question(plan.nodes, options))
     return list(dict.fromkeys(commands))
+
+
+def stop_question(nodes: Sequence[str], options: Sequence[str]) -> Command:
+    """Returns the command that makes all requests, and fails unless the nodes may be stopped."""
+    stops = [f"--stop={name}" for name in nodes]
+    return sh("hadoctor plan {} {} --fail-on unsafe", stops, options)
+
+
+def _site_request(words: Sequence[str]) -> Iterator[Command]:
+    request = sh("timeout {} {}", int(REQUEST_TIMEOUT), words)
+    # The exit code of redis-cli does not show every refusal.
+    if any(map(REDIS_CLIENT.search, words)):
+        yield sh("( ! {} 2>&1 | grep -E {} )", request, f"^({REDIS_ERROR.pattern})")
+    yield request
 
 
 def may_be_printed(request: Sequence[str]) -> bool:

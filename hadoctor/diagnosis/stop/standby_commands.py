@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import Command, joined, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
-from hadoctor.diagnosis.stop.request_commands import request_commands
+from hadoctor.diagnosis.stop.request_commands import request_commands, stop_question
+from hadoctor.model.pacemaker.services import site_request_names
 from hadoctor.scheduler.cib_xml import STANDBY
 
 WAIT_SECONDS = 600
@@ -24,6 +25,11 @@ def emptying_commands(
     plan: StopPlan, cluster: ExaminedCluster, nodes: Sequence[str]
 ) -> Iterator[Command]:
     """Yields the commands that move the services away, and those that fail unless they have arrived."""
+    if not nodes:
+        # An answer from files has made no request.
+        if not cluster.live and site_request_names():
+            yield from request_commands(plan, cluster)
+        return
     # Like that of a drill, this standby ends with the stop.
     for name in nodes:
         yield sh("crm_standby --node {} --lifetime reboot --update on", name)
@@ -60,8 +66,9 @@ def retreat_commands(
     members = {node.name for node in cluster.state.nodes if node.type == "member"}
     targets = sorted(members.intersection(name for change in moved for name in change.nodes))
     if targets:
+        # With --on, the nodes' own settings are not used, and their requests would block the answer.
+        settings = cluster.config_options if cluster.on_options else ()
         # The question keeps a replica that has not caught up yet from being promoted.
-        stops = [f"--stop={name}" for name in targets]
-        question = sh("hadoctor plan {} {} --fail-on unsafe", stops, cluster.source_options)
+        question = stop_question(targets, (*cluster.source_options, *settings))
         yield joined(" && ", (question, *map(shell.standby, targets)))
         yield joined("; ", (_WAIT_FOR_ACTIONS, *map(shell.online, targets)))

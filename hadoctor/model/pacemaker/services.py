@@ -331,6 +331,10 @@ def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str])
     )._replace(from_cib=frozenset(from_cib))
 
 
+def site_request_names() -> set[str]:
+    return {entry.name for entry in _site_entries if entry.request}
+
+
 def requests_without_resource(pacemaker: Pacemaker) -> list[str]:
     """Returns the first ID of each of the site's requests that is only for resources that a cluster lacks."""
     named = (entry.resources for entry in _site_entries if entry.resources)
