@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.world import RemoteWorld
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.input_files import DiagnoseInput
+    from hadoctor.diagnosis.stop.skipped_requests import RequestEntries
 
 
 class Collector:
@@ -35,9 +36,9 @@ class Collector:
     node. With `account`, the report also gets an account of what has happened and what the cluster is doing
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
     that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
-    replicas, and leaves it to the caller to say why no node answers. With `with_requests`, this node
-    makes the requests of clients even without --probe. `loaded` has the settings, if the command has read
-    them already."""
+    replicas, looks for requests in the nodes' own settings, and leaves it to the caller to say why no node
+    answers. With `with_requests`, this node makes the requests of clients even without --probe. `loaded`
+    has the settings, if the command has read them already."""
 
     def __init__(
         self,
@@ -56,18 +57,31 @@ class Collector:
         self.for_planned_work, self.with_requests = for_planned_work, with_requests
         config, self.rules = loaded or load_config_and_rules(options)
         self.settings = config.settings()
+        self._request_entries: list[tuple[str, RequestEntries]] = []
+        """The requests in each node's own settings, during a poll for planned work."""
 
     def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
         """Collects new snapshots, and returns their diagnosis. With `progress`, the terminal shows how many
         probes of this node have ended. With `thorough`, it also collects the inventory: a record of how each
         host is set up, which only --compare needs."""
+        self._request_entries.clear()
         if self.bundles:
             diagnosis = self._diagnose_files()
         elif self.on is None:
             diagnosis = self._apply_rules(self._snapshot_this_node(progress, thorough))
         else:
             diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
+        if self._request_entries:
+            diagnosis = self._with_skipped_requests(diagnosis)
         return self._completed(self._with_transition(diagnosis) if self.account else diagnosis)
+
+    def _with_skipped_requests(self, diagnosis: Diagnosis) -> Diagnosis:
+        from hadoctor.collect.probe.machine import Machine
+        from hadoctor.diagnosis.stop.skipped_requests import read_request_entries, skipped_requests
+
+        here = read_request_entries(Machine())
+        reasons = skipped_requests(diagnosis.snapshots, self._request_entries, here)
+        return diagnosis._replace(skipped_requests=tuple(reasons))
 
     @property
     def _node_options(self) -> tuple[str, ...]:
@@ -133,6 +147,10 @@ class Collector:
     def _with_account(self, world: World, node: NodeSnapshot) -> NodeSnapshot:
         """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
         node = with_recent_log(world, node)
+        if self.for_planned_work and not self.options.no_config:
+            from hadoctor.diagnosis.stop.skipped_requests import read_request_entries
+
+            self._request_entries.append((node.name, read_request_entries(world)))
         # The gauges for the loss of a node depend on the replicas that a database needs for its writes.
         if not (self.for_planned_work or "prometheus" in self.options.formats):
             return node

@@ -82,7 +82,10 @@ def _wait_until_ready(
             missing = wait_conditions.unmet_conditions(diagnosis, max(0, began - steady_since))
             unchecked = tuple(wait_conditions.unchecked_parts(diagnosis.snapshots))
         waited = time.monotonic() - start
-        if not missing or waited >= limit:
+        is_in_vain = isinstance(result, Diagnosis) and wait_conditions.lacks_only_settings(
+            result, missing
+        )
+        if not missing or is_in_vain or waited >= limit:
             return result, Wait(waited, missing, unchecked)
         if not missing[0].awaits_monitor:
             steady_since = None

@@ -157,6 +157,9 @@ def _prepare_remotely(
     except NoNodeAnswers as error:
         say_unreachable(error.unreachable)
         raise
+    if options.config:
+        # The commands that the drill prints would be refused without the site's requests.
+        first = first._replace(node_options=(*first.node_options, "--config", options.config))
     world = connect_for_drill(first.snapshots, request)
     return world, *prepare_drill(world, diagnose, request, first)
 

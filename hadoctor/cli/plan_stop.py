@@ -46,13 +46,15 @@ def answer_stop(
     those are plain files. `loaded` has the settings. Ends the program if the cluster cannot be read."""
     from hadoctor.diagnosis.stop import ExaminedCluster, StopCommand
     from hadoctor.diagnosis.stop.plan import plan_stop
-    from hadoctor.engine.site_rules import may_have_requests
+    from hadoctor.engine.site_rules import may_have_requests, options_for_same_requests
 
     loaded = loaded or load_config_and_rules(options)
     unloaded: list[str] = []
     for entry in loaded[1].unloadable_site_rules:
         (unloaded.append if may_have_requests(entry) else say)(f"{entry.path}: {entry.error}")
     diagnosis = None if configurations else _diagnose(options, on, against, loaded)
+    if diagnosis and not unloaded:
+        unloaded += diagnosis.skipped_requests
     cluster = (
         most_reliable(list(_cluster_views(diagnosis.snapshots)))
         if diagnosis
@@ -106,7 +108,7 @@ def answer_stop(
                 findings=_shown(diagnosis.report.findings, loaded) if diagnosis else (),
                 needs_fence_test=options.probe_fencing,
                 unloaded_requests=tuple(unloaded),
-                config_options=("--config", options.config) if options.config else (),
+                config_options=options_for_same_requests(loaded[0]),
             )
             plan = plan_stop(scheduler, examined, leaving)
     except SchedulerError as error:

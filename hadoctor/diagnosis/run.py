@@ -79,6 +79,8 @@ class Diagnosis(NamedTuple):
     has_looked_for_remedies: bool = False
     sudo_user: str = ""
     """The user who ran sudo, if root has no ssh keys."""
+    skipped_requests: tuple[str, ...] = ()
+    """For planned work: why requests in the nodes' own settings were not made."""
 
     def is_repairable(self, roots: Sequence[Reported], related: Sequence[Reported]) -> bool | None:
         """Returns whether `--fix` has a repair for a cause. That is not known (None) if a node that was not

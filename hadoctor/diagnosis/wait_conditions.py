@@ -81,9 +81,14 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
 
 def unloaded_requests(diagnosis: Diagnosis) -> Iterator[str]:
     """Yields why files that may have requests of the site were not loaded."""
-    for entry in diagnosis.report.unreadable:
-        if may_have_requests(entry):
-            yield f"{entry.path}: {entry.error}"
+    files = filter(may_have_requests, diagnosis.report.unreadable)
+    # A file that was not loaded may be the very one with the skipped requests.
+    yield from [f"{entry.path}: {entry.error}" for entry in files] or diagnosis.skipped_requests
+
+
+def lacks_only_settings(diagnosis: Diagnosis, missing: tuple[Unmet, ...]) -> bool:
+    """Returns whether waiting cannot help, as the settings are read only once."""
+    return len(missing) == len([*unloaded_requests(diagnosis)])
 
 
 def _replications(view: MemberView) -> Iterator[tuple[Replication, dict[str, DataCopy]]]:

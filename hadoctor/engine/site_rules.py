@@ -15,7 +15,7 @@ from types import ModuleType
 
 from hadoctor.condition import Condition
 from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_exception
-from hadoctor.engine.config import Config, find_config
+from hadoctor.engine.config import NAMED_BY_OPTION, Config, find_config, node_settings_path
 from hadoctor.engine.old_names import install_old_names
 from hadoctor.engine.registry import SITE_PACKAGE, SiteRule
 from hadoctor.engine.site_trust import why_services_untrusted, why_unsafe, why_untrusted
@@ -33,6 +33,7 @@ from hadoctor.model.pacemaker.services import (
     parse_entries,
     read_catalogue,
     set_site_services,
+    site_request_names,
 )
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.source import Span
@@ -100,6 +101,15 @@ def may_have_requests(entry: Input) -> bool:
         or entry.path.endswith(CATALOGUE_NAME)
         or not os.path.exists(entry.path)
     )
+
+
+def options_for_same_requests(config: Config) -> tuple[str, ...]:
+    """Returns the options with which a command in another folder or on another node makes the requests that
+    were loaded from these settings, or fails."""
+    is_named = config.path and config.origin == NAMED_BY_OPTION
+    # Planned work never overlooks a node's own settings, and --config would also trust their rules.
+    may_be_overlooked = site_request_names() and config.path not in ("", node_settings_path())
+    return ("--config", config.path) if is_named or may_be_overlooked else ()
 
 
 def load_site_services(*, is_for_this_node: bool) -> None:

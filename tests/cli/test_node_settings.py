@@ -10,7 +10,7 @@ from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.diagnosis.wait_conditions import unloaded_requests
 from hadoctor.engine.config import find_config
-from hadoctor.engine.site_rules import load_site_rules, may_have_requests
+from hadoctor.engine.site_rules import load_site_rules, may_have_requests, options_for_same_requests
 from hadoctor.engine.site_trust import trust
 from hadoctor.model.pacemaker import services
 from tests.differential.scheduler import simulator
@@ -169,6 +169,19 @@ def test_other_settings_may_replace_the_nodes(node_file, write):
     assert load("other.toml") == (["shop"], "")
     node_file.write_text("[")
     assert load("other.toml") == (["shop"], "")
+
+
+def test_printed_commands_name_the_settings_that_another_node_would_overlook(node_file, write):
+    def options():
+        load()
+        return options_for_same_requests(find_config(is_for_this_node=True))
+
+    assert options() == ()
+    path = str(write({"hadoctor.toml": ""}) / "hadoctor.toml")
+    assert options() == ()
+    write({"hadoctor.toml": ENTRY})
+    trust(path)
+    assert options() == ("--config", path)
 
 
 def test_the_entry_in_a_bundle_is_not_used(cli, write, monkeypatch):

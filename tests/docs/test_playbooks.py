@@ -18,8 +18,11 @@ PLAYBOOKS = ROOT / "packaging/ansible"
 
 
 @pytest.mark.real
-@pytest.mark.parametrize(("status", "last"), [(0, ["systemctl stop pacemaker corosync"]), (1, [])])
-def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> None:
+@pytest.mark.parametrize(
+    ("status", "settings", "last"),
+    [(0, [], ["systemctl stop pacemaker corosync"]), (1, ["--config", "/site's  own.toml"], [])],
+)
+def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, settings, last) -> None:
     required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
     log = tmp_path / "log"
     # The failure of systemctl ends the run before the reboot.
@@ -30,6 +33,7 @@ def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> N
         (tmp_path / name).chmod(0o755)
     options = {"nodes": "all", "update": "false", "ansible_become": False}
     options |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
+    options |= {"hadoctor_options": settings} if settings else {}
     hosts = tmp_path / "inventory"
     hosts.write_text("n1 ansible_host=127.0.0.2 ansible_user=admin\n")
     playbook = PLAYBOOKS / "rolling-update.yml"
@@ -42,7 +46,7 @@ def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> N
         capture_output=True,
         check=False,
     )
-    drill = "hadoctor drill --on admin@127.0.0.2 --keep-standby --yes"
+    drill = " ".join(["hadoctor drill --on admin@127.0.0.2", *settings, "--keep-standby --yes"])
     assert log.read_text().splitlines()[2:] == [drill, *last], ran
     assert ran.returncode == 2
 

@@ -3,6 +3,7 @@ If the drill fails or the workstation vanishes, the node comes back."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +25,12 @@ from .workstation import commands_of, type_in
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
 CONNECTION_CLOSED = 255
+SETTINGS = "/etc/corosync/hadoctor.toml"
+REQUEST = f"""\
+[services.shop]
+resources = ["{NGINX.resource}"]
+request = ["curl", "-fsS", "-H", "Host: shop.example.org", "http://{{address}}/health"]
+"""
 
 
 @pytest.fixture(scope="module")
@@ -80,6 +87,43 @@ def test_a_node_is_only_emptied_if_the_other_one_serves(site: Cluster) -> None:
     assert (NGINX.active(site), NGINX.answers(site)) == (second, True)
     first.sh(f"crm_attribute -N {host(first)} -n standby --lifetime reboot --delete", check=True)
     assert logged_drills(first)[earlier:] == [("rolled back", ADMIN), ("done", ADMIN)]
+
+
+@pytest.fixture
+def only_server(site: Cluster) -> Iterator[Node]:
+    """The active node, which alone has the page that the site's request asks for."""
+    production.set_sudo(site, needs_password=False)
+    active = NGINX.active(site)
+    active.write("/var/www/html/health", "ok\n")
+    for node in site.nodes:
+        node.write(SETTINGS, REQUEST, 0o600)
+    yield active
+    for node in site.nodes:
+        node.run("rm", "-f", SETTINGS, "/var/www/html/health", check=True)
+    active.sh(f"crm_attribute -N {host(active)} -n standby --lifetime reboot --delete", check=True)
+
+
+def test_no_node_is_emptied_without_the_sites_request(site: Cluster, only_server: Node) -> None:
+    refused = type_in(site, commands_for(only_server)[0])
+    assert (refused.code, is_on_standby(only_server)) == (1, False)
+    assert NGINX.active(site) == only_server
+    assert SETTINGS in refused.out.replace("\n", "")
+
+
+def test_a_script_stops_no_node_if_the_request_is_refused(site: Cluster, only_server: Node) -> None:
+    site.desk.write("/etc/shop.toml", REQUEST)
+    name = host(only_server)
+    question = f"hadoctor plan --stop {name} --on {ADMIN}@{name} --config /etc/shop.toml"
+    answer = site.desk.sh(f"{question} --format json", timeout=LIMIT)
+    *moves, check, _ = (
+        step["command"] for step in json.loads(answer.out)["stop"]["commands"]["stop"]
+    )
+    for command in moves:
+        only_server.sh(command, timeout=LIMIT, check=True)
+    computer = site.desk if check.startswith("hadoctor") else only_server
+    assert computer.sh(check, timeout=LIMIT).code == 1
+    NGINX.active(site).write("/var/www/html/health", "ok\n")
+    computer.sh(check, timeout=LIMIT, check=True)
 
 
 @pytest.mark.parametrize("mishap", ["link cut", "killed"])

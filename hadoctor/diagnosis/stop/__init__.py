@@ -4,6 +4,7 @@
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
 * `takeover` says whether the remaining nodes can serve the resources.
 * `requests` says which services were tried where they would serve.
+* `skipped_requests` finds the site's requests that the settings in use lack.
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints.

@@ -6,7 +6,7 @@ against the return type of the task. This package also runs under Python 3.6.
   a service that refuses its clients.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
   line.
-* `web_ports` finds where a web server or proxy speaks HTTP.
+* `web_ports` finds where a web server or proxy speaks HTTP, and `request_entries` which requests are set.
 * `service_needs` finds what services use, and whether the node has it. `resource_processes` and
   `process_footprint` read /proc, `service_sources` and `script_calls` read units and scripts, `libraries`
   follows programs, and `destinations` tries servers. `local_files` looks up files for them.
@@ -31,6 +31,7 @@ from hadoctor.collect.probe.tasks.processes import service_processes
 from hadoctor.collect.probe.tasks.recent_logs import read_audit_log, read_journal, read_log_file
 from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
+from hadoctor.collect.probe.tasks.request_entries import request_entries
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
 from hadoctor.collect.probe.tasks.service_needs import check_footprints, inspect_services
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
@@ -84,5 +85,6 @@ SERVICE_TASKS = (
     service_processes,
     mysql_replica_status,
     web_ports,
+    request_entries,
 )
 """The tasks about the services that the cluster runs."""
