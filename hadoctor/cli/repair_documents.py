@@ -11,6 +11,7 @@ from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.permit.cautions import DoubledAddress
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan, plan_fields
 from hadoctor.repair.plan.cluster import manual_steps
@@ -25,7 +26,7 @@ from hadoctor.repair.remainder import (
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.report import JSON_SUMMARY, SAVED_PLAN, jobs
 from hadoctor.report.distribution import distribution_object
-from hadoctor.report.job_result import result_object
+from hadoctor.report.job_result import announcement_object, result_object
 from hadoctor.report.json import document
 from hadoctor.report.json_summary import next_object, summary_object
 from hadoctor.report.repairs import plan_object
@@ -49,16 +50,13 @@ def _saved_plan(
     outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> SavedPlan:
     offered = [job for job in outcome.shown if job.disruption is not Disruption.FENCE_RISK]
-    changes = (
-        SavedChange.of(
-            job,
-            outcome.last_plan,
-            describe_job(
-                job, outcome.last_plan, offered[:number], outcome.cautions.get(job.key, ())
-            ),
-        )
-        for number, job in enumerate(offered)
-    )
+    changes = []
+    for number, job in enumerate(offered):
+        cautions = outcome.cautions.get(job.key, ())
+        description = describe_job(job, outcome.last_plan, offered[:number], cautions)
+        change = SavedChange.of(job, outcome.last_plan, description)
+        addresses = tuple(item.address for item in cautions if isinstance(item, DoubledAddress))
+        changes.append(change._replace(announces=addresses))
     nodes = map(SavedNode.of, diagnosis.snapshots.members)
     others = tuple(
         f"on {name}: {procedure.title}"
@@ -83,6 +81,7 @@ def _summary(
         # A cluster that has lost its resources would pass for a working one.
         "works": False if outcome.is_worse or outages else summary["works"],
         "outages": [outage._asdict() for outage in outages],
+        "announcements": list(map(announcement_object, outcome.announcements)),
         "next": next_object(with_plan or next_after_run(outcome, diagnosis, remainder)),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],

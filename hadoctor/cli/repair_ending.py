@@ -39,7 +39,7 @@ from hadoctor.repair.remainder import (
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import remaining_steps
-from hadoctor.report.job_result import outage_lines, result_lines
+from hadoctor.report.job_result import announcement_lines, outage_lines, result_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
@@ -92,6 +92,7 @@ def print_ending(
         dialogue.say(
             f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
         )
+    _print_announcements(outcome, dialogue)
     if lost := remainder.to_confirm:
         dialogue.say(
             f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
@@ -107,6 +108,12 @@ def print_ending(
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
     _print_verdict(outcome, diagnosis, dialogue)
+
+
+def _print_announcements(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
+    for announcement in outcome.announcements:
+        for line in announcement_lines(announcement):
+            dialogue.say(line)
 
 
 def _print_next_command(

@@ -9,10 +9,11 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.observe.address_copies import doubled_addresses
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit import events
-from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.permit.cautions import Caution, DoubledAddress
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.job_consent import JobConsent
@@ -51,6 +52,8 @@ class Agenda:
         self.plan = RepairPlan()
         self.shown: list[Job] = []
         self.cautions: dict[object, tuple[Caution, ...]] = {}
+        self.addresses_to_announce: set[str] = set()
+        """The addresses whose announcement a person has seen in a plan."""
         self.postponed: tuple[Job, ...] = ()
 
     def adopt(self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess) -> None:
@@ -71,7 +74,7 @@ class Agenda:
             # The other jobs are only named, when the loop refuses them.
             to_show = tuple(job for job in new_jobs if job in approved)
         self._operator.tell(events.PlanMade(diagnosis, plan, to_show, is_first))
-        self._show_cautions(to_show, access)
+        self._show_cautions(to_show, diagnosis, access)
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs
@@ -106,15 +109,27 @@ class Agenda:
             return True
         return not self._consent.is_decided(job, diagnosis)
 
-    def _show_cautions(self, jobs: Sequence[Job], access: NodeAccess) -> None:
+    def _show_cautions(self, jobs: Sequence[Job], diagnosis: Diagnosis, access: NodeAccess) -> None:
         cautions: list[Caution] = []
         for job in jobs:
             # A node that does not answer gets no change, which its job reports.
             with suppress(RefusedError, ConnectionLostError):
-                self.cautions[job.key] = tuple(self._operations.find_cautions(job, access))
+                found = self._operations.find_cautions(job, access)
+                addresses = self._offered_announcements(job, diagnosis)
+                self.cautions[job.key] = (*found, *map(DoubledAddress, addresses))
+                self.addresses_to_announce.update(addresses)
                 cautions += self.cautions[job.key]
         if cautions:
             self._operator.tell(events.CautionsFound(tuple(dict.fromkeys(cautions))))
+
+    def _offered_announcements(self, job: Job, diagnosis: Diagnosis) -> list[str]:
+        """A script only gets the command, and an approved plan does no more than its reviewer has read."""
+        if approved := self._options.approved:
+            changes = (change for change in approved.changes if change.has_work_of(job))
+            return [address for change in changes for address in change.announces]
+        if job.events and self._options.is_reviewed(self._operator):
+            return doubled_addresses(diagnosis.snapshots, job.prediction.affected)
+        return []
 
     def _without_own_stop(self, job: Job) -> Job:
         """Returns a start without the question whether the stop was intended, if this run has made it."""

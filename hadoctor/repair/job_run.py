@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
@@ -15,6 +17,11 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.copies import why_unverified
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.address_copies import (
+    Announcement,
+    doubled_addresses,
+    due_announcements,
+)
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Result, Status
@@ -50,7 +57,8 @@ rollback, which would not make up for them, but only disrupt the services again.
 
 class JobRun:
     """The execution of one job. It records the state of the cluster when it is created, and leaves the
-    planner with a new diagnosis."""
+    planner with a new diagnosis. `addresses_to_announce` are those for which the user allows a
+    gratuitous ARP."""
 
     def __init__(
         self,
@@ -59,6 +67,7 @@ class JobRun:
         planner: RepairPlanner,
         operator: RepairOperator,
         operations: Operations,
+        addresses_to_announce: Collection[str] = (),
     ) -> None:
         self._job = job
         self._sessions = sessions
@@ -68,6 +77,9 @@ class JobRun:
         self._tell = operator.tell_step
         self._nodes = list(self._latest_facts())
         self._before = planner.report_on(job.node)
+        self._snapshots_before = planner.diagnosis.snapshots
+        self._addresses_to_announce = addresses_to_announce
+        self._has_announced = False
         self._baseline: Baseline | None = None
         """The state before the job. A transfer needs none, as it has no effect on the running daemons."""
         if not isinstance(job.work, Transfer):
@@ -108,10 +120,11 @@ class JobRun:
         result = JobResult(self._job, *outcome)
         goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
         if result.state is not goal:
-            return result
+            return self._with_announcements(result)
         # The units that the run had stopped are missing from the baseline.
         lost = (*self._unaccepted_losses(), *unit_losses(self._sessions.access, run.dependents))
-        return self._with_outages(result._replace(resumed=True, worse=tuple(describe_losses(lost))))
+        result = result._replace(resumed=True, worse=tuple(describe_losses(lost)))
+        return self._with_announcements(self._with_outages(result))
 
     def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
@@ -211,6 +224,9 @@ class JobRun:
         self._planner.diagnose_again()
         if silent := set(self._nodes) - set(self._latest_facts()):
             raise RefusedError(f"{min(silent)} no longer answers")
+        if not self._has_announced:
+            # Clients need not wait for the verification, whose own requests could go astray too.
+            self._announce_addresses()
         report = self._planner.report_on(self._job.node)
         cured_codes = {symptom.code for symptom in self._job.cures}
         new_codes = new_errors(self._before, report) - cured_codes
@@ -308,7 +324,31 @@ class JobRun:
             result = self._after_kept_job(result)
         elif result.has_changed:
             result = self._after_failed_job(result)
-        return self._with_outages(result)
+        return self._with_announcements(self._with_outages(result))
+
+    def _with_announcements(self, result: JobResult) -> JobResult:
+        """Announces once more when the cluster has settled, as a copy may have gone only then."""
+        if not result.has_changed:
+            return result
+        if doubled_addresses(self._snapshots_before, self._job.prediction.affected):
+            self._planner.diagnose_again()
+        return result._replace(announcements=self._announce_addresses())
+
+    def _announce_addresses(self) -> tuple[Announcement, ...]:
+        now = self._planner.diagnosis.snapshots
+        due = due_announcements(self._snapshots_before, now, self._job.prediction.affected)
+        return tuple(map(self._send_if_allowed, due))
+
+    def _send_if_allowed(self, announcement: Announcement) -> Announcement:
+        holder = self._sessions.reached([announcement.node])
+        if not holder or announcement.address not in self._addresses_to_announce:
+            return announcement
+        try:
+            self._sessions.execute(holder, announcement.command)
+        except RefusedError as error:
+            return announcement._replace(error=str(error))
+        self._has_announced = True
+        return announcement._replace(is_sent=True)
 
     def _after_kept_job(self, result: JobResult) -> JobResult:
         worse = tuple(describe_losses(self._unaccepted_losses()))

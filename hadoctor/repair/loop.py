@@ -260,7 +260,10 @@ class RepairLoop:
         self._diagnoses_before.append(self._planner.diagnosis)
         self._operator.tell(events.JobStarted(job))
         with self._showing_progress():
-            job_run = JobRun(job, sessions, self._planner, self._operator, self._operations)
+            addresses = self._agenda.addresses_to_announce
+            job_run = JobRun(
+                job, sessions, self._planner, self._operator, self._operations, addresses
+            )
             if interrupted:
                 result = job_run.resume(interrupted)
             else:

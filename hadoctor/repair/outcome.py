@@ -8,6 +8,7 @@ from typing import NamedTuple
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.left_out import MissedChange
+from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.verify.job_result import JobResult
@@ -49,6 +50,12 @@ class RepairOutcome(NamedTuple):
     """The other planned changes that were not started, each with the reason."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
+
+    @property
+    def announcements(self) -> tuple[Announcement, ...]:
+        """Returns the latest announcement of each address."""
+        latest = {item.address: item for result in self.results for item in result.announcements}
+        return tuple(latest.values())
 
     @property
     def open_jobs(self) -> tuple[Job, ...]:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from hadoctor.command import sh
 from hadoctor.phrase import listed
+from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
@@ -65,6 +67,29 @@ def outage_lines(outages: Sequence[Outage], diagnose_command: str) -> Iterator[s
         yield f"later, when you have corrected the cause: {' && '.join(later)}"
     yield "to bring the service back now, as root on a node:"
     yield from (f"  {command}" for command in commands)
+
+
+def announcement_lines(announcement: Announcement) -> Iterator[str]:
+    address, node = announcement.address, announcement.node or "any node that has it"
+    if announcement.is_sent:
+        yield f"announced to clients: {address} is on {node}"
+        return
+    if announcement.error:
+        yield f"{address} could not be announced: {announcement.error}"
+    yield (
+        f"clients may still send to a copy of {address} that has gone; for a gratuitous ARP, run"
+        f" this now as root on {node}:"
+    )
+    yield sh("  {}", announcement.command)
+
+
+def announcement_object(announcement: Announcement) -> dict[str, Any]:
+    return {
+        "address": announcement.address,
+        "node": announcement.node or None,
+        "command": sh("{}", announcement.command),
+        "sent": announcement.is_sent,
+    }
 
 
 def result_object(result: JobResult, identity: str) -> dict[str, Any]:

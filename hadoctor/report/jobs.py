@@ -9,7 +9,7 @@ from hadoctor.phrase import PREDICTION_HEADING, listed
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.permit.cautions import Caution, ManagedFile
+from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile
 from hadoctor.repair.work.actions import Install, PeerCopy, Rollout, flatten
 from hadoctor.repair.work.step import Repair
 from hadoctor.report import repairs
@@ -87,13 +87,21 @@ def caution_lines(cautions: Sequence[Caution]) -> Lines:
     """Yields a warning for each caution. Nodes that have the same one share a line."""
     nodes: dict[Caution, list[str]] = {}
     for caution in cautions:
-        nodes.setdefault(caution._replace(node=""), []).append(caution.node)
+        if isinstance(caution, DoubledAddress):
+            nodes[caution] = []
+        else:
+            nodes.setdefault(caution._replace(node=""), []).append(caution.node)
     for caution, names in nodes.items():
         if isinstance(caution, ManagedFile):
             tool = caution.tool or "a tool"
             text = (
                 f"warning: {caution.path} on {listed(names)} says that {tool} manages it; make the same"
                 " change there, or its next run will revert this one"
+            )
+        elif isinstance(caution, DoubledAddress):
+            text = (
+                f"note: if this ends a second copy of {caution.address}, the one that stays is"
+                " announced to clients (gratuitous ARP)"
             )
         else:
             units = listed(caution.units, len(caution.units))

@@ -4,4 +4,4 @@
   corosync.conf.
 * From the live nodes: `status`, `file_source`, `cib_choice`, `strays`, `dependent_units`, and the
   `run_record` of a rollout. `waiting` polls.
-* Between two moments: `health` and `interruptions`."""
+* Between two moments: `health`, `interruptions` and `address_copies`."""

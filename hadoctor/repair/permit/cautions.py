@@ -47,7 +47,13 @@ class StoppedUnits(NamedTuple):
     units: tuple[str, ...]
 
 
-Caution = ManagedFile | StoppedUnits
+class DoubledAddress(NamedTuple):
+    """An address that several nodes may have. If the job leaves one copy, it announces that one."""
+
+    address: str
+
+
+Caution = ManagedFile | StoppedUnits | DoubledAddress
 
 
 def find_cautions(job: Job, access: NodeAccess) -> Iterator[Caution]:

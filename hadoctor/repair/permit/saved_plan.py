@@ -78,6 +78,8 @@ class SavedChange(NamedTuple):
     cures: tuple[CuredSymptom, ...]
     effects: AcceptedEffects
     work_digest: str
+    announces: tuple[str, ...] = ()
+    """The addresses for which it may send a gratuitous ARP."""
 
     @classmethod
     def of(cls, job: Job, plan: RepairPlan, description: Sequence[str]) -> SavedChange:
@@ -150,6 +152,8 @@ def plan_fields(plan: SavedPlan) -> dict[str, Any]:
     for change in fields["changes"]:
         if not change["effects"]["not_predicted"]:
             del change["effects"]["not_predicted"]  # The field is optional.
+        if not change["announces"]:
+            del change["announces"]
         change["checksum"] = _checksum(change, fields)
     return fields
 

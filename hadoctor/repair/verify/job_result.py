@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.verify.outages import Outage
@@ -33,6 +34,8 @@ class JobResult(NamedTuple):
     """Whether it has quorum without them, so that a person could start Pacemaker."""
     outages: tuple[Outage, ...] = ()
     """What ran before the job and does not serve after it, even if the user has accepted that."""
+    announcements: tuple[Announcement, ...] = ()
+    """One for each address whose second copy has gone. Those that are not sent are left to the user."""
 
     @property
     def succeeded(self) -> bool:
