@@ -10,6 +10,7 @@ from hadoctor.engine.releases import is_for_corosync_2, is_for_pacemaker_1
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
 from hadoctor.facts.input_facts import AsCorosync2, AsCorosync3
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Reported, Severity, guided
 
@@ -20,6 +21,11 @@ def run_for_its_release(runner: RuleRunner, group: Group) -> Results:
     if group.scope != COROSYNC:
         if is_for_pacemaker_1(first):
             results.findings = list(map(_for_pacemaker_1, results.findings))
+        if paths := _paths_for_older_pcs(group):
+            results.findings = [
+                _with_manual_fix(item) if item.finding.at.source.name in paths else item
+                for item in results.findings
+            ]
     elif isinstance(as_older := first.facts.get(AsCorosync2), AsCorosync2):
         older = runner.run(group._replace(facts=as_older.facts)).findings
         marked = list(_with_upgrades_marked(results.findings, older))
@@ -34,6 +40,14 @@ def run_for_its_release(runner: RuleRunner, group: Group) -> Results:
         results.broken += newer.broken
         results.completed_codes |= newer.completed_codes
     return results
+
+
+def _paths_for_older_pcs(group: Group) -> set[str]:
+    """A fix for the installed pcs could break these files on the cluster that they were written for."""
+    files = (member.facts.get(PacemakerFile) for member in group.members)
+    return {
+        file.source.name for file in files if isinstance(file, PacemakerFile) and file.overruled_pcs
+    }
 
 
 def _for_pacemaker_1(reported: Reported) -> Reported:

@@ -69,6 +69,8 @@ class PacemakerFile(NamedTuple):
     """Why a shell does not run the commands of this script as they were read."""
     unread_statements: tuple[Span, ...] = ()
     """The statements that are missing from the model, each with the statement that it may continue."""
+    overruled_pcs: str = ""
+    """The older series of pcs that the commands fit, if they were read for the installed one instead."""
 
     def findings(self, topic: RefusalTopic) -> Iterator[Finding]:
         """Yields the rejections about a topic as findings."""

@@ -5,12 +5,12 @@ The command has a form that newer releases of pcs no longer accept.
 ## Why
 
 Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource master`, `--clone`,
-`cluster setup --name` and colocations without `with`. pcs 0.12 dropped the roles `Master` and `Slave`,
-`defaults` without `update`, `constraint rule`, and commas between fence devices.
+`cluster setup --name`, `cluster auth` with nodes, and colocations without `with`. pcs 0.12 dropped the roles
+`Master` and `Slave`, `defaults` without `update`, `constraint rule`, and commas between fence devices.
 
 Each form that the installed pcs or `--target pcs=SERIES` rejects is an error. So is a form of pcs 0.9 in a text
 whose other commands need a newer release. Otherwise one finding says which release the text was written for, and
-the text is read as that release would.
+the text is read as that release would. A text that fits an older release is only fixed with a target.
 
 ## When to ignore it
 
@@ -52,6 +52,12 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
     if file.old_forms and pcs.origin == "file":
         yield _old_release_finding(pcs, file.old_forms)
         return
+    hint = ""
+    if file.overruled_pcs:
+        hint = (
+            f"; pcs {pcs.name} is installed here, so name the cluster's release with the setting 'target':"
+            f" --target pcs={file.overruled_pcs} accepts this, and --target pcs={pcs.name} allows fixes"
+        )
     for old_form in file.old_forms:
         title = f"write '{old_form.new_form}'"
         # The text of an edit has one character for each byte of the file.
@@ -59,7 +65,7 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
         yield Finding(
             f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.new_form}'",
             at=old_form.at,
-            why=f"it was removed in pcs {old_form.removed_in}",
+            why=f"it was removed in pcs {old_form.removed_in}{hint}",
             blocks=Blocks.LOAD,
             fix=Fix(title, (edit,)) if old_form.replacement else None,
             data=RemovedFromPcs(old_form.removed_in),

@@ -205,6 +205,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         written_confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.corosync_confs),
         conf_excerpt=loaded.corosync_excerpt.text() if loaded.corosync_excerpt else None,
         unchecked=loaded.unchecked,
+        overruled_pcs=loaded.overruled_pcs,
         old_forms=loaded.old_forms,
         undone_commands=loaded.overwritten_commands,
         unread_statements=loaded.unread_commands,

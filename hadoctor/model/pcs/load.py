@@ -18,7 +18,13 @@ from hadoctor.model.pcs.cib import Cib, OldForm, explain_later_definitions
 from hadoctor.model.pcs.cib_copies import UndoneCommand, find_undone, pushes_of_unknown_files
 from hadoctor.model.pcs.commands.properties import ensure_node
 from hadoctor.model.pcs.corosync_conf import CorosyncConf
-from hadoctor.model.pcs.releases import match_releases, rejected_forms, targets_accepting
+from hadoctor.model.pcs.releases import (
+    match_releases,
+    old_auth_forms,
+    overruled_pcs,
+    rejected_forms,
+    targets_accepting,
+)
 from hadoctor.model.pcs.repeats import Repeat, find_repeats
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span
@@ -56,6 +62,7 @@ class LoadedPcs(NamedTuple):
     """The commands that were not run, as hadoctor or pcs does not understand them."""
     repeats: tuple[Repeat, ...]
     """The commands that pcs rejects, unless they are alternatives to an earlier one."""
+    overruled_pcs: str = ""
 
     @property
     def is_fully_parsed(self) -> bool:
@@ -74,9 +81,12 @@ def load(
         command for command in parse_commands(source) if command.program.text == "pcs"
     )
     loaded = _run_commands(source, invocations, match_releases(targets), conf)
-    old_forms = rejected_forms(loaded.old_forms, loaded.targets.pcs)
+    forms = (*old_auth_forms(invocations, source), *loaded.old_forms)
+    old_forms = rejected_forms(forms, loaded.targets.pcs)
     if conf is None and (older := targets_accepting(old_forms, targets, source)):
         loaded = _run_commands(source, invocations, older, None)
+    else:
+        loaded = loaded._replace(overruled_pcs=overruled_pcs(old_forms, targets, source))
     return loaded._replace(old_forms=old_forms)
 
 

@@ -8,6 +8,7 @@ from typing import get_args
 
 from hadoctor.model.pcs.cib import OldForm
 from hadoctor.source import Source
+from hadoctor.syntax.pcs import Invocation
 from hadoctor.target import PACEMAKER_TARGETS, PCS_TARGETS, Origin, Target, Targets, release
 
 _PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
@@ -68,6 +69,36 @@ def targets_accepting(forms: Sequence[OldForm], targets: Targets, source: Source
     if is_overruled and not _has_branches_for_releases(source.file.text, commands):
         return None
     return match_releases(targets._replace(pcs=pcs._replace(origin="file")))
+
+
+def overruled_pcs(forms: Sequence[OldForm], targets: Targets, source: Source) -> str:
+    """Returns the older series of pcs that a text fits, if only the installed pcs speaks against it."""
+    if targets.pcs.origin != "installed":
+        return ""
+    elsewhere = targets._replace(pcs=targets.pcs._replace(origin="default"))
+    older = targets_accepting(forms, elsewhere, source)
+    return older.pcs.name if older else ""
+
+
+def old_auth_forms(invocations: Iterable[Invocation], source: Source) -> list[OldForm]:
+    """Returns each `cluster auth` with nodes. Many scripts for a newer pcs keep one as a fallback."""
+    forms = []
+    for command in invocations:
+        words = [word.text for word in command.words]
+        nodes = words[2:] if words[:2] == ["cluster", "auth"] else []
+        if not nodes or {"help", "--help", "-h"} & {*nodes, *command.options}:
+            continue
+        at = command.words[0].at
+        # `host auth` has no --force or --local, and another notation for ports.
+        is_plain = command.options.keys() <= {"-u", "-p"} and ":" not in "".join(nodes)
+        replacement = "host" if is_plain else ""
+        forms.append(
+            OldForm(at, "'cluster auth' with nodes", "0.10", "host auth NODE...", replacement)
+        )
+    # The whole file is searched, as a plain `host auth` is not among the commands of `source`.
+    if forms and _has_branches_for_releases(source.file.text, source.file.text):
+        return []
+    return forms
 
 
 def _all_commands(source: Source) -> str:

@@ -231,6 +231,11 @@ class PartCollector:
             for before, text in zip(("", *texts), texts, strict=False)
             if before != "-f" and not text.startswith("-")
         )
+        assert call.program.word is not None
+        start = call.program.word.written[0].start
+        if words.startswith("cluster auth "):
+            # It changes no configuration, but its form shows the release of pcs.
+            self._write(PCS, _MAIN, list(self._line(PCS, call, start)), changes=False)
         if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
             return
         # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
@@ -241,8 +246,6 @@ class PartCollector:
         )
         if (part := self.programs[PCS].place(call, words)) is not None:
             changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
-            assert call.program.word is not None
-            start = call.program.word.written[0].start
             self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
 
     def _crm(self, call: Call) -> None:
