@@ -158,6 +158,8 @@ class Trait(Flag):
     """Its info findings are wrong values without effect. Their author relies on them, so they get a line."""
     REPEATED_VALUE = auto()
     """Its first note may be the same value in another node, although the two must differ."""
+    FIX_EXCEEDS_FILE = auto()
+    """Its unsafe fix names a step that no edit makes, such as a restart or the copy of a key."""
 
 
 class Rule(NamedTuple):

@@ -17,11 +17,12 @@ from hadoctor.engine.fix import (
     make_checker,
     without_unused_suppressions,
 )
-from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.registry import RuleSelection, has_trait
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability, Severity
+from hadoctor.rule import Trait
 from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.safe_write import ChangedError, replace
 from hadoctor.util.signals import deferred_signals
@@ -196,11 +197,13 @@ class Fixer:
 
 def _describe_fixes(path: str, fixed: Fixed) -> Iterator[str]:
     """Yields a line for each fix that was applied. It has no line number, as earlier fixes move the lines."""
-    names = [
-        f"{reported.code}: fixed: {reported.finding.fix.title}"
-        for reported in fixed.applied
-        if reported.finding.fix
-    ]
+    names = []
+    for reported in fixed.applied:
+        if applied := reported.finding.fix:
+            is_unsafe = applied.applicability is Applicability.UNSAFE
+            is_partial = is_unsafe and has_trait(reported, Trait.FIX_EXCEEDS_FILE)
+            claim = "only this file was edited; do the rest yourself" if is_partial else "fixed"
+            names.append(f"{reported.code}: {claim}: {applied.title}")
     names += ["fixed: remove an unused suppression"] * fixed.removed_suppressions
     for name, count in Counter(names).items():
         yield f"{path}: {name}" + (f" ({count} times)" if count > 1 else "")

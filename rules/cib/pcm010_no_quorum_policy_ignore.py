@@ -11,7 +11,7 @@ With votequorum's `two_node: 1` a single node stays quorate, so there is nothing
 
 When you remove the setting, a partition without quorum stops its resources. So first check that there is
 quorum (`corosync-quorumtool`). With two nodes and neither `two_node` nor a quorum device, losing one node
-stops the other.
+stops the other. So `--fix` leaves the setting there, and also if it does not see their corosync.conf.
 
 The finding is an error with three or more nodes, with `two_node`, and with a quorum device. For a single-node
 cluster it is for information. Without fencing it is a part of FEN027.
@@ -41,11 +41,16 @@ Pacemaker Explained, "Cluster Options"; votequorum(5): two_node, wait_for_all
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
+
+_TWO_NODE_FIRST = guided(
+    "with two nodes, set two_node: 1 in corosync.conf; then remove no-quorum-policy while the cluster has"
+    " quorum"
+)
 
 
 @rule(
@@ -76,6 +81,9 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     if pacemaker.is_fencing_enabled is False:
         severity = min(severity, Severity.WARNING)  # FEN027 reports this case as an error.
     entry = corosync.entry(key_path) if isinstance(corosync, Corosync) and key_path else None
+    removal = fix(
+        "remove no-quorum-policy while the cluster has quorum (default: stop)", remove_pair(setting)
+    )
     yield Finding(
         "no-quorum-policy is 'ignore'" + (f" {circumstance}" if circumstance else ""),
         setting.at,
@@ -85,11 +93,12 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         else "after a network split, both halves keep running and take over each other's resources",
         severity=severity,
         kind=FindingKind.ADVICE,
-        fix=fix(
-            "remove no-quorum-policy while the cluster has quorum (default: stop)"
-            if circumstance
-            else "with two nodes, set two_node: 1 in corosync.conf; then remove no-quorum-policy while"
-            " the cluster has quorum",
-            remove_pair(setting),
-        ),
+        fix=removal if circumstance or _is_not_a_pair(pacemaker, corosync) else _TWO_NODE_FIRST,
     )
+
+
+def _is_not_a_pair(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> bool:
+    """Returns whether that is certain. The survivor of a pair may need the setting."""
+    if isinstance(corosync, Corosync) and corosync.nodes:
+        return len(corosync.nodes) != 2
+    return pacemaker.is_complete and len(pacemaker.members) == 1

@@ -37,7 +37,7 @@ from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_attribute
 from hadoctor.phrase import PLAN_FIRST
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 PORT_RISKS = {
     "remote-clear-port": (
@@ -54,7 +54,7 @@ PORT_RISKS = {
 """For each attribute of <cib> that opens a port: the severity, the weakness, and its consequence."""
 
 
-@rule("SEC016", severity=Severity.WARNING)
+@rule("SEC016", severity=Severity.WARNING, traits=Trait.FIX_EXCEEDS_FILE)
 def remote_cib_open(file: PacemakerFile) -> Findings:
     cib = file.cib
     if cib is None:

@@ -41,12 +41,12 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 PRIVILEGED_USERS = ("root", "hacluster")
 
 
-@rule("SEC018", severity=Severity.WARNING)
+@rule("SEC018", severity=Severity.WARNING, traits=Trait.FIX_EXCEEDS_FILE)
 def acl_ineffective(pacemaker: Pacemaker) -> Findings:
     entries = [
         child for section in pacemaker.configuration.all("acls") for child in section.children

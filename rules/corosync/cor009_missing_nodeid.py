@@ -48,11 +48,11 @@ from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.syntax.corosync_tree import Section
 
 
-@rule("COR009", severity=Severity.ERROR)
+@rule("COR009", severity=Severity.ERROR, traits=Trait.FIX_EXCEEDS_FILE)
 def missing_nodeid(corosync: Corosync) -> Findings:
     knet = corosync.transport == "knet"
     missing = [

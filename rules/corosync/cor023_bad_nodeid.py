@@ -68,7 +68,7 @@ MAX_KNET_NODEID = 65535
     causes=Condition.STALE_SETTINGS,
     explains=Condition.NODE_UNKNOWN | Condition.NODE_NOT_IN_CIB,
     depends_only_on=Reach.REPORTED_STATEMENTS,
-    traits=Trait.REPEATED_VALUE,
+    traits=Trait.FIX_EXCEEDS_FILE | Trait.REPEATED_VALUE,
 )
 def bad_nodeid(corosync: Corosync) -> Findings:
     taken = {_effective_nodeid(corosync, node) for node in corosync.nodes}

@@ -52,7 +52,7 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
 from hadoctor.phrase import must_be
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
@@ -65,6 +65,7 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
     finds=Condition.UNAUTHENTICATED,
     covers=Condition.CRYPTO_DEPRECATED,
     is_often_intentional=True,
+    traits=Trait.FIX_EXCEEDS_FILE,
 )
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.

@@ -47,12 +47,17 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 OFF_WORDS = ("no", "off", "0", "false", "disabled", "none", "")
 
 
-@rule("SEC009", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "SEC009",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.FIX_EXCEEDS_FILE,
+)
 def secauth_dialect(corosync: Corosync) -> Findings:
     secauth = corosync.entry("totem.secauth")
     # If both cipher and hash are set, secauth has no effect.

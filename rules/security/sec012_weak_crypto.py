@@ -46,10 +46,15 @@ quorum {
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 
-@rule("SEC012", severity=Severity.WARNING, covers=Condition.CRYPTO_DEPRECATED)
+@rule(
+    "SEC012",
+    severity=Severity.WARNING,
+    covers=Condition.CRYPTO_DEPRECATED,
+    traits=Trait.FIX_EXCEEDS_FILE,
+)
 def weak_crypto(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     if not crypto.is_enabled or not corosync.crypto.has_valid_names:

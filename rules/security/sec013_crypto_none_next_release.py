@@ -41,12 +41,17 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 
 
-@rule("SEC013", severity=Severity.INFO, finds=Condition.CRYPTO_DEPRECATED)
+@rule(
+    "SEC013",
+    severity=Severity.INFO,
+    finds=Condition.CRYPTO_DEPRECATED,
+    traits=Trait.FIX_EXCEEDS_FILE,
+)
 def crypto_none_next_release(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)

@@ -54,10 +54,10 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.qdevice import is_qdevice_switch_off
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("SEC019", severity=Severity.WARNING, is_often_intentional=True)
+@rule("SEC019", severity=Severity.WARNING, is_often_intentional=True, traits=Trait.FIX_EXCEEDS_FILE)
 def qdevice_tls_off(corosync: Corosync) -> Findings:
     tls = corosync.entry("quorum.device.net.tls")
     if (

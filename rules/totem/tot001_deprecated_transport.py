@@ -41,7 +41,7 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import TO_KNET
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.thing import option
 
 
@@ -53,6 +53,7 @@ from hadoctor.thing import option
     # `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings
     # after likely oversights.
     is_often_intentional=True,
+    traits=Trait.FIX_EXCEEDS_FILE,
 )
 def deprecated_transport(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.transport")

@@ -45,10 +45,15 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import TO_KNET
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 
-@rule("TOT005", severity=Severity.ERROR, covers=Condition.TRANSPORT_DEPRECATED)
+@rule(
+    "TOT005",
+    severity=Severity.ERROR,
+    covers=Condition.TRANSPORT_DEPRECATED,
+    traits=Trait.FIX_EXCEEDS_FILE,
+)
 def crypto_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.entry("totem.transport")
     if transport is None or corosync.transport == "knet" or not corosync.crypto.is_enabled:

@@ -46,10 +46,10 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.line_faults import repetition_notes
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("TOT021", severity=Severity.WARNING)
+@rule("TOT021", severity=Severity.WARNING, traits=Trait.FIX_EXCEEDS_FILE)
 def sctp_transport(corosync: Corosync) -> Findings:
     entries = [keys.get("knet_transport") for _, keys in sorted(corosync.interfaces.items())]
     sctp = [entry for entry in entries if entry and entry.value == "sctp"]
