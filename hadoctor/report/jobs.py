@@ -101,7 +101,7 @@ def caution_lines(cautions: Sequence[Caution]) -> Lines:
         elif isinstance(caution, DoubledAddress):
             text = (
                 f"note: if this ends a second copy of {caution.address}, the one that stays is"
-                " announced to clients (gratuitous ARP)"
+                " announced to clients (gratuitous ARP), or you get the command for that"
             )
         else:
             units = listed(caution.units, len(caution.units))
