@@ -18,6 +18,8 @@ from . import places
 from .cluster import Cluster
 from .copies import ADDRESS, PRIMARY, Copies, copies_on, machines_of
 from .inside import LabError
+from .network import mac
+from .node import Node
 from .plan import FLOATING
 from .services import NGINX
 
@@ -25,6 +27,23 @@ SAMPLING = 0.25
 PATIENCE = 2.0
 """A request for the web page fails after these seconds."""
 _CLONE_NEWNET = 0x40000000
+
+
+def keep_arp_cache(cluster: Cluster) -> None:
+    """Lets the client trust its ARP cache for an hour, as a router does. Linux asks again within a minute."""
+    hour = "3600000"
+    table = ("ip", "ntable", "change", "name", "arp_cache", "dev", "br0")
+    times = ("base_reachable", hour, "delay_probe", hour, "gc_stale", hour)
+    cluster.switch.run(*table, *times, check=True)
+
+
+def sends_to(cluster: Cluster, address: str, node: Node) -> bool:
+    """Returns whether the client's ARP cache has this node for the address."""
+    return mac(node.address()) in cluster.switch.run("ip", "neigh", "show", address).out
+
+
+def reaches(cluster: Cluster, address: str) -> bool:
+    return cluster.switch.run("ping", "-c", "1", "-W", str(PATIENCE), address).code == 0
 
 
 def web_status(cluster: Cluster) -> int | None:
