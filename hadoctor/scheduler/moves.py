@@ -33,6 +33,12 @@ class ActiveNodes(NamedTuple):
     nodes: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
 
+    def promoted_instead_of(self, earlier: ActiveNodes) -> tuple[str, ...]:
+        """Returns the nodes that replace an earlier primary. A further primary replaces none."""
+        if set(earlier.promoted) <= set(self.promoted):
+            return ()
+        return tuple(node for node in self.promoted if node not in earlier.promoted)
+
 
 def active_nodes(
     state: ClusterState, pacemaker: Pacemaker, *, by_instance: bool = False
@@ -94,9 +100,11 @@ def _instance_moves(
             else placed_after.get(id_, ActiveNodes())
         )
         gained = tuple(node for node in new.nodes if node not in old.nodes)
+        left = tuple(node for node in old.nodes if node not in new.nodes)
         if gained and old.nodes:
-            yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)
-        promoted = tuple(node for node in new.promoted if node not in old.promoted)
+            yield Move(id_, left, gained)
+        promoted = new.promoted_instead_of(old)
         # If the promoted instance moves as a whole, the move above has said that already.
-        if promoted and old.promoted and promoted != gained:
+        moves_as_a_whole = left and promoted == gained
+        if promoted and not moves_as_a_whole:
             yield Move(id_, (), promoted, promoted=True)
