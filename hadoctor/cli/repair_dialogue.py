@@ -26,13 +26,14 @@ from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.report import jobs, short_plan
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.job_result import result_lines
+from hadoctor.report.joins import join_warning
 from hadoctor.report.services import services_line
 from hadoctor.report.text import Piece, plural, printable
 
 _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
     Need.CAUSE: "The other nodes may be involved.",
-    Need.JOIN: "Only the other nodes can show that the join is safe.",
+    Need.JOIN: "Before a join, hadoctor should see the other nodes.",
 }
 
 
@@ -108,7 +109,8 @@ class RepairDialogue(Dialogue):
 
     def confirm_job(self, job: Job) -> bool:
         name = self._job_name(job)
-        return ask_yes_or_no(printable(f"{name} ({job.intent})?" if job.intent else f"{name}?"))
+        question = f"{name} ({job.intent})?" if job.intent else f"{name}?"
+        return ask_yes_or_no(printable(f"{join_warning([job])} {question}".lstrip()))
 
     def confirm_connecting(
         self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
@@ -120,10 +122,12 @@ class RepairDialogue(Dialogue):
         numbers = sorted(map(self.number, planned))
         if len(planned) < len(self._numbers):
             names = listed(map(str, numbers), len(numbers))
-            return ask_yes_or_no(f"Apply change{'s' if numbers[1:] else ''} {names}?")
-        return ask_yes_or_no(
-            f"Apply these {len(numbers)} changes?" if numbers[1:] else "Apply this change?"
-        )
+            question = f"Apply change{'s' if numbers[1:] else ''} {names}?"
+        else:
+            question = (
+                f"Apply these {len(numbers)} changes?" if numbers[1:] else "Apply this change?"
+            )
+        return ask_yes_or_no(printable(f"{join_warning(planned)} {question}".lstrip()))
 
     def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
         effects = [f"interrupts {listed(services)}"] if services else []

@@ -40,6 +40,7 @@ from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import remaining_steps
 from hadoctor.report.job_result import announcement_lines, outage_lines, result_lines
+from hadoctor.report.joins import doubt_after_join
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
@@ -200,7 +201,10 @@ def _print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: Repai
         dialogue.say(f"next: {_diagnose_command(dialogue)}")
         dialogue.say("the cluster is not as before: see above")
     else:
-        dialogue.show(iter([operation_line(diagnosis)]))
+        verdict = operation_line(diagnosis)
+        if doubt := doubt_after_join(result.job for result in outcome.results if result.succeeded):
+            verdict.append(("warning", printable(f"; {doubt}")))
+        dialogue.show(iter([verdict]))
 
 
 def _diagnose_command(dialogue: RepairDialogue, *words: str) -> str:

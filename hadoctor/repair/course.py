@@ -24,7 +24,7 @@ from hadoctor.repair.permit.needs import (
     Need,
     codes_of_outage,
     codes_repaired_with_others,
-    has_unchecked_join,
+    may_join,
     need_for_other_nodes,
     other_nodes,
 )
@@ -153,7 +153,8 @@ class RepairCourse:
     def _need_before_repairs(self, plan: RepairPlan) -> Need | None:
         if need := self._need(plan):
             return need
-        if self._consent.dialogue_with(self._operator) and has_unchecked_join(plan):
+        is_asked = self._consent.dialogue_with(self._operator) is not None
+        if is_asked and may_join(plan, self.planner.diagnosis.report):
             return Need.JOIN
         return None
 

@@ -20,6 +20,7 @@ from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.step import NO_OP, Repair, Run, WriteFile
 from hadoctor.report import jobs, repairs
 from hadoctor.report.distribution import transfer_changes
+from hadoctor.report.joins import join_warning
 from hadoctor.report.rollout import rollout_steps
 from hadoctor.report.text import HANG, Lines, indented_line, printable
 
@@ -85,6 +86,8 @@ def question_lines(job: Job) -> Lines:
         yield indented_line("warning", "this stops the cluster on all nodes at once")
     if services := sorted(interrupted_by(job)):
         yield indented_line("warning", f"this interrupts {listed(services, len(services))}")
+    if warning := join_warning([job]):
+        yield indented_line("warning", warning)
 
 
 def describe_intent(job: Job) -> str:

@@ -103,6 +103,15 @@ def without_attributes(cib: bytes, nodes: Collection[str], matches: Callable[[st
     return ET.tostring(root)
 
 
+def with_neutral_rules(cib: bytes, rule_ids: Collection[str]) -> bytes:
+    """Returns the CIB in which these rules of location constraints have the score 0."""
+    root = ET.fromstring(cib)
+    for rule in root.iterfind("configuration/constraints/rsc_location/rule"):
+        if rule.get("id") in rule_ids:
+            rule.set("score", "0")
+    return ET.tostring(root)
+
+
 def without_tickets(cib: bytes) -> bytes:
     root = ET.fromstring(cib)
     for section in root.iterfind("status/tickets"):

@@ -193,3 +193,46 @@ def test_two_primaries_are_joined_only_after_a_person_has_chosen_one(lab: Lab) -
         sh(stale, "systemctl start pacemaker")
         cluster.wait_sound(LIMIT)
         assert all("latest" in REDIS.read(cluster, node) for node in cluster.nodes)
+
+
+PING = (
+    "crm configure primitive ping ocf:pacemaker:ping params host_list=127.0.0.1 dampen=1s attempts=1"
+    " op monitor interval=10s",
+    "crm configure clone pings ping",
+    "until attrd_updater --query --name pingd | grep -q 'value=.1'; do sleep 1; done",
+    "crm configure location connected nginx-group rule -inf: not_defined pingd or pingd lt 1",
+)
+
+
+def test_a_ping_rule_hides_no_move(lab: Lab) -> None:
+    with lab.cluster(**WEB_PAIR) as cluster:
+        one, two = cluster.nodes
+        sh(two, STOP)
+        sh(one, *PING, prefer("nginx-ip", "n2", "INFINITY"), SETTLE)
+        sh(two, ACCEPT_ONLY_SSH, START, AWAIT_ELECTION)
+        assert until(lambda: NGINX.answers(cluster), bool)
+
+        refused = in_a_script(two, "diagnose", "--fix-cluster", "--yes")
+        await_effects_of_a_join(cluster)
+        assert NGINX.answers(cluster)
+        assert members(two) == 1
+        assert "--allow failover" in refused.out
+
+
+def test_a_script_promotes_no_outdated_replica(lab: Lab) -> None:
+    with lab.cluster(**REDIS_PAIR) as cluster:
+        stale, current = REDIS.active(cluster), REDIS.standby(cluster)
+        pin = f"crm configure location pin redis-clone role=Promoted inf: {stale.name}"
+        sh(stale, pin, SETTLE, STOP)
+        sh(current, SETTLE)
+        sh(stale, CLOSE_PORTS, START, AWAIT_ELECTION)
+        assert until(lambda: REDIS.write(cluster, "latest"), bool, LIMIT)
+
+        in_a_script(stale, "diagnose", "--fix-cluster", *INSIST)
+        in_a_script(stale, *FIX, *INSIST)
+        await_effects_of_a_join(cluster)
+        assert primaries(cluster) == [current.name]
+        assert "latest" in REDIS.read(cluster, current)
+        session = in_person(stale, *FIX, policy=no_to("writes may be lost"))
+        assert not session.questions[-1].agreed
+        assert members(stale) == 1

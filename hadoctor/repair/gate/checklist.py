@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from hadoctor.command import sh
 from hadoctor.repair.gate.preconditions import PRECONDITIONS, Occasion
-from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import Action, Execute, nodes_of
@@ -25,7 +25,7 @@ class Checklist:
         self._access = access
         self._status = status
         self._firewalled = firewalled
-        self._found: list[Unmet | Risk | Unchecked] = []
+        self._found: list[Concern] = []
         self._events: set[ClusterEvent] = set()
 
     def action(
@@ -68,7 +68,7 @@ class Checklist:
                     events, Occasion(self._access, self._status, model, step, (node,), commands)
                 )
 
-    def add(self, results: Iterable[Unmet | Risk | Unchecked]) -> None:
+    def add(self, results: Iterable[Concern]) -> None:
         self._found += results
 
     def unknown(self, command: Argv) -> None:
@@ -83,6 +83,7 @@ class Checklist:
             objections=tuple(item.why for item in unmet),
             unmet=unmet,
             unchecked=tuple(item for item in found if isinstance(item, Unchecked)),
+            joins=tuple(item for item in found if isinstance(item, Join)),
             checked_events=frozenset(self._events),
         )
         return prediction.plus(checked).with_risks(item for item in found if isinstance(item, Risk))

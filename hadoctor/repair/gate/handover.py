@@ -14,6 +14,7 @@ from hadoctor.facts import Facts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.listeners import Listener
+from hadoctor.facts.node.replication import replication_kind
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -21,8 +22,8 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
-from hadoctor.repair.observe.health import ResourceHealth
-from hadoctor.scheduler.moves import ActiveNodes, find_moves
+from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
 from hadoctor.scheduler.plan.stop import handover_between
 from hadoctor.scheduler.situation import Situation
@@ -54,10 +55,11 @@ def predict_takeover(
     moves = find_moves(before.cluster, after.cluster, pacemaker)
     if not moves:
         return Prediction()
+    risks = list(blind_promotions(before, after))
     if diagnosis is None:
         targets = listed(sorted({name for move in moves for name in move.to}))
         text = f"not checked: whether {targets} can take over; to see that: hadoctor diagnose --all"
-        return Prediction(unchecked=(Unchecked(text),))
+        return Prediction(unchecked=(Unchecked(text),)).with_risks(risks)
     handover = handover_between(before.cluster, after.cluster, pacemaker, ())
     judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)
     doubts: list[str] = []
@@ -71,6 +73,8 @@ def predict_takeover(
             continue
         doubts += (obstacle.text for obstacle in change.obstacles)
         doubts += change.doubts
+        if change.action == "promote" and replication_kind(service) and not change.replica_current:
+            risks += (_lost_writes(service.id, name) for name in change.nodes)
         unknown += change.unknown
         if not change.obstacles:
             for name in change.nodes:
@@ -79,8 +83,28 @@ def predict_takeover(
                 )
     # The first reason is enough, as the others have the same cause.
     unchecked = tuple(Unchecked(f"not checked: {why}") for why in unknown[:1])
-    risks = (Risk(text, is_failover=True) for text in doubts)
+    risks += (Risk(text, is_failover=True) for text in doubts)
     return Prediction(unchecked=unchecked).with_risks(risks)
+
+
+def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[Risk]:
+    """Yields a risk for each new primary that was not a running replica which its agent offers."""
+    pacemaker = before.pacemaker
+    offered = promotable_nodes(before)
+    places = active_nodes(after.cluster, pacemaker)
+    for id_, old in active_nodes(before.cluster, pacemaker).items():
+        followers = offered.get(id_, set()).intersection(old.nodes)
+        for name in places.get(id_, ActiveNodes()).promoted_instead_of(old):
+            if name not in followers:
+                yield _lost_writes(id_, name)
+
+
+def _lost_writes(resource: str, node: str) -> Risk:
+    text = (
+        f"{resource} may be promoted on {node}, whose data is not known to be current, so writes"
+        " may be lost"
+    )
+    return Risk(text, is_failover=True, needs_person=True)
 
 
 def _blocked_clients(

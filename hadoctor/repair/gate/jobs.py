@@ -379,7 +379,9 @@ def _cluster_job(
         if after_other_jobs and prediction.objections:
             why = f"it depends on earlier changes; without them, {'; '.join(prediction.objections)}"
             postponed = NotPredicted(why, is_postponed=True)
-            prediction = Prediction((NOT_PREDICTED_YET,), not_predicted=(postponed,))
+            prediction = Prediction(
+                (NOT_PREDICTED_YET,), not_predicted=(postponed,), joins=prediction.joins
+            )
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)

@@ -25,7 +25,7 @@ from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Risk, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_join, second_primaries
 from hadoctor.repair.observe.cib_choice import (
@@ -45,7 +45,13 @@ from hadoctor.repair.observe.status import (
     PacemakerStatus,
     fences_with_quorum,
 )
-from hadoctor.repair.observe.strays import OwnPartition, find_strays, name_on_joining
+from hadoctor.repair.observe.strays import (
+    OwnPartition,
+    find_strays,
+    name_on_joining,
+    own_partition,
+    unsearched_services,
+)
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.plan.planners.clock import NO_STEP
@@ -115,7 +121,7 @@ class Occasion(NamedTuple):
         is_restart = isinstance(self.step, WhileStopped) and self.starts_pacemaker
         return self.nodes if is_restart else ()
 
-    def second_copies(self) -> Iterable[Unmet | Risk | Unchecked]:
+    def second_copies(self) -> Iterable[Concern]:
         if self.in_maintenance:
             return ()  # Nothing starts until its end, which probes again.
         return copies_after_join(self.access, self.status, self.restarting)
@@ -176,7 +182,7 @@ def _files_of_reload(occasion: Occasion, settings: RunningMap) -> tuple[str, ...
     return (CONF,)
 
 
-def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
+def _join(occasion: Occasion) -> Iterator[Concern]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
     No service may get a second copy, and no two primaries may meet.
 
@@ -193,7 +199,13 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     joining.update(waiting_nodes(occasion.access, status))
     if occasion.starts_pacemaker:
         joining.update(occasion.nodes)
-    if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
+    cluster_size = len(status.nodes) + len(unread)
+    if not joining:
+        if len(status.nodes[occasion.nodes[0]].members) < cluster_size:
+            # Its vote may let a Pacemaker on an unread node start the services.
+            yield Join(has_services=bool(unread), unread_nodes=tuple(unread))
+        return
+    if _share_one_cib(status, joining, cluster_size):
         return
     if primaries := list(second_primaries(status)):
         # Only the person who chooses the primary can say which CIB to set aside.
@@ -206,6 +218,7 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
         return
     wrong = list(wrong_cibs(cibs))
     right = right_cib(cibs)
+    yield _stakes_of_join(occasion, right, unread)
     for cib in wrong:
         yield _refusal_of(cib, needs_ssh=False)
     if right and not wrong:
@@ -216,6 +229,20 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
             yield from _unseen_edits(right, cibs)
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared")
+
+
+def _stakes_of_join(occasion: Occasion, cib: PartitionCib | None, unread: list[str]) -> Join:
+    pacemaker = cib.configuration(occasion.access) if cib and cib.resources else None
+    if pacemaker is None or not pacemaker.services:
+        is_in_service = cib is not None and cib.serving_members > 0
+        return Join(has_services=bool(unread) and not is_in_service, unread_nodes=tuple(unread))
+    unsearched: set[str] = set()
+    for name, node in occasion.status.nodes.items():
+        unsearched |= unsearched_services(
+            occasion.access.world(name), pacemaker, own_partition(node)
+        )
+    has_replicas = any(service.promotable for service in pacemaker.services)
+    return Join(True, tuple(unread), tuple(sorted(unsearched)), has_replicas)
 
 
 def _refusal_of(cib: WrongCib, *, needs_ssh: bool) -> Unmet:
@@ -279,7 +306,7 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
 
 
-def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
+def _quorum_gain(occasion: Occasion) -> Iterator[Concern]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
     status = occasion.status
     model = occasion.model
@@ -512,7 +539,7 @@ def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[U
     return (Unmet(why, way_forward) for why in objections)
 
 
-PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Unmet | Risk | Unchecked]]] = {
+PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Concern]]] = {
     ClusterEvent.RELOAD: _reload,
     ClusterEvent.JOIN: _join,
     ClusterEvent.QUORUM_GAIN: _quorum_gain,

@@ -14,6 +14,13 @@ from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
 from hadoctor.repair.work.step import ClusterEvent, Disruption
 
 T = TypeVar("T")
+_OUTAGES = (
+    LossKind.OUTAGE,
+    LossKind.PRIMARY,
+    LossKind.MOVE,
+    LossKind.INTERRUPTION,
+    LossKind.FENCED,
+)
 _RESOLVE_FIRST = (
     "Resolve that first. This shows the state of all nodes:",
     f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}",
@@ -32,8 +39,17 @@ class Unchecked(NamedTuple):
     """What could not be read before a change, which is allowed all the same."""
 
     text: str
-    is_grave: bool = False
-    """Whether a person is asked for ssh first."""
+
+
+class Join(NamedTuple):
+    """Nodes that are apart may meet. No prediction can show that this is harmless, so a person is told."""
+
+    has_services: bool = False
+    """Whether the cluster has a service, or an unread node may have one."""
+    unread_nodes: tuple[str, ...] = ()
+    unsearched_services: tuple[str, ...] = ()
+    """The services of which a copy could run unnoticed on a node that was read."""
+    has_replicas: bool = False
 
 
 class Risk(NamedTuple):
@@ -44,6 +60,10 @@ class Risk(NamedTuple):
     """Whether services are at stake."""
     needs_person: bool = False
     """Whether only an answer or an approved plan accepts it, and no option."""
+
+
+Concern = Unmet | Risk | Unchecked | Join
+"""What the check of an event can find."""
 
 
 class NotPredicted(NamedTuple):
@@ -84,6 +104,7 @@ class Prediction(NamedTuple):
     """Whether no option accepts `risk`."""
     already_down: frozenset[str] = frozenset()
     """The services for whose sake nothing is refused, as no client can use them anyway."""
+    joins: tuple[Join, ...] = ()
 
     def with_risks(self, risks: Iterable[Risk]) -> Prediction:
         risks = list(dict.fromkeys(risks))
@@ -119,6 +140,7 @@ class Prediction(NamedTuple):
             risks_services=self.risks_services or other.risks_services,
             needs_person=self.needs_person or other.needs_person,
             already_down=self.already_down | other.already_down,
+            joins=_united(self.joins, other.joins),
         )
 
     @property
@@ -158,6 +180,11 @@ class Prediction(NamedTuple):
         """Returns what a user accepts with this prediction, for the verification at its end."""
         fencings = (loss for loss in self.losses if loss.kind is LossKind.FENCED)
         return Approval(disruption, frozenset((*self.lasting_losses, *fencings)), self.affected)
+
+    @property
+    def outages(self) -> frozenset[LiveLoss]:
+        """Returns the losses that clients notice, if only for the time of a move."""
+        return frozenset(loss for loss in self.losses if loss.kind in _OUTAGES)
 
     @property
     def interrupts(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cached_property
-from itertools import pairwise
+from itertools import pairwise, product
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
@@ -14,7 +14,8 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
-from hadoctor.repair.gate.handover import handover_objections, predict_takeover
+from hadoctor.repair.gate.handover import blind_promotions, handover_objections, predict_takeover
+from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
 from hadoctor.repair.gate.objections import waiting_nodes
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
@@ -32,6 +33,7 @@ from hadoctor.repair.observe.health import (
     ResourceHealth,
     describe_losses,
     losses,
+    promotable_nodes,
     resource_health,
     resource_losses,
 )
@@ -221,6 +223,7 @@ class Simulation:
         elif sets_attribute and (state := self._state(managed=False)):
             named = (options[option] for option in ("--node", "--name", "--update"))
             self._advance("", state._replace(cib=cib_xml.with_attribute(state.cib, *named)))
+            self._check_takeover(state)
 
     def undo_command(self, node: str, words: Argv) -> None:
         """Simulates a command of an undo. There, `ip` brings back a fault of the network."""
@@ -339,6 +342,7 @@ class Simulation:
             for name, running in named.items():
                 cib = with_probes(cib, name, running)
             actions = self._advance(when, state._replace(cib=cib), instances)
+            actions += self._set_attributes_of_agents(when, named)
             self._check_takeover(state)
         except (SchedulerError, SyntaxError) as error:
             if live.pacemaker.primitives:
@@ -360,6 +364,15 @@ class Simulation:
             when, [LiveLoss(LossKind.FENCED, name, f"the cluster fences {name}") for name in fenced]
         )
         return fenced
+
+    def _set_attributes_of_agents(
+        self, when: str, joining: Collection[str]
+    ) -> tuple[ClusterAction, ...]:
+        """Simulates the second half of a join, after the agents have started on the new nodes."""
+        state = self._latest
+        assert state is not None
+        cib = with_attributes_of_peers(state, joining)
+        return () if cib == state.cib else self._advance(when, state._replace(cib=cib))
 
     def _refuse_fencing(self, fenced: Iterable[str]) -> None:
         """Objects to a start of daemons that gets other nodes fenced. Pacemaker may know a node that is down
@@ -496,6 +509,19 @@ class Simulation:
                 else f"with {listed(nodes)} back"
             )
             self._advance(when, state._replace(cib=cib))
+            self._check_promotion_on_return(state._replace(cib=cib), names)
+
+    def _check_promotion_on_return(self, before: ResourceHealth, names: list[str]) -> None:
+        """The simulation keeps the score of a former primary, which its agent only sets again when it may
+        be promoted. A constraint can promote it without waiting for that."""
+        assert self._latest is not None
+        if not any(blind_promotions(before, self._latest)):
+            return
+        cib = before.cib
+        for resource, name in product(promotable_nodes(before), names):
+            cib = cib_xml.with_attribute(cib, name, score_attribute(resource), "0")
+        after = before._replace(cluster=settle(self._scheduler, cib).state)
+        self._further = self._further.with_risks(blind_promotions(before, after))
 
     def _restart(self, action: WhileStopped, inner: tuple[Task, ...]) -> None:
         with_pacemaker = PACEMAKER in action.units

@@ -14,6 +14,7 @@ from hadoctor.host_name import short_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.handover import predict_takeover
+from hadoctor.repair.gate.joining_attributes import with_equal_attributes
 from hadoctor.repair.gate.prediction import Prediction, Unchecked, not_predicted
 from hadoctor.repair.observe.cib_choice import read_cibs, right_cib, unread_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
@@ -69,7 +70,7 @@ class UnseenJoin:
         idle = set(self._status.nodes)
         if unread:
             text = f"not checked: a service that was started by hand on {listed(unread)} could run twice"
-            prediction = prediction._replace(unchecked=(Unchecked(text, is_grave=True),))
+            prediction = prediction._replace(unchecked=(Unchecked(text),))
         else:
             idle -= {node for _, node in strays}
             prediction = prediction.plus(_second_placement(pacemaker, prediction.affected))
@@ -108,7 +109,7 @@ class UnseenJoin:
         unames = {node: self._uname(node, pacemaker) for node in idle}
         if unknown := sorted(node for node in idle if not unames[node]):
             return not_predicted(f"it is not known which node of the CIB {listed(unknown)} is")
-        cib = initial.cib(schema)
+        cib = with_equal_attributes(initial.cib(schema), pacemaker)
         for uname in unames.values():
             cib = cib_xml.with_standby(cib, uname)
         apart = settle(scheduler, cib, record_from_graph=True)

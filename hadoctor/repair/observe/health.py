@@ -258,14 +258,14 @@ def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:
 
 
 def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
-    current = _promotable_nodes(after)
-    for resource, old in _promotable_nodes(before).items():
+    current = promotable_nodes(after)
+    for resource, old in promotable_nodes(before).items():
         if len(current.get(resource, ())) < len(old):
             nodes = listed(sorted(old - current.get(resource, set())))
             yield LiveLoss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
 
 
-def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
+def promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     """Returns for each promotable resource the nodes on which its agent allows a promotion."""
     nodes: dict[str, set[str]] = {}
     permanent = {node.name: node.attributes for node in state.pacemaker.nodes}

@@ -145,6 +145,15 @@ def known_services(world: World) -> list[str]:
     return [] if isinstance(running, Unknown) else sorted({names[program] for program in running})
 
 
+def unsearched_services(world: World, pacemaker: Pacemaker, own: OwnPartition) -> set[str]:
+    """Returns the services that must be single, and of which a copy on this host would not be found."""
+    single = {
+        service.id for service in pacemaker.services if service.promotable or not service.clone
+    }
+    searched = {item.resource for item in examine(world, pacemaker) if not item.why_unknown}
+    return single - searched - set(map(without_instance_number, own.running))
+
+
 def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
     """Yields a sighting for each service with a unit, process, mount or address to look for. They
     come in the order in which they can be stopped."""

@@ -10,20 +10,12 @@ from typing import NamedTuple
 
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
+from hadoctor.repair.observe.health import Approval, LiveLoss
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Rollout, TextEdit
 from hadoctor.repair.work.cib_patch import patch_diff
 from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
 from hadoctor.util.secrets import mask_named_secrets
-
-_OUTAGES = (
-    LossKind.OUTAGE,
-    LossKind.PRIMARY,
-    LossKind.MOVE,
-    LossKind.INTERRUPTION,
-    LossKind.FENCED,
-)
 
 
 class AcceptedEffects(NamedTuple):
@@ -81,7 +73,7 @@ def _named(losses: Iterable[LiveLoss]) -> set[tuple[str, str]]:
 def interrupted_by(job: Job) -> frozenset[str]:
     """Returns the resources and nodes that clients lose through a job, if only for the time of a move. It
     is empty for the start or restart of a node that runs nothing."""
-    lost = {loss.subject for loss in job.prediction.losses if loss.kind in _OUTAGES}
+    lost = {loss.subject for loss in job.prediction.outages}
     if isinstance(job.work, Repair) and job.disruption >= Disruption.FAILOVER:
         return frozenset(lost or job.work.affected)
     return frozenset(lost)

@@ -28,6 +28,7 @@ from hadoctor.rule import When
 _SHARED_LAYERS = ("time", "names", "corosync")
 """The layers in which the other nodes show what is right, even if nothing is down."""
 _BEYOND_THIS_NODE = PEER_SYMPTOMS | CLUSTER_WIDE | Condition.COROSYNC_DOWN
+_DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN
 
 
 class Need(Enum):
@@ -60,9 +61,12 @@ def _has_job(cause: Cause, plan: RepairPlan) -> bool:
     return any(symptom.key == key for job in plan.jobs for symptom in job.cures)
 
 
-def has_unchecked_join(plan: RepairPlan) -> bool:
-    """Returns whether only the other nodes can show that a planned join starts no second copy."""
-    return any(item.is_grave for job in plan.jobs for item in job.prediction.unchecked)
+def may_join(plan: RepairPlan, report: Report) -> bool:
+    """Returns whether this node may meet the others through the plan, or through a start that follows it."""
+    if any(job.prediction.joins for job in plan.jobs):
+        return True
+    is_down = any(causal_role(finding).shows & _DAEMON_DOWN for finding in report.findings)
+    return is_down and bool(plan.jobs)
 
 
 def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:

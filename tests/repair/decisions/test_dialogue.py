@@ -319,8 +319,9 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
     monkeypatch.setattr(FakeCluster, "diagnosis", with_causes)
     outage = [repair("b", code="RUN017")] if is_down else []
     cluster = FakeCluster([cib_change("QUO005"), *outage])
-    done = diagnose(cluster, "--fix", "y\n")
-    assert (questions(done), applied(cluster)) == ("plan", ["b"] if is_down else ["a"])
+    done = diagnose(cluster, "--fix", "n\ny\n" if is_down else "y\n")
+    expected = ("ssh plan", ["b"]) if is_down else ("plan", ["a"])
+    assert (questions(done), applied(cluster)) == expected
     assert (
         "for later: it is wrong: hadoctor diagnose --fix --select QUO005" in done.stdout
     ) == is_down

@@ -1,4 +1,4 @@
-"""A join needs no question of its own only in a simple state."""
+"""What is predicted about a join, and who may accept it."""
 
 import pytest
 
@@ -12,12 +12,14 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.gate.handover import predict_takeover
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
+from hadoctor.repair.gate.prediction import Join, Prediction
 from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.share_gate import ShareGate
-from hadoctor.repair.observe.health import LossKind, resource_health
-from hadoctor.repair.work.actions import COROSYNC
+from hadoctor.repair.observe.health import LossKind, resource_health, resource_losses
+from hadoctor.repair.work.actions import COROSYNC, OnStandby
 from hadoctor.repair.work.step import EDITS_CIB, Disruption, Run
+from hadoctor.scheduler import cib_xml
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.changes import repair, restart, rollout, start, tasks
 from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Node, Resource
@@ -232,10 +234,18 @@ def test_the_sum_of_two_predictions_keeps_every_field():
     assert Prediction().plus(full) == full.plus(Prediction()) == full
 
 
-@table("asked, is_grave", {"without ssh": ("n2", True), "with it": ("n1 n2", False)})
-def test_only_ssh_shows_what_was_started_by_hand_on_the_other_node(asked, is_grave):
-    prediction = Gate(stopped_on(apart(WEB), "2").access, asked.split()).repair("n2", START)
-    assert any(item.is_grave for item in prediction.unchecked) is is_grave
+@table("cluster, asked, joins", {
+    "without ssh": (apart(WEB), "n2", [Join(True, ("n1",))]),
+    "with it": (apart(WEB), "n1 n2", [Join(True)]),
+    "with quorum": (Cluster("1|23").running(WEB._replace(on="2")), "n2 n3", [Join(True, ("n1",))]),
+    "only its agent finds it": (apart(APP), "n1 n2", [Join(True, (), ("app",))]),
+    "a query fails": (apart(ADDRESS_OF_N2).on("2", hangs="ip"), "n1 n2", [Join(True, (), ("ip",))]),
+    "no service": (apart(), "n1 n2", [Join()]),
+    "the nodes are together": (Cluster("12").running(APP), "n2", []),
+})  # fmt: skip
+def test_a_join_names_what_was_not_searched(cluster, asked, joins):
+    gate = Gate(cluster.access, asked.split())
+    assert list(gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps).joins) == joins
 
 
 @table("also, expected", {"beside a stray": ("nginx", {"web", "app"}), "without one": ("", set())})
@@ -248,3 +258,72 @@ def test_a_node_that_cannot_be_searched_is_named():
     gate = apart(ADDRESS_OF_N2).on("2", hangs="ip").gate
     (note,) = gate.preconditions_of_steps("n1", OPEN_FIREWALL.steps).unchecked
     assert note.text.startswith("n2 was not searched")
+
+
+NEEDS_UPLINK = (
+    '<rsc_location id="needs" rsc="web"><rule id="ban" score="-INFINITY">'
+    '<expression id="down" attribute="uplink" operation="not_defined"/></rule></rsc_location>'
+)
+PRIMARY_ON_N2 = '<rsc_location id="p" rsc="db-clone" role="Master" node="n2" score="INFINITY"/>'
+EACH_VIEW = table("asked", {"with ssh": "n1 n2 n3", "from inside": "n1", "from outside": "n2"})
+
+
+def joined_by_n2(cluster, asked):
+    return Gate(cluster.access, asked.split()).repair(asked[:2], OPEN_FIREWALL)
+
+
+@pytest.mark.real
+@EACH_VIEW
+@table("constraints, expected", {"it prefers n2": (PREFERS_N2, {"web"}), "it stays": ("", set())})
+def test_a_joining_node_gets_the_attributes_of_its_peers(asked, constraints, expected):
+    cluster = Cluster("13|2").running(WEB._replace(on="1")).on("13", attributes={"uplink": "1"})
+    cluster.having(constraints=NEEDS_UPLINK + constraints)
+    assert moved(joined_by_n2(cluster, asked)) == expected
+
+
+def test_only_the_attributes_that_place_services_are_assumed():
+    cluster = Cluster("12").running(WEB, DATABASE).having(constraints=NEEDS_UPLINK)
+    assumed = {"uplink": "1", "master-db": "1000"}
+    cluster.on("1", attributes=assumed | {"standby": "on", "fail-count-web#start_0": "1"})
+    state = resource_health(cluster.access, cluster.status)
+    assert cib_xml.attributes(with_attributes_of_peers(state, ["n2"]), "n2") == assumed
+
+
+@pytest.mark.real
+@EACH_VIEW
+@table("constraints", {"it prefers n2": PRIMARY_ON_N2, "it stays": ""})
+def test_a_join_that_promotes_needs_a_person(asked, constraints):
+    cluster = Cluster("13|2").running(DATABASE._replace(on="13")).having(constraints=constraints)
+    prediction = joined_by_n2(cluster.on("1", attributes={"master-db": "1000"}), asked)
+    assert ("writes may be lost" in prediction.risk) is bool(constraints)
+    assert prediction.needs_person is bool(constraints)
+    assert bool(moved(prediction)) is bool(constraints)
+
+
+@pytest.mark.real
+@table("constraints", {"it prefers n2": PRIMARY_ON_N2, "only by its score": ""})
+def test_a_primary_that_returns_from_a_standby(constraints):
+    database = Resource("db", "12", "ocf:pacemaker:Stateful", promoted="2")
+    cluster = Cluster("12").running(database).having(constraints=constraints)
+    cluster.on("1", attributes={"master-db": "5"}).on("2", attributes={"master-db": "10"})
+    assert cluster.gate.tasks(tasks(OnStandby("n2", ()))).needs_person is bool(constraints)
+
+
+@table("running, score, promoted, needs_person", {
+    "it was stopped": ("1", "100", "2", True),
+    "its agent objects": ("12", "-1", "2", True),
+    "it has followed": ("12", "100", "2", False),
+    "it stays a replica": ("1", "100", "1", False),
+    "it becomes a further primary": ("1", "100", "12", False),
+})  # fmt: skip
+def test_who_may_promote_a_replica(running, score, promoted, needs_person):
+    old = (
+        Cluster("12")
+        .running(DATABASE._replace(on=running))
+        .on("2", attributes={"master-db": score})
+    )
+    new = Cluster("12").running(DATABASE._replace(promoted=promoted))
+    before, after = (resource_health(cluster.access, cluster.status) for cluster in (old, new))
+    assert predict_takeover(before, after, None).needs_person is needs_person
+    kinds = {loss.kind for loss in resource_losses(before, after)}
+    assert (LossKind.MOVE in kinds) is (promoted == "2")
