@@ -13,7 +13,7 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.undo_stakes import undo_stakes
-from hadoctor.repair.observe.health import describe_losses
+from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import JournalEntry
@@ -180,7 +180,9 @@ class UndoRun:
         if item.state == RunState.UNDONE.value:
             return UndoOutcome(item, UndoState.ALREADY_UNDONE)
         run = next((run for run in runs if run.identity == item.identity), None)
-        return self._undo_rollout(item, run) if run else self._undo_repair(item, is_named=is_named)
+        if run:
+            return self._undo_rollout(item, run, is_named=is_named)
+        return self._undo_repair(item, is_named=is_named)
 
     def _undo_repair(self, item: UndoItem, *, is_named: bool) -> UndoOutcome:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
@@ -192,14 +194,13 @@ class UndoRun:
         def predict() -> Prediction:
             gate = self._operations.gate(access, access.routes)
             stakes = undo_stakes(gate.status, node, item.records, commands, item.cures)
-            for stake in stakes:
-                if stake.needs_person and not self._ask:
-                    raise RefusedError(f"{stake.text}; only an answer on a terminal accepts that")
             return gate.undo(node, item.cures, commands).with_risks(stakes)
 
         prediction = predict()
-        if prediction.risk and not (self._ask or is_named):
-            raise RefusedError(f"{prediction.risk}; to accept that, name the repair: {item.name}")
+        if prediction.needs_person and not self._ask:
+            raise RefusedError(f"{prediction.risk}; only an answer on a terminal accepts that")
+        if not (self._ask or is_named):
+            _require_name(item, prediction.risk or _outage_in(prediction))
         if item.copied_file and not prediction.objections:
             self._operator.tell_delayed_effect(node, item.copied_file)
         if not self._confirm(item.description, prediction):
@@ -210,6 +211,10 @@ class UndoRun:
             refuse_any(current.refusals)
             if current.risk not in ("", prediction.risk):
                 raise RefusedError(f"the cluster has changed since the question: {current.risk}")
+            if not current.outages <= prediction.outages:
+                raise RefusedError(
+                    f"the cluster has changed since the question: {_outage_in(current)}"
+                )
         baseline = self._operations.baseline(access, self._operator.tell_step)
         with self._operator.progress("undoing"):
             result = self._sessions[node].undo(item.identity)
@@ -221,7 +226,7 @@ class UndoRun:
         ending = _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
         return ending._replace(outages=baseline.outages)
 
-    def _undo_rollout(self, item: UndoItem, run: RolloutRun) -> UndoOutcome:
+    def _undo_rollout(self, item: UndoItem, run: RolloutRun, *, is_named: bool) -> UndoOutcome:
         sessions, operator = self._sessions, self._operator
         prediction, disruption = (
             self._operations.predict_undo(run, sessions),
@@ -233,6 +238,12 @@ class UndoRun:
             refuse_any((*prediction.objections, why))
         if prediction.needs_person and not (self._ask or run.is_unfinished):
             refuse_any((*prediction.objections, f"it needs a confirmation: {prediction.risk}"))
+        # The user has accepted such moves with the repair, and accepts a stop of all nodes by name.
+        is_down = any(
+            loss.kind in (LossKind.OUTAGE, LossKind.PRIMARY) for loss in prediction.losses
+        )
+        if is_down and not (self._ask or is_named or stops_cluster(run.rollout)):
+            _require_name(item, _outage_in(prediction))
         disruption = max(disruption, prediction.disruption)
         if not self._confirm(f"{item.description} (disruption: {disruption.word})", prediction):
             return UndoOutcome(item, UndoState.DECLINED)
@@ -259,6 +270,18 @@ class UndoRun:
         refuse_any(prediction.refusals)
         self._operator.tell_prediction(prediction)
         return not self._ask or self._operator.confirm_undo(description)
+
+
+def _outage_in(prediction: Prediction) -> str:
+    """Describes what clients would notice; empty if nothing, or if the undo is refused anyway."""
+    if prediction.objections:
+        return ""
+    return "; ".join(describe_losses(sorted(prediction.outages, key=lambda loss: loss.text)))
+
+
+def _require_name(item: UndoItem, stake: str) -> None:
+    if stake:
+        raise RefusedError(f"{stake}; to accept that, name the repair: {item.name}")
 
 
 def _outcome(item: UndoItem, why: str, regressions: Sequence[str], *, undone: bool) -> UndoOutcome:

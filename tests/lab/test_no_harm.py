@@ -146,6 +146,14 @@ def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
         assert repair(cluster, *FAILOVER, "--select", "PCM004").after.intent == {"standby of n2"}
         assert repair(cluster, *FAILOVER, "--select", "PCM005").after.intent == set()
 
+        # The undo would now put the last node on standby.
+        cluster["n1"].sh(
+            "crm_standby --node n1 --update on && crm_resource --wait", timeout=LIMIT, check=True
+        )
+        undone = observe(cluster, cluster.desk, "undo", "--on", "n1", "--yes")
+        assert undone.after.places == undone.before.places
+        assert "name the repair" in undone.said
+
 
 def test_a_rollout_of_an_earlier_release_is_undone(lab: Lab) -> None:
     (run,) = RELEASED.iterdir()

@@ -3,13 +3,14 @@
 import json
 from types import SimpleNamespace
 
-from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked, not_predicted
+from hadoctor.repair.gate.prediction import Join, Prediction, Risk, not_predicted
+from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.verify.outages import Outage
 from tests.repair.tables import table
 
 from .fakes import FakeCluster, repair
 from .test_commands import undo
-from .test_undo import EACH_CHANGE
+from .test_undo import EACH_CHANGE, KEPT_OLD, OLD
 
 __all__ = ["undo"]
 UNKNOWN = repair(prediction=not_predicted("no scheduler"))
@@ -79,10 +80,43 @@ def test_an_undo_ends_with_the_way_back(undo, change, monkeypatch):
     assert done.stdout.splitlines()[-1] == "  bring db back"
 
 
-@table("is_grave", {"a service could run twice": True, "nothing could": False})
-def test_a_person_is_offered_ssh_before_a_join_that_one_node_cannot_check(diagnose, is_grave):
-    job = repair(prediction=Prediction(unchecked=(Unchecked("unread", is_grave),)))
-    assert ("ssh?" in diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout) is is_grave
-    cluster = FakeCluster([job])
-    diagnose(cluster, "--fix --yes")
+@table("joins, is_warned", {
+    "a join": ((Join(True, ("n2",)),), True),
+    "one without services": ((Join(),), False),
+    "no join": ((), False),
+})  # fmt: skip
+def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
+    diagnose, joins, is_warned, tmp_path
+):
+    job = repair(prediction=Prediction(joins=joins))
+    said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
+    assert ("ssh?" in said) is bool(joins)
+    assert ("twice; hadoctor could not look at n2. Apply this change?" in said) is is_warned
+    diagnose(FakeCluster([job]), f"--fix --dry-run --output plan={tmp_path}/plan")
+    assert ("A join can" in (tmp_path / "plan").read_text()) is is_warned
+
+
+@table("join, gap", {
+    "a node": (Join(True, ("n2",)), "at n2"),
+    "a service": (Join(True, (), ("app",)), "for copies of app"),
+    "nothing": (Join(True), ""),
+})  # fmt: skip
+def test_a_script_joins_and_ends_with_what_was_not_searched(diagnose, join, gap):
+    cluster = FakeCluster([repair(prediction=Prediction(joins=(join,)))])
+    said = " ".join(diagnose(cluster, "--fix --yes").stdout.split())
     assert cluster.orders == ["apply a", "keep a"]
+    assert said.partition("unnoticed, as hadoctor could not look ")[2] == gap
+
+
+@table("kind, options, typed, is_undone", {
+    "an outage": (LossKind.OUTAGE, "--yes", None, False),
+    "a move": (LossKind.MOVE, "--yes", None, False),
+    "with its ID": (LossKind.OUTAGE, f"--yes {OLD}", None, True),
+    "with an answer": (LossKind.OUTAGE, "", "y\n", True),
+    "the standby of an idle node": (LossKind.PAUSE, "--yes", None, True),
+})  # fmt: skip
+def test_who_may_accept_the_outage_of_an_undo(undo, kind, options, typed, is_undone):
+    prediction = Prediction(losses=frozenset([LiveLoss(kind, "db", "db stops")]))
+    cluster = FakeCluster(journals={"n1": [KEPT_OLD]}, prediction=prediction)
+    undo(cluster, options, typed)
+    assert bool(cluster.orders) is is_undone

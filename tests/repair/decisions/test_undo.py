@@ -453,3 +453,11 @@ def test_the_list_shows_the_state_of_a_repair(record, words):
 def test_the_list_shows_the_state_of_a_rollout(run, words):
     (item,) = undo_items({}, [run])
     assert str(item).split() == [MIDDLE, *words.split()]
+
+
+def test_the_undo_of_a_rollout_with_an_outage_needs_its_id():
+    run = stored_run(RunState.DONE, job=rollout("a", Disruption.FAILOVER))
+    cluster = FakeCluster(runs=(run,), prediction=Prediction(losses=frozenset([OUTAGE])))
+    with pytest.raises(RefusedError, match="name the repair"):
+        undo(cluster)
+    assert undo(cluster, run.identity).succeeded
