@@ -59,6 +59,8 @@ class KnownRemedy(NamedTuple):
     cures: frozenset[tuple[str, tuple[Thing, ...]]]
     """The code of each finding, and what it is about."""
     is_automatic: bool
+    is_cleanup: bool = False
+    """Whether it only clears failures, which helps only after their cause is gone."""
 
     def cures_any(self, findings: Sequence[Reported]) -> bool:
         return any((reported.code, reported.finding.about) in self.cures for reported in findings)

@@ -16,6 +16,7 @@ from hadoctor.repair.on_node.journal import Journal
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.failed_before import defer_failed_here
 from hadoctor.repair.plan.node_plan import Plan, plan_node
+from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.plan.urgency import sort_by_urgency
 from hadoctor.repair.work.step import Repair
 
@@ -57,14 +58,16 @@ def plan_this_node(
 def known_remedies(plan: Plan) -> tuple[KnownRemedy, ...]:
     """Returns a plan in the form that a report needs, with what hadoctor can do itself first."""
     remedies = [
-        KnownRemedy(repair.title, frozenset(cure.key for cure in repair.cures), True)
+        KnownRemedy(
+            repair.title, frozenset(cure.key for cure in repair.cures), True, is_cleanup(repair)
+        )
         for repair in plan.repairs
     ]
     for procedure in plan.procedures:
         is_automatic = bool(procedure.rollouts or procedure.repair)
         title = (is_automatic and procedure.job_title) or procedure.title
         cures = frozenset(cure.key for cure in procedure.cures)
-        remedies.append(KnownRemedy(title, cures, is_automatic))
+        remedies.append(KnownRemedy(title, cures, is_automatic, procedure.is_cleanup))
     return tuple(sorted(remedies, key=lambda remedy: not remedy.is_automatic))
 
 
@@ -76,7 +79,11 @@ def remedies_left(jobs: Iterable[Job], plan: RepairPlan, report: Report) -> tupl
         cures = job.cures or symptoms_of(
             tuple(item for item in report.findings if item.code in codes)
         )
-        remedies.append(KnownRemedy(job.title, frozenset(cure.key for cure in cures), True))
+        remedies.append(
+            KnownRemedy(
+                job.title, frozenset(cure.key for cure in cures), True, is_cleanup(job.work)
+            )
+        )
     return *remedies, *(item for node in plan.by_hand.values() for item in known_remedies(node))
 
 

@@ -15,6 +15,7 @@ from hadoctor.facts.node.services import Service
 from hadoctor.repair.on_node.journal import Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.rollback import EntryInfo, list_entries
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.procedure import Procedure, repair_lines, without_prompt
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Repair
@@ -60,6 +61,7 @@ def _retry_procedure(repair: Repair, entry: JournalEntry) -> Procedure:
         repair.cures,
         f"it failed before and nothing has changed since: {entry.why}",
         ("Find and fix the cause. Then:", *without_prompt(repair_lines(repair))),
+        is_cleanup=is_cleanup(repair),
     )
 
 

@@ -67,6 +67,8 @@ class Procedure(NamedTuple):
     """What speaks for a proposed change."""
     later_effect: str = ""
     """For its rollouts; see `Repair.later_effect`."""
+    is_cleanup: bool = False
+    """Whether it only clears failures, so that the advice of its findings must be followed first."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
 from hadoctor.collect.probe.applications.agents import FENCE_AGENT_FOLDER, OCF_FOLDER
@@ -77,7 +77,7 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
             if _is_surely_stopped(rsc):
                 for repair in _cleanup(context, cib, rsc, nodes, cures):
                     yield repair._replace(is_proposed=True)
-            chmod = _chmod_lines(context, rsc, hard, cluster)
+            chmod = list(_chmod_lines(context, rsc, hard, cluster))
             yield _cleanup_procedure(context, rsc, nodes, cures, explain_exit_code(hard[0]), chmod)
         else:
             yield from _cleanup(context, cib, rsc, nodes, cures)
@@ -104,7 +104,7 @@ def _cleanup_procedure(
     nodes: list[str],
     cures: tuple[Reported, ...],
     why: str,
-    first_lines: Iterable[str],
+    first_lines: Sequence[str],
 ) -> Procedure:
     return context.procedure(
         f"get '{resource.id}' running again",
@@ -116,7 +116,7 @@ def _cleanup_procedure(
             for node in nodes
         ),
         cures=cures,
-    )
+    )._replace(is_cleanup=not first_lines)
 
 
 def agent_path(resource: Instances) -> str:
@@ -152,6 +152,14 @@ def _chmod_lines(
     for node in sorted(nodes - {cluster.uname(cluster.local)}):
         yield f"Is the agent executable on {node}? If not: " + sh("chmod 755 -- {}", path)
         yield "$ " + remote(sh("ls -l -- {}", path), node)
+
+
+def is_cleanup(work: object) -> bool:
+    """Returns whether work does nothing but clear failures."""
+    if not isinstance(work, Repair):
+        return False
+    steps = [step for step in work.steps if step != wait_step()]
+    return bool(steps) and all(isinstance(step, Run) and "--cleanup" in step.do for step in steps)
 
 
 def cleanup_command(resource: str, node: str) -> Argv:
