@@ -1,0 +1,119 @@
+"""A user who does what hadoctor says and nothing else, until the service works.
+
+    obey(cluster, n1, lambda: NGINX.answers(cluster), InWords("create the folder", create_folder))
+
+The user runs `diagnose` on a terminal. After each screen, they do the first of these that it has: advice in
+words that the case expects, the steps after `$ `, or the command after `next:`. Otherwise they diagnose again.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from . import by_hand
+from .cluster import Cluster
+from .node import Node
+from .polling import until
+from .terminal import Policy, Session, always_yes, on_a_terminal
+
+MOST_SCREENS = 10
+_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.+)")
+_STATE = """
+    cksum /etc/corosync/corosync.conf /etc/corosync/authkey /etc/hosts
+    pidof corosync pacemakerd
+    ip -brief address
+    nft --stateless list ruleset
+    timeout 3 cibadmin --query --scope configuration | grep -v last-lrm-refresh
+    timeout 3 crm_node --partition
+    timeout 3 crm_resource --list
+"""
+"""A cleanup after which the same action fails again changes nothing in this output."""
+
+
+class InWords(NamedTuple):
+    """Advice that only a person can follow. `act` gets the match of `pattern` in `Session.text`."""
+
+    pattern: str
+    act: Callable[[re.Match[str]], object]
+
+
+class Command(NamedTuple):
+    node: str
+    line: str
+
+
+def obey(
+    cluster: Cluster,
+    node: Node,
+    works: Callable[[], object],
+    *expected: InWords,
+    first: str = "hadoctor diagnose",
+    policy: Policy = always_yes,
+    patience: float = 20,
+) -> list[Session]:
+    """Returns the screens that led to a working service. A change gets `patience` seconds to have its effect.
+
+    Fails if the advice goes round in a circle, or if some of the `expected` advice never comes."""
+    assert not works(), "the fault has no effect"
+    start = command = Command(node.name, first)
+    awaited, screens, seen = list(expected), [], set()
+    for _ in range(MOST_SCREENS):
+        state = _state(cluster)
+        situation = (command, state, len(awaited))
+        assert situation not in seen, f"a dead end: {command} again, and nothing has changed"
+        seen.add(situation)
+        here = cluster[command.node]
+        screen = _run(here, command.line, policy)
+        screens.append(screen)
+        has_acted = _follow_words(screen, awaited) or _type_steps(cluster, here, screen)
+        has_changed = has_acted or _state(cluster) != state
+        if until(works, bool, patience) if has_changed else works():
+            assert not awaited, f"never advised: {[words.pattern for words in awaited]}"
+            return screens
+        command = start if has_acted else next_command(screen.rows, here.name) or start
+    raise AssertionError(f"the service does not work after {MOST_SCREENS} commands")
+
+
+def next_command(rows: Sequence[str], here: str) -> Command | None:
+    """Returns the command of the last line that begins with "next", for the first node that it names."""
+    lines = re.sub(r"( \\)?\n +", " ", "\n".join(rows)).splitlines()
+    match = next(filter(None, map(_NEXT.fullmatch, reversed(lines))), None)
+    return Command(match[1] or here, match[2]) if match else None
+
+
+def _run(node: Node, line: str, policy: Policy) -> Session:
+    program, *arguments = shlex.split(line)
+    if program == "hadoctor":
+        screen = on_a_terminal(node, *arguments, policy=policy)
+    else:
+        done = node.sh(line, timeout=by_hand.LIMIT)
+        screen = Session(done.code, (done.out + done.err).splitlines(), [])
+    print(f"{node.name}$ {line}\n{screen}", flush=True)
+    return screen
+
+
+def _follow_words(screen: Session, awaited: list[InWords]) -> bool:
+    """Follows the first awaited advice that is on the screen, and removes it from the list."""
+    text = screen.text.replace(" \\ ", " ")
+    for words in awaited:
+        if match := re.search(words.pattern, text):
+            awaited.remove(words)
+            words.act(match)
+            return True
+    return False
+
+
+def _type_steps(cluster: Cluster, node: Node, screen: Session) -> bool:
+    """Types the steps by hand. Commands above a question belong to a change that hadoctor has offered."""
+    below_questions = re.split(r"(?i)\[y/n\]", screen.screen)[-1]
+    steps = re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.+)", below_questions)
+    for typed in by_hand.type_in(cluster, node, steps) if steps else ():
+        print(f"{typed.node}$ {typed.command}\n{typed.result}", flush=True)
+    return bool(steps)
+
+
+def _state(cluster: Cluster) -> tuple[str, ...]:
+    return tuple(node.sh(_STATE, timeout=30).out if node.pid else "off" for node in cluster.nodes)
