@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from hadoctor.report.rule_page import readable_page
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
 from tests.rules.cases import HERE, examples, parse_examples
+from tests.rules.records import RECORDS, describe, read_records, record_path, write_record
 
 RULES = pytest.mark.parametrize("rule", all_rules(), ids=lambda r: r.code)
 
@@ -78,6 +80,7 @@ def test_file_is_named_after_the_rule(rule: Rule) -> None:
 @RULES
 @pytest.mark.parametrize("heading", ["Bad", "Good"])
 def test_examples(rule: Rule, heading: str, tmp_path: Path) -> None:
+    findings = ""
     for number, example in enumerate(examples(rule, heading)):
         folder = tmp_path / str(number)
         folder.mkdir()
@@ -95,6 +98,7 @@ def test_examples(rule: Rule, heading: str, tmp_path: Path) -> None:
         found = codes(report)
         assert found if heading == "Bad" else not found, f"{heading} example {number + 1}"
         for reported in report.findings:
+            findings += f"example {number + 1}: {describe(reported)}".replace(str(folder), "FOLDER")
             finding = reported.finding
             if about_a_node(rule) and reported.severity > Severity.INFO:
                 assert finding.fix, "no next step: give the finding a fix, or the rule advice="
@@ -102,3 +106,13 @@ def test_examples(rule: Rule, heading: str, tmp_path: Path) -> None:
                 assert reported.kind is FindingKind.MISTAKE, "a misspelt name cannot work"
             for at in (finding.at, *(note.at for note in finding.notes)):
                 assert 0 <= at.start <= at.end <= len(at.source.data)
+    if heading == "Bad":
+        if os.environ.get("HADOCTOR_RECORD"):
+            write_record(rule, findings)
+        recorded = read_records(record_path(rule)).get(rule.code, "")
+        assert findings == recorded, "if this is intended, run the test with HADOCTOR_RECORD=1"
+
+
+def test_records_belong_to_a_rule() -> None:
+    recorded = {(path, code) for path in RECORDS.iterdir() for code in read_records(path)}
+    assert recorded <= {(record_path(rule), rule.code) for rule in all_rules()}
