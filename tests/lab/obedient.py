@@ -3,7 +3,7 @@
     obey(cluster, n1, lambda: NGINX.answers(cluster), InWords("create the folder", create_folder))
 
 The user runs `diagnose` on a terminal. After each screen, they do the first of these that it has: advice in
-words that the case expects, the steps after `$ `, or the command after `next:`. Otherwise they diagnose again.
+words that the case expects, the steps after `$ `, or the command after `next:`. Or they diagnose again.
 """
 
 from __future__ import annotations
