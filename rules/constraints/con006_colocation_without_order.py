@@ -76,83 +76,94 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     }
     if not is_complete and not bans:
         return
-    located, placed_by_state = (
-        constrained_resources(pacemaker, Location),
-        placed_by_service_state(pacemaker),
-    )
     reported = set()
     for need in pacemaker.cached(needs):
-        user, provider, what, needs_order, path, constraint = need
-        outer_user_id, outer_provider_id = user.outermost.id, provider.outermost.id
-        if (outer_user_id, outer_provider_id) in reported:
+        user, provider = need.user, need.provider
+        outer_ids = (user.outermost.id, provider.outermost.id)
+        if outer_ids in reported:
             continue
         roles = pacemaker.cached(ColocatedResources).roles(user, provider)
-        if (
-            is_complete
-            and not roles
-            and path.startswith("/dev/drbd")
-            and is_agent(user, "ocf:heartbeat:Filesystem")
-        ):
+        if is_complete and not roles and _mounts_drbd(need):
             continue  # RES037 reports this.
         ban = bans.get(frozenset((user.outermost, provider.outermost)))
         # CON005 reports a pair that is also kept together.
         if ban and need.is_shown_by_settings and roles <= {"unpromoted"}:
-            reported.add((outer_user_id, outer_provider_id))
+            reported.add(outer_ids)
             yield _ban_finding(need, ban)
-            continue
-        if not is_complete:
-            continue
-        # If the two are ordered the wrong way round, CON180 reports that.
-        is_unordered = (
-            needs_order
-            and is_ordered_before(pacemaker, provider, user) is False
-            and is_ordered_before(pacemaker, user, provider) is False
-        )
-        # Nothing has to place the two together if either runs everywhere, or if locations place them.
-        is_apart = not (
-            roles
-            or user.clone
-            or (provider.clone and not provider.promotable)
-            or len(pacemaker.nodes) == 1
-            or (
-                not constraint
-                and (
-                    located.issuperset((outer_user_id, outer_provider_id))
-                    or outer_user_id in placed_by_state
-                )
-            )
-        )
-        if not (is_unordered or is_apart):
-            continue
-        reported.add((outer_user_id, outer_provider_id))
-        if is_unordered and is_apart:
-            fault = (
-                f"needs '{outer_provider_id}' but is neither colocated with it nor ordered after it"
-            )
-        elif not needs_order:
-            fault = f"needs '{outer_provider_id}' but is not colocated with it"
-        elif is_apart:
-            fault = f"is ordered after '{outer_provider_id}' but not colocated with it"
-        elif constraint:
-            fault = f"is colocated with '{outer_provider_id}' but not ordered after it"
-        else:
-            purpose = f"for '{path}'" if path else f"as its {what}"
-            fault = f"needs '{outer_provider_id}' {purpose} but is not ordered after it"
-        missing = "disk" if what == STORAGE else what
-        remedies = []
-        if is_apart:
-            remedies.append(f"a colocation of '{user.id}' with '{outer_provider_id}'")
-        if is_unordered:
-            remedies.append(f"an order constraint: '{outer_provider_id}', then '{user.id}'")
-        yield Finding(
-            f"'{user.id}' {fault}",
-            constraint.span if constraint else user.id_at,
-            why=f"'{user.id}' can start on a node without its {missing}"
-            if is_apart
-            else f"'{user.id}' can start before its {missing} is available, and fail",
-            fix=fix(f"add {', and '.join(remedies)}"),
-            kind=FindingKind.MISTAKE if pacemaker.is_complete else FindingKind.ADVICE,
-        )
+        elif is_complete and (
+            finding := _check_constraints(pacemaker, need, is_colocated=bool(roles))
+        ):
+            reported.add(outer_ids)
+            yield finding
+
+
+def _mounts_drbd(need: Need) -> bool:
+    return need.path.startswith("/dev/drbd") and is_agent(need.user, "ocf:heartbeat:Filesystem")
+
+
+def _check_constraints(pacemaker: Pacemaker, need: Need, *, is_colocated: bool) -> Finding | None:
+    """Returns a finding if the colocation or the order of the two resources is missing."""
+    is_unordered = _lacks_order(pacemaker, need)
+    is_apart = not is_colocated and _needs_colocation(pacemaker, need)
+    if not (is_unordered or is_apart):
+        return None
+    user = need.user.id
+    provider = need.provider.outermost.id
+    missing = "disk" if need.what == STORAGE else need.what
+    why = f"'{user}' can start before its {missing} is available, and fail"
+    remedies = []
+    if is_apart:
+        why = f"'{user}' can start on a node without its {missing}"
+        remedies.append(f"a colocation of '{user}' with '{provider}'")
+    if is_unordered:
+        remedies.append(f"an order constraint: '{provider}', then '{user}'")
+    return Finding(
+        f"'{user}' {_describe_fault(need, is_unordered=is_unordered, is_apart=is_apart)}",
+        need.constraint.span if need.constraint else need.user.id_at,
+        why=why,
+        fix=fix(f"add {', and '.join(remedies)}"),
+        kind=FindingKind.MISTAKE if pacemaker.is_complete else FindingKind.ADVICE,
+    )
+
+
+def _lacks_order(pacemaker: Pacemaker, need: Need) -> bool:
+    # If the two are ordered the wrong way round, CON180 reports that.
+    return (
+        need.needs_order
+        and is_ordered_before(pacemaker, need.provider, need.user) is False
+        and is_ordered_before(pacemaker, need.user, need.provider) is False
+    )
+
+
+def _needs_colocation(pacemaker: Pacemaker, need: Need) -> bool:
+    """Returns False if either resource runs everywhere, or if locations place them."""
+    user, provider = need.user, need.provider
+    runs_everywhere = user.clone or (provider.clone and not provider.promotable)
+    if runs_everywhere or len(pacemaker.nodes) == 1:
+        return False
+    if need.constraint:
+        return True
+    if pacemaker.cached(_located).issuperset((user.outermost.id, provider.outermost.id)):
+        return False
+    return user.outermost.id not in pacemaker.cached(placed_by_service_state)
+
+
+def _located(pacemaker: Pacemaker) -> set[str]:
+    return constrained_resources(pacemaker, Location)
+
+
+def _describe_fault(need: Need, *, is_unordered: bool, is_apart: bool) -> str:
+    provider = need.provider.outermost.id
+    if is_unordered and is_apart:
+        return f"needs '{provider}' but is neither colocated with it nor ordered after it"
+    if not need.needs_order:
+        return f"needs '{provider}' but is not colocated with it"
+    if is_apart:
+        return f"is ordered after '{provider}' but not colocated with it"
+    if need.constraint:
+        return f"is colocated with '{provider}' but not ordered after it"
+    purpose = f"for '{need.path}'" if need.path else f"as its {need.what}"
+    return f"needs '{provider}' {purpose} but is not ordered after it"
 
 
 def _keeps_apart(pair: ConstraintPair) -> bool:
