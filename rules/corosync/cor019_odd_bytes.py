@@ -72,7 +72,7 @@ from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_lines import LINE_BUFFER_SIZE
-from hadoctor.syntax.corosync_tree import Junk, Pair, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Junk, Pair, Problem, Section, SyntaxProblemKind
 
 
 class OddText(NamedTuple):
@@ -219,22 +219,31 @@ def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
                 value = make_part(item.value_span, where)._replace(is_value=True)
                 yield value._replace(blocks=value.blocks or refused.get(item.start))
         elif isinstance(item, Junk) and not is_junk(item.text):
-            problem = problems.get(item.span.start)
-            if problem and problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE:
-                blocks = Blocks.LOAD if problem.rejects_file else None
-                yield OddText(_line_span(item.span), "this line", blocks)
+            yield from _odd_line(item, problems.get(item.span.start))
     for problem in corosync.document.problems:
-        if problem.kind in (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.TEXT_AROUND_CLOSE):
-            text = problem.at.source.text[problem.at.start : problem.at.end]
-            if replace_look_alikes(text).strip() in ("", "}"):
-                at = (
-                    problem.at
-                    if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN
-                    else _line_span(problem.at)
-                )
-                yield OddText(
-                    at, "the line of this brace", Blocks.LOAD if problem.rejects_file else None
-                )
+        yield from _odd_text_beside_brace(problem)
+
+
+def _odd_line(line: Junk, problem: Problem | None) -> Iterator[OddText]:
+    if problem and problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE:
+        yield OddText(_line_span(line.span), "this line", _blocked_stage(problem))
+
+
+def _odd_text_beside_brace(problem: Problem) -> Iterator[OddText]:
+    """Yields the text beside a brace if it only looks like blanks."""
+    if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN:
+        at = problem.at
+    elif problem.kind is SyntaxProblemKind.TEXT_AROUND_CLOSE:
+        at = _line_span(problem.at)
+    else:
+        return
+    text = problem.at.source.text[problem.at.start : problem.at.end]
+    if replace_look_alikes(text).strip() in ("", "}"):
+        yield OddText(at, "the line of this brace", _blocked_stage(problem))
+
+
+def _blocked_stage(problem: Problem) -> Blocks | None:
+    return Blocks.LOAD if problem.rejects_file else None
 
 
 def _line_span(at: Span) -> Span:
