@@ -74,41 +74,45 @@ def illegal_key_name(corosync: CorosyncFile) -> Findings:
 
 
 def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
-    version = corosync.target.name
     reported: set[int] = set()
     broken = broken_head_lines(corosync.document)
     for bad_name in bad_names(corosync):
-        pair, refused = bad_name.fault.pair, bad_name.fault.rejects_file
+        pair = bad_name.fault.pair
         assert pair is not None
         reported.add(pair.start)
         if bad_name.invalid_part == "short" or is_valid_without_look_alikes(bad_name.text):
             continue  # COR017 and COR019 report these.
-        # COR002 reports a broken section header.
-        if bad_name.invalid_part != "section" or bad_name.at.line not in broken:
-            fault = _classify_name(corosync, bad_name, pair)
-            if fault:
-                yield fault._replace(
-                    blocks=Blocks.LOAD if refused else None,
-                    applicability=fault.applicability if refused else Applicability.UNSAFE,
-                    why=REJECTED if refused else f"corosync {version} silently ignores it",
-                )
+        if bad_name.invalid_part == "section" and bad_name.at.line in broken:
+            continue  # COR002 reports a broken section header.
+        if fault := _classify_name(corosync, bad_name, pair):
+            yield _with_effect(corosync, fault, refused=bad_name.fault.rejects_file)
+    yield from _missing_keys(corosync, reported)
+
+
+def _with_effect(corosync: CorosyncFile, fault: LineFault, *, refused: bool) -> LineFault:
+    """Returns the fault with what corosync does about it."""
+    if refused:
+        return fault._replace(blocks=Blocks.LOAD, why=REJECTED)
+    why = f"corosync {corosync.target.name} silently ignores it"
+    return fault._replace(blocks=None, applicability=Applicability.UNSAFE, why=why)
+
+
+def _missing_keys(corosync: CorosyncFile, reported: set[int]) -> Iterator[LineFault]:
+    """Yields the values without a key. `reported` has the offsets of the pairs with a bad name."""
     empty_keys = {
         problem.at.start
         for problem in corosync.document.problems
         if problem.kind is SyntaxProblemKind.EMPTY_KEY
     }
     for _, pair in pairs(corosync.document):
-        if not pair.key.strip(":") and (
-            pair.start not in reported or pair.span.start in empty_keys
-        ):
-            refused = pair.span.start in empty_keys
-            yield LineFault(
-                "empty",
-                "missing key before ':'",
-                pair.span,
-                blocks=Blocks.LOAD if refused else None,
-                severity=None if refused else Severity.WARNING,
-                why=REJECTED if refused else "corosync accepts the value but ignores it",
+        if pair.key.strip(":"):
+            continue
+        fault = LineFault("empty", "missing key before ':'", pair.span)
+        if pair.span.start in empty_keys:
+            yield fault._replace(blocks=Blocks.LOAD, why=REJECTED)
+        elif pair.start not in reported:
+            yield fault._replace(
+                severity=Severity.WARNING, why="corosync accepts the value but ignores it"
             )
 
 
