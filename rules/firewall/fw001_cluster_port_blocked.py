@@ -66,6 +66,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.model.firewall.passage import Passage
+from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -80,6 +81,7 @@ WHY = "this node and its peers cannot reach each other on this port"
 WHY_STILL_UP = (
     "the link is still up, probably as the firewall remembers the connection; a restart will cut it"
 )
+WHY_ONLY_REPLIES = "this works only while connection tracking remembers the connection"
 WHY_DROPPED = "these packets arrive at the interface, but do not get through the firewall"
 WHY_SOME_DROPPED = "the firewall dropped {0.dropped} of {0.arrived} such packets just now"
 
@@ -112,58 +114,75 @@ def cluster_port_blocked(
             why = f"whether the firewall blocks '{name}': its address is unknown"
             yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
-        at = obstacle_evidence(obstacle, rules)
         if obstacle.passage is Passage.UNKNOWN:
-            # hadoctor cannot tell what the firewall rule does with these packets. The rule is reported only
-            # if the cluster has an outage that it could explain.
-            outage = (
-                ""
-                if isinstance(running, Unknown)
-                else _describe_outage(obstacle, running, knet, log)
-            )
-            if obstacle.text and outage:
-                filtered_path = _filtered_path(obstacle, packet_paths)
-                confirmed = filtered_path or _is_lost_one_way(obstacle, running, knet)
-                observation = "this may be the cause"
-                if filtered_path:
-                    observation = (
-                        WHY_SOME_DROPPED.format(filtered_path)
-                        if filtered_path.passed_firewall
-                        else WHY_DROPPED
-                    )
-                verb = "probably blocks" if confirmed else "may block"
-                yield Finding(
-                    f"a rule {verb} {obstacle.description}: {obstacle.why}",
-                    at,
-                    why=f"{outage}: {observation}",
-                    fix=guided("exempt these packets from the rule") if filtered_path else None,
-                    severity=Severity.ERROR if confirmed else Severity.WARNING,
-                    about=affected_things(obstacle),
-                    data=obstacle,
-                )
-            else:
-                yield Unchecked(f"whether a rule blocks {obstacle.description}: {obstacle.why}", at)
+            yield _uncertain_rule(obstacle, rules, running, knet, log, packet_paths)
         elif obstacle.passage is Passage.ONLY_AS_REPLY:
-            yield Finding(
-                obstacle_message(obstacle),
-                at,
-                why="this works only while connection tracking remembers the connection",
-                severity=Severity.WARNING,
-                about=affected_things(obstacle),
-                data=obstacle,
-            )
+            yield _finding(obstacle, rules, WHY_ONLY_REPLIES, Severity.WARNING)
         else:
-            managed_by = obstacle_manager(obstacle, rules)
-            remark = (
-                f"; {managed_by.why_impossible}" if managed_by and managed_by.why_impossible else ""
-            )
-            yield Finding(
-                obstacle_message(obstacle),
-                at,
-                why=(WHY_STILL_UP if _is_still_up(obstacle, running, knet) else WHY) + remark,
-                about=affected_things(obstacle),
-                data=obstacle,
-            )
+            yield _finding(obstacle, rules, _why_blocked(obstacle, rules, running, knet))
+
+
+def _finding(
+    obstacle: FirewallObstacle, rules: RuleSet, why: str, severity: Severity | None = None
+) -> Finding:
+    """Returns the finding for packets whose fate is known. The repair reads the obstacle in its `data`."""
+    return Finding(
+        obstacle_message(obstacle),
+        obstacle_evidence(obstacle, rules),
+        why=why,
+        severity=severity,
+        about=affected_things(obstacle),
+        data=obstacle,
+    )
+
+
+def _why_blocked(
+    obstacle: FirewallObstacle,
+    rules: RuleSet,
+    running: RunningMap | Unknown,
+    knet: KnetLinks | Unknown,
+) -> str:
+    why = WHY_STILL_UP if _is_still_up(obstacle, running, knet) else WHY
+    manager = obstacle_manager(obstacle, rules)
+    if manager and manager.why_impossible:
+        return f"{why}; {manager.why_impossible}"
+    return why
+
+
+def _uncertain_rule(
+    obstacle: FirewallObstacle,
+    rules: RuleSet,
+    running: RunningMap | Unknown,
+    knet: KnetLinks | Unknown,
+    log: Log | Unknown,
+    packet_paths: PacketPaths | Unknown,
+) -> Finding | Unchecked:
+    """Judges a firewall rule whose effect on these packets is unknown. It is reported only if the cluster has
+    an outage that it could explain."""
+    at = obstacle_evidence(obstacle, rules)
+    outage = "" if isinstance(running, Unknown) else _describe_outage(obstacle, running, knet, log)
+    if not (obstacle.text and outage):
+        return Unchecked(f"whether a rule blocks {obstacle.description}: {obstacle.why}", at)
+    filtered_path = _filtered_path(obstacle, packet_paths)
+    confirmed = filtered_path or _is_lost_one_way(obstacle, running, knet)
+    verb = "probably blocks" if confirmed else "may block"
+    return Finding(
+        f"a rule {verb} {obstacle.description}: {obstacle.why}",
+        at,
+        why=f"{outage}: {_describe_drops(filtered_path)}",
+        fix=guided("exempt these packets from the rule") if filtered_path else None,
+        severity=Severity.ERROR if confirmed else Severity.WARNING,
+        about=affected_things(obstacle),
+        data=obstacle,
+    )
+
+
+def _describe_drops(filtered_path: PacketPath | None) -> str:
+    if filtered_path is None:
+        return "this may be the cause"
+    if filtered_path.passed_firewall:
+        return WHY_SOME_DROPPED.format(filtered_path)
+    return WHY_DROPPED
 
 
 def _is_still_up(
