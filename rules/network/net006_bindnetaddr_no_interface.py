@@ -55,6 +55,8 @@ totem {
 * the daemon 2.4, started
 """
 
+from typing import NamedTuple
+
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -66,6 +68,18 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.networks import network
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, Trait, rule
+from hadoctor.source import Span
+
+
+class _Bindnetaddr(NamedTuple):
+    link: int
+    address: IpLiteral
+    at: Span
+
+    @property
+    def outage(self) -> Condition:
+        """Returns what follows if corosync finds no interface for it."""
+        return Condition.CUT_OFF if self.link == 0 else Condition.LINK_DOWN
 
 
 @rule(
@@ -77,95 +91,101 @@ from hadoctor.rule import Condition, Findings, Trait, rule
 def bindnetaddr_no_interface(
     corosync: Corosync, interfaces: Interfaces | Unknown, shown: SomeInterfaces | Unknown
 ) -> Findings:
-    has_interfaces = isinstance(interfaces, Interfaces)
-    # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
-    used_entries = (
-        interfaces.bindnetaddr_entries(corosync) if isinstance(interfaces, Interfaces) else None
-    )
-    for number, keys in sorted(corosync.interfaces.items()):
+    for link, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
-        bind = parse(entry.text) if entry else None
-        if entry is None or not isinstance(bind, IpLiteral) or bind.unspecified:
+        address = parse(entry.text) if entry else None
+        if entry is None or not isinstance(address, IpLiteral) or address.unspecified:
             continue
-        same_network = interfaces.in_network_of(bind) if isinstance(interfaces, Interfaces) else []
-        if (
-            has_interfaces
-            and used_entries
-            and number in used_entries
-            and not same_network
-            and bind.family in corosync.families
-        ):
-            yield Finding(
-                f"bindnetaddr '{bind}' is not in any network of this host",
-                at=entry.span,
-                why="corosync binds to loopback, and this node forms a cluster of its own",
-                fix=_network_fix(corosync, interfaces, number)
-                or guided("use a network of this host"),
-                causes=Condition.CUT_OFF if number == 0 else Condition.LINK_DOWN,
-            )
-        elif (
-            isinstance(interfaces, Interfaces)
-            and not same_network
-            and is_bindnetaddr_overridden(corosync, number)
-        ):
-            same_family = (
-                address for address in interfaces.addresses if address.literal.family == bind.family
-            )
-            networks = listed(
-                dict.fromkeys(
-                    str(local.network) for local in same_family if not local.literal.loopback
-                )
-            )
-            yield _mark_ignored(
-                corosync,
-                Finding(
-                    f"bindnetaddr '{bind}' is not in any network of this host"
-                    + (f" ({networks})" if networks else ""),
-                    at=entry.span,
-                    fix=_network_fix(corosync, interfaces, number),
-                ),
-            )
-        elif is_bindnetaddr_overridden(corosync, number):
-            node_entries = [
-                node.addresses[number] for node in corosync.nodes if number in node.addresses
-            ]
-            parsed = [parse(node_entry.text) for node_entry in node_entries]
-            # If the mask is unknown, at least the first octet of an IPv4 address must match.
-            masks = {local.prefix_length for local in same_network} or (
-                {8} if bind.family == 4 else set()
-            )
-            if any(
-                not isinstance(address, IpLiteral) or address.family != bind.family
-                for address in parsed
-            ):
-                continue
-            if not masks or any(
-                network(bind, mask).holds(address) for address in parsed for mask in masks
-            ):
-                continue
-            yield _mark_ignored(
-                corosync,
-                Finding(
-                    f"bindnetaddr '{bind}' does not match the network of any node",
-                    at=entry.span,
-                    notes=(Note(node_entries[0].span, "the address of a node"),),
-                ),
-            )
-        elif (
-            not corosync.nodes
-            and (corosync.target.assumed or corosync.target.before("3.0"))
-            and (others := _other_networks(shown, bind))
-        ):
-            yield Finding(
-                f"bindnetaddr '{bind}' is not in any network that is shown ({others})",
-                at=entry.span,
-                why="without an interface in that network, corosync 2 binds to loopback",
-                fix=guided("compare it with all addresses of the host: ip addr"),
-                severity=Severity.WARNING,
-                causes=Condition.CUT_OFF if number == 0 else Condition.LINK_DOWN,
-            )
-        elif not has_interfaces and corosync.target.before("3.0"):
-            yield Unchecked(f"needs the node: whether {bind} is in one of its networks", entry.span)
+        bind = _Bindnetaddr(link, address, entry.span)
+        if finding := _compare_with_host(corosync, bind, interfaces):
+            yield finding
+        elif is_bindnetaddr_overridden(corosync, link):
+            yield from _compare_with_nodelist(corosync, bind, interfaces)
+        elif finding := _compare_with_pasted_text(corosync, bind, shown):
+            yield finding
+        elif isinstance(interfaces, Unknown) and corosync.target.before("3.0"):
+            yield Unchecked(f"needs the node: whether {address} is in one of its networks", bind.at)
+
+
+def _compare_with_host(
+    corosync: Corosync, bind: _Bindnetaddr, interfaces: Interfaces | Unknown
+) -> Finding | None:
+    """Returns a finding if all interfaces of the host are known, and none is in the network."""
+    if isinstance(interfaces, Unknown) or interfaces.in_network_of(bind.address):
+        return None
+    message = f"bindnetaddr '{bind.address}' is not in any network of this host"
+    fix = _network_fix(corosync, interfaces, bind.link)
+    used_links = interfaces.bindnetaddr_entries(corosync) or ()
+    if bind.link in used_links and bind.address.family in corosync.families:
+        return Finding(
+            message,
+            at=bind.at,
+            why="corosync binds to loopback, and this node forms a cluster of its own",
+            fix=fix or guided("use a network of this host"),
+            causes=bind.outage,
+        )
+    if not is_bindnetaddr_overridden(corosync, bind.link):
+        return None
+    networks = dict.fromkeys(
+        str(local.network)
+        for local in interfaces.addresses
+        if local.literal.family == bind.address.family and not local.literal.loopback
+    )
+    if networks:
+        message += f" ({listed(networks)})"
+    return _mark_ignored(corosync, Finding(message, at=bind.at, fix=fix))
+
+
+def _compare_with_nodelist(
+    corosync: Corosync, bind: _Bindnetaddr, interfaces: Interfaces | Unknown
+) -> Findings:
+    """Yields a finding if the addresses of all nodes are known, and none is in the network."""
+    entries = [node.addresses[bind.link] for node in corosync.nodes if bind.link in node.addresses]
+    subnets = [
+        network(bind.address, length) for length in _prefix_lengths(bind.address, interfaces)
+    ]
+    if not subnets:
+        return
+    for entry in entries:
+        address = parse(entry.text)
+        if not isinstance(address, IpLiteral) or address.family != bind.address.family:
+            return
+        if any(subnet.holds(address) for subnet in subnets):
+            return
+    finding = Finding(
+        f"bindnetaddr '{bind.address}' does not match the network of any node",
+        at=bind.at,
+        notes=(Note(entries[0].span, "the address of a node"),),
+    )
+    yield _mark_ignored(corosync, finding)
+
+
+def _prefix_lengths(address: IpLiteral, interfaces: Interfaces | Unknown) -> set[int]:
+    """Returns the lengths that the netmask of an address may have."""
+    if isinstance(interfaces, Interfaces):
+        return {local.prefix_length for local in interfaces.in_network_of(address)}
+    # If the mask is unknown, at least the first octet of an IPv4 address must match.
+    return {8} if address.family == 4 else set()
+
+
+def _compare_with_pasted_text(
+    corosync: Corosync, bind: _Bindnetaddr, shown: SomeInterfaces | Unknown
+) -> Finding | None:
+    """Returns a finding if none of the shown interfaces is in the network. The host may have more."""
+    may_be_version_2 = corosync.target.assumed or corosync.target.before("3.0")
+    if corosync.nodes or not may_be_version_2:
+        return None
+    others = _other_networks(shown, bind.address)
+    if not others:
+        return None
+    return Finding(
+        f"bindnetaddr '{bind.address}' is not in any network that is shown ({others})",
+        at=bind.at,
+        why="without an interface in that network, corosync 2 binds to loopback",
+        fix=guided("compare it with all addresses of the host: ip addr"),
+        severity=Severity.WARNING,
+        causes=bind.outage,
+    )
 
 
 def _other_networks(shown: SomeInterfaces | Unknown, bind: IpLiteral) -> str:
@@ -194,10 +214,8 @@ def _mark_ignored(corosync: Corosync, finding: Finding) -> Finding:
     )
 
 
-def _network_fix(corosync: Corosync, interfaces: Interfaces | Unknown, link: int) -> Fix | None:
+def _network_fix(corosync: Corosync, interfaces: Interfaces, link: int) -> Fix | None:
     """Proposes the network of the host's address in the nodelist, or else the host's only network."""
-    if isinstance(interfaces, Unknown):
-        return None
     entries = (node.addresses[link] for node in corosync.nodes if link in node.addresses)
     own = [local for entry in entries if (local := interfaces.find_address(parse(entry.text)))]
     if not own and link == 0:
