@@ -138,10 +138,6 @@ def _check_on_host(
     node = this_node(corosync, host)
     if node is None:
         return
-    by_name = host.by_name(corosync) is node
-    owners = host.interfaces.nodes_here(corosync)
-    # The host name selects one node, but the addresses of this host belong to another.
-    mistaken = by_name and len(owners) == 1 and owners[0] is not node
     for link, entry in node.addresses.items():
         literal = host.address(entry, corosync.families)
         if not isinstance(literal, IpLiteral) or literal.loopback:
@@ -168,35 +164,48 @@ def _check_on_host(
                 about=links(link),
             )
         else:
-            matched = ", found by its name" if by_name else ""
-            same_network = host.interfaces.in_network_of(literal)
-            # udp and udpu look for an interface in the network of the address, and use the address of that
-            # interface.
-            substitutes = same_network if corosync.transport != "knet" else []
-            yield Finding(
-                f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host"
-                f" (node '{node.label}'{matched})"
-                + "".join(
-                    f"; {local.interface} has {local.literal}{' from DHCP' if local.dynamic else ''}"
-                    for local in same_network[:1]
-                ),
-                at=entry.span,
-                why=f"corosync uses {substitutes[0].literal} instead, but the other nodes send to the address in their"
-                " own file"
-                if substitutes
-                else "the link never comes up",
-                fix=corrections.address_fix(entry)
-                or guided(
-                    f"correct the address of '{entry.text}' in the hosts file"
-                    if isinstance(parse(entry.text), HostName)
-                    else f"this host has the address of '{owners[0].label}': correct its host name"
-                    f" '{host.identity.hostname}', or the nodelist on all nodes"
-                    if mistaken
-                    else _advise_host_or_file(literal, same_network)
-                ),
-                about=links(link),
-                data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), HostName) else None,
+            finding = _missing_address_finding(corosync, host, node, entry, literal)
+            yield finding._replace(
+                fix=corrections.address_fix(entry) or finding.fix, about=links(link)
             )
+
+
+def _missing_address_finding(
+    corosync: Corosync, host: LocalNodeFinder, node: NodelistNode, entry: Entry, literal: IpLiteral
+) -> Finding:
+    """Returns the finding for an address that the host lacks for no known reason."""
+    by_name = host.by_name(corosync) is node
+    matched = ", found by its name" if by_name else ""
+    message = (
+        f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host"
+        f" (node '{node.label}'{matched})"
+    )
+    why = "the link never comes up"
+    same_network = host.interfaces.in_network_of(literal)
+    if same_network:
+        local = same_network[0]
+        message += f"; {local.interface} has {local.literal}{' from DHCP' if local.dynamic else ''}"
+        # udp and udpu look for an interface in the network of the address, and use the address of that
+        # interface.
+        if corosync.transport != "knet":
+            why = (
+                f"corosync uses {local.literal} instead, but the other nodes send to the address in their"
+                " own file"
+            )
+    is_name = isinstance(parse(entry.text), HostName)
+    owners = host.interfaces.nodes_here(corosync)
+    if is_name:
+        advice = f"correct the address of '{entry.text}' in the hosts file"
+    elif by_name and len(owners) == 1 and owners[0] is not node:
+        # The host name selects one node, but the addresses of this host belong to another.
+        advice = (
+            f"this host has the address of '{owners[0].label}': correct its host name"
+            f" '{host.identity.hostname}', or the nodelist on all nodes"
+        )
+    else:
+        advice = _advise_host_or_file(literal, same_network)
+    data = WrongHosts((entry.text,)) if is_name else None
+    return Finding(message, at=entry.span, why=why, fix=guided(advice), data=data)
 
 
 def _why_not_applied(stored: UnappliedAddress, interfaces: Interfaces) -> tuple[str, str]:
