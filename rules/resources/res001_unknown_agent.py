@@ -39,7 +39,7 @@ from hadoctor.model.pacemaker import agent_history, agents
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.misspellings import correct_agent_name, suggest_parameter
-from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.resources import AgentSpec, Resource
 from hadoctor.model.pacemaker.retired_agents import RETIRED_AGENTS
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import did_you_mean
@@ -71,42 +71,47 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
         if (is_installed and not is_copy) or (is_standard and is_installed is None):
             continue
         seen.add(agent.name)
-        owner = resource.template or resource.element
-        at = owner.place("type")
         if is_standard:
-            yield _not_installed_finding(resource.id, agent.name, at)
-            continue
-        parameters = list(resource.own_params.names())
-        meant = correct_agent_name(agent.class_, agent.provider or "", agent.type, parameters)
-        meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
-        if meant is None and not is_copy and _has_swapped_id_and_agent(resource, agent.class_):
-            yield Finding(
-                f"'{resource.id}': unknown agent '{agent.name}'; the id and the agent are swapped",
-                at,
-                why="the nodes report it as not installed: the resource cannot run",
-                fix=fix(f"write '{agent.type} {resource.id}': the id comes first"),
-                about=resources(resource.id),
-            )
-            continue
-        if meant is None and is_installed is False:
-            yield _not_installed_finding(resource.id, agent.name, at)
-            continue
-        if is_copy and (is_installed or meant is None):
-            yield Unchecked(f"{agent.name} is assumed to be a copy of {agent.original_name}", at)
-            continue
-        if meant is None:
-            yield Unchecked(f"hadoctor has no data about the agent {agent.name}", at)
-            continue
-        *_, type_ = meant.split(":")
-        same_provider = meant.rpartition(":")[0] == agent.name.rpartition(":")[0]
-        edit = set_value(owner, "type", type_) if same_provider else None
-        yield Finding(
-            f"'{resource.id}': unknown agent '{agent.name}'{did_you_mean(meant)}",
+            owner = resource.template or resource.element
+            yield _not_installed_finding(resource.id, agent.name, owner.place("type"))
+        else:
+            yield _judge_unusual_name(resource, agent, is_installed=is_installed, is_copy=is_copy)
+
+
+def _judge_unusual_name(
+    resource: Resource, agent: AgentSpec, *, is_installed: bool | None, is_copy: bool
+) -> Finding | Unchecked:
+    """Judges an agent that is not a standard one. It may be a slip, or the site's own agent."""
+    owner = resource.template or resource.element
+    at = owner.place("type")
+    parameters = list(resource.own_params.names())
+    meant = correct_agent_name(agent.class_, agent.provider or "", agent.type, parameters)
+    if meant is not None and not is_copy and not _fits_agent(resource, meant):
+        meant = None
+    if meant is None and not is_copy and _has_swapped_id_and_agent(resource, agent.class_):
+        return Finding(
+            f"'{resource.id}': unknown agent '{agent.name}'; the id and the agent are swapped",
             at,
             why="the nodes report it as not installed: the resource cannot run",
-            fix=fix(f"use {meant}", edit),
+            fix=fix(f"write '{agent.type} {resource.id}': the id comes first"),
             about=resources(resource.id),
         )
+    if meant is None and is_installed is False:
+        return _not_installed_finding(resource.id, agent.name, at)
+    if is_copy and (is_installed or meant is None):
+        return Unchecked(f"{agent.name} is assumed to be a copy of {agent.original_name}", at)
+    if meant is None:
+        return Unchecked(f"hadoctor has no data about the agent {agent.name}", at)
+    *_, type_ = meant.split(":")
+    same_provider = meant.rpartition(":")[0] == agent.name.rpartition(":")[0]
+    edit = set_value(owner, "type", type_) if same_provider else None
+    return Finding(
+        f"'{resource.id}': unknown agent '{agent.name}'{did_you_mean(meant)}",
+        at,
+        why="the nodes report it as not installed: the resource cannot run",
+        fix=fix(f"use {meant}", edit),
+        about=resources(resource.id),
+    )
 
 
 def _fits_agent(resource: Resource, meant: str) -> bool:
