@@ -188,19 +188,17 @@ def diagnose(
         probe_fencing=probe_fencing,
         is_for_this_node=not (bundles or on),
     )
-    allowed = [_parse_disruption(word) for words in allow or () for word in words.split(",")]
-    if stop_cluster is not None and not fix_cluster:
-        fail("--stop-cluster needs --fix-cluster", Exit.USAGE)
+    allowed = _highest_disruption(allow or [])
     fix = fix or fix_cluster
-    if approve is not None and not fix:
-        fail("--approve needs --fix", Exit.USAGE)
-    if approve is not None and (dry_run or yes or allow or stop_cluster is not None):
-        fail(
-            "--approve cannot be combined with --dry-run, --yes, --allow or --stop-cluster",
-            Exit.USAGE,
-        )
-    if any(text.startswith(f"{SAVED_PLAN}=") for text in options.output) and not (fix and dry_run):
-        fail("--output plan=FILE needs --fix and --dry-run", Exit.USAGE)
+    _check_repair_options(
+        options,
+        fix=fix,
+        fix_cluster=fix_cluster,
+        stop_cluster=stop_cluster is not None,
+        approve=approve is not None,
+        dry_run=dry_run,
+        yes_or_allow=bool(yes or allow),
+    )
     warn_ineffective(
         {
             "--yes with --dry-run": fix and yes and dry_run,
@@ -209,49 +207,38 @@ def diagnose(
             "--probe with files": probe and bool(bundles),
         }
     )
-    if probe_fencing and bundles:
-        fail("--probe-fencing asks live devices, and cannot be combined with files", Exit.USAGE)
-    is_monitoring = not {"nagios", "prometheus"}.isdisjoint(options.formats)
-    if probe_fencing and (fix or watch or wait is not None or is_monitoring):
-        fail(
-            "--probe-fencing cannot be combined with --fix, --watch, --wait, or the formats nagios"
-            " and prometheus: repeated logins can lock an account",
-            Exit.USAGE,
-        )
-    if watch and (fix or bundles):
-        fail(
-            "--watch observes live nodes, and cannot be combined with --fix or bundles", Exit.USAGE
-        )
-    if wait is not None and (fix or watch or bundles or compare is not None):
-        fail("--wait cannot be combined with --fix, --watch, --compare or files", Exit.USAGE)
-    if compare is not None and (fix or watch):
-        fail("--compare cannot be combined with --fix or --watch", Exit.USAGE)
-    if open_ and watch:
-        fail("--open cannot be combined with --watch; use --output html=FILE", Exit.USAGE)
-    if open_ and fix:
-        fail("--open cannot be combined with --fix; use --output html=FILE", Exit.USAGE)
-    if bundles and fix:
-        fail("a bundle cannot be repaired: run 'hadoctor diagnose --fix' on the node", Exit.USAGE)
-    if bundles and (all_ or on):
-        fail("--all and --on ask live nodes, and cannot be combined with bundles", Exit.USAGE)
+    # None means this node alone, and an empty list means --all.
+    nodes = on or ([] if all_ else None)
+    _check_modes(
+        options,
+        files=bool(bundles),
+        other_nodes=nodes is not None,
+        fix=fix,
+        watch=watch,
+        wait=wait is not None,
+        compare=compare is not None,
+    )
     if fix:
         from hadoctor.cli.repair import run_repairs
         from hadoctor.repair.permit.consent import Consent
         from hadoctor.repair.permit.permissions import Scope
 
-        scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE
+        if fix_cluster:
+            scope = Scope.CLUSTER
+        elif nodes is None:
+            scope = Scope.NODE
+        else:
+            scope = Scope.FILES
         consent = Consent(
             dry_run=dry_run,
             yes=yes,
-            allowed=max(allowed, default=Disruption.NONE),
+            allowed=allowed,
             select=options.select,
             stop_cluster=stop_cluster,
         )
         run_repairs(options, scope, on or [], consent, approve)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
-    # None means this node alone, and an empty list means --all.
-    nodes = on or ([] if all_ else None)
     if watch:
         run_watch(options, nodes, interval or WATCH_INTERVAL)
     if wait is not None:
@@ -259,6 +246,81 @@ def diagnose(
     from hadoctor.cli.diagnose_once import run_diagnose
 
     run_diagnose(options, nodes, bundles or (), compare)
+
+
+def _check_repair_options(
+    options: Options,
+    *,
+    fix: bool,
+    fix_cluster: bool,
+    stop_cluster: bool,
+    approve: bool,
+    dry_run: bool,
+    yes_or_allow: bool,
+) -> None:
+    """Exits if the options of a repair do not fit together. Each flag says whether its option is given."""
+    saves_plan = any(text.startswith(f"{SAVED_PLAN}=") for text in options.output)
+    _fail_on_first(
+        (stop_cluster and not fix_cluster, "--stop-cluster needs --fix-cluster"),
+        (approve and not fix, "--approve needs --fix"),
+        (
+            approve and (dry_run or yes_or_allow or stop_cluster),
+            "--approve cannot be combined with --dry-run, --yes, --allow or --stop-cluster",
+        ),
+        (saves_plan and not (fix and dry_run), "--output plan=FILE needs --fix and --dry-run"),
+    )
+
+
+def _check_modes(
+    options: Options,
+    *,
+    files: bool,
+    other_nodes: bool,
+    fix: bool,
+    watch: bool,
+    wait: bool,
+    compare: bool,
+) -> None:
+    """Exits if the command line asks for two things that exclude each other."""
+    is_monitoring = not {"nagios", "prometheus"}.isdisjoint(options.formats)
+    _fail_on_first(
+        (
+            options.probe_fencing and files,
+            "--probe-fencing asks live devices, and cannot be combined with files",
+        ),
+        (
+            options.probe_fencing and (fix or watch or wait or is_monitoring),
+            "--probe-fencing cannot be combined with --fix, --watch, --wait, or the formats nagios"
+            " and prometheus: repeated logins can lock an account",
+        ),
+        (
+            watch and (fix or files),
+            "--watch observes live nodes, and cannot be combined with --fix or bundles",
+        ),
+        (
+            wait and (fix or watch or files or compare),
+            "--wait cannot be combined with --fix, --watch, --compare or files",
+        ),
+        (compare and (fix or watch), "--compare cannot be combined with --fix or --watch"),
+        (options.open and watch, "--open cannot be combined with --watch; use --output html=FILE"),
+        (options.open and fix, "--open cannot be combined with --fix; use --output html=FILE"),
+        (files and fix, "a bundle cannot be repaired: run 'hadoctor diagnose --fix' on the node"),
+        (
+            files and other_nodes,
+            "--all and --on ask live nodes, and cannot be combined with bundles",
+        ),
+    )
+
+
+def _fail_on_first(*usage_errors: tuple[bool, str]) -> None:
+    for applies, message in usage_errors:
+        if applies:
+            fail(message, Exit.USAGE)
+
+
+def _highest_disruption(allow: list[str]) -> Disruption:
+    words = (word for value in allow for word in value.split(","))
+    return max(map(_parse_disruption, words), default=Disruption.NONE)
 
 
 def _parse_disruption(word: str) -> Disruption:
