@@ -8,9 +8,8 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.finding import Reported
 from hadoctor.hint import Hint, HintKind
 from hadoctor.report.detail import Detail
+from hadoctor.report.masking import masked
 from hadoctor.report.text import HANG, Lines, Piece, printable
-from hadoctor.source import decode_for_display
-from hadoctor.util.secrets import mask_named_secrets
 
 HINT_TITLES = {
     HintKind.CHANGE: "what changed:",
@@ -44,13 +43,10 @@ def redact_hint(hint: Hint) -> Hint:
     restored afterwards."""
     signs = [line[:1] if line[:1] in DIFF_STYLES else "" for line in hint.details]
     lines = (line[len(sign) :] for sign, line in zip(signs, hint.details, strict=True))
-    hidden = _mask_secrets("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
+    joined = "\n".join(line.replace("\n", "\\n") for line in lines)
+    hidden = masked(joined, errors="backslashreplace").split("\n")
     details = tuple(sign + line for sign, line in zip(signs, hidden, strict=False))
-    return hint._replace(text=_mask_secrets(hint.text), details=details)
-
-
-def _mask_secrets(text: str) -> str:
-    return decode_for_display(mask_named_secrets(text.encode(errors="backslashreplace")))
+    return hint._replace(text=masked(hint.text, errors="backslashreplace"), details=details)
 
 
 def format_hint(hint: Hint) -> str:

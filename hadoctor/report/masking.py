@@ -3,7 +3,7 @@
 from hadoctor.util.secrets import mask_named_secrets
 
 
-def masked(text: str) -> str:
+def masked(text: str, *, errors: str = "surrogatepass") -> str:
     """Returns a text without secrets. Even a name can have one, as corosync reads a comment behind it as a
-    part of it."""
-    return mask_named_secrets(text.encode(errors="surrogatepass")).decode(errors="replace")
+    part of it. `errors` treats the bytes that were not UTF-8, as in `str.encode`."""
+    return mask_named_secrets(text.encode(errors=errors)).decode(errors="replace")
