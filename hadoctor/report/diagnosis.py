@@ -14,7 +14,7 @@ from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.entry import has_lines, labelled, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
-from hadoctor.report.short_entry import is_in_live_cib, severity_and_code
+from hadoctor.report.short_entry import file_and_line, is_in_live_cib, severity_and_code
 from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
@@ -104,5 +104,5 @@ def _short_cause(label: str, reported: Reported) -> ShortCause:
     at = reported.finding.at
     if compares_nodes(reported.code) and has_lines(at) and not is_in_live_cib(at):
         # The message may name only the other of the two files.
-        line.append(("dim", f" ({printable(at.source.name)}:{at.line})"))
+        line.append(("dim", file_and_line(at)))
     return ShortCause(reported.code, line, reported.finding.fix)

@@ -90,7 +90,7 @@ def short_lines(shown: ShownFinding, *, with_fix: bool = True) -> Iterator[list[
         HANG,
         *severity_and_code(reported),
         ("plain", printable(finding.message)),
-        ("dim", _file_and_line(finding.at)),
+        ("dim", file_and_line(finding.at) if _is_in_a_file(finding.at) else ""),
     ]
     yield from scheduler_reason(reported, " ")
     if finding.fix and with_fix:
@@ -120,7 +120,11 @@ def with_reason_once(reported: Reported) -> Reported:
     return reported._replace(finding=finding._replace(message=message, why=""))
 
 
-def _file_and_line(at: Span) -> str:
-    """Returns the location of a finding. A command's output or a single line needs none."""
-    in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
-    return f" ({printable(at.source.name)}:{at.line})" if in_file else ""
+def _is_in_a_file(at: Span) -> bool:
+    """Returns False for a command's output or a single line, which need no location."""
+    return at.source.name.startswith("/") and len(at.source.line_starts) > 2
+
+
+def file_and_line(at: Span) -> str:
+    """Returns the location that follows a message."""
+    return f" ({printable(at.source.name)}:{at.line})"
