@@ -125,7 +125,7 @@ def cluster_port_blocked(
 def _finding(
     obstacle: FirewallObstacle, rules: RuleSet, why: str, severity: Severity | None = None
 ) -> Finding:
-    """Returns the finding for packets whose fate is known. The repair reads the obstacle in its `data`."""
+    """Returns the finding for packets whose fate is known."""
     return Finding(
         obstacle_message(obstacle),
         obstacle_evidence(obstacle, rules),
