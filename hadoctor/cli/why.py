@@ -137,24 +137,13 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     is_settled = explanation and (explanation.scheduler or explanation.well)
     diagnosis = _diagnose(query, cluster) if query.inputs and not is_settled else None
     by_findings = _answer_from_findings(diagnosis, query) if diagnosis else None
-    if diagnosis and by_findings and says_more(diagnosis, by_findings, explanation):
-        explanation = by_findings
-    elif (
-        explanation
-        and isinstance(cluster, ClusterInput)
-        and not (cluster.live or cluster.only_file)
-    ):
-        explanation = explanation._replace(notes=(*explanation.notes, _origin_note(cluster)))
-    if explanation and isinstance(cluster, ClusterInput):
-        explanation = _with_dead_services(explanation, cluster)
+    explanation = _best_explanation(explanation, by_findings, diagnosis, cluster)
     if explanation and format_ == "human":
         _write_cause(explanation, cluster, diagnosis, color)
-    history = (
-        None if isinstance(cluster, ClusterInput) and cluster.only_file else _read_history(query)
-    )
-    past = history and _latest_incident(
-        history, explanation.name if explanation else query.name, cluster
-    )
+    is_only_file = isinstance(cluster, ClusterInput) and cluster.only_file
+    history = None if is_only_file else _read_history(query)
+    name = explanation.name if explanation else query.name
+    past = _latest_incident(history, name, cluster) if history else None
     # If the input does not show the present state, an incident says more than the findings.
     if by_findings and not explanation and not (past and past.incident):
         explanation = by_findings
@@ -171,12 +160,42 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     else:
         ending = _ending_lines(explanation, past, cluster, query, verbose)
         write_terminal(ending, sys.stdout, color=use_color(color))
-    if explanation is None and not query.inputs:
+    _exit(explanation, past, query)
+
+
+def _best_explanation(
+    by_state: WhyAnswer | None,
+    by_findings: WhyAnswer | None,
+    diagnosis: Diagnosis | None,
+    cluster: ClusterInput | Unknown,
+) -> WhyAnswer | None:
+    """Returns the answer that says more about the present, with the notes on its input."""
+    if diagnosis and by_findings and says_more(diagnosis, by_findings, by_state):
+        return (
+            _with_dead_services(by_findings, cluster)
+            if isinstance(cluster, ClusterInput)
+            else by_findings
+        )
+    if by_state is None or isinstance(cluster, Unknown):
+        return by_state
+    if not (cluster.live or cluster.only_file):
+        by_state = by_state._replace(notes=(*by_state.notes, _origin_note(cluster)))
+    return _with_dead_services(by_state, cluster)
+
+
+def _exit(
+    explanation: WhyAnswer | None, past: report.PastIncident | None, query: WhyArguments
+) -> NoReturn:
+    """Exits with the code for the present state, or else with that for the logs."""
+    if explanation:
+        sys.exit(Exit.CLEAN if explanation.well else Exit.FINDINGS)
+    if not query.inputs:
         sys.exit(Exit.INPUT)
-    if past and not (explanation or past.incident or past.history.complete):
+    if past and past.incident:
+        sys.exit(Exit.FINDINGS)
+    if past and not past.history.complete:
         fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
-    healthy = explanation.well if explanation else not (past and past.incident)
-    sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
+    sys.exit(Exit.CLEAN)
 
 
 def _diagnose(query: WhyArguments, cluster: ClusterInput | Unknown) -> Diagnosis | None:
