@@ -172,43 +172,63 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
         return Unread(file, "a template") if name.endswith(TEMPLATE_SUFFIXES) else ChosenFile(file)
     # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
-    notation_of_name = (
-        "" if name.startswith(CONF) and name != CONF else notations.notation_by_name(name)
-    )
-    notation_of_name = notation_of_name if notation_of_name in ALWAYS_COUNTED else ""
-    has_likely_name = not notation_of_name and re.search(_LIKELY_NAME, name) is not None
-    if has_likely_name and _HISTORY.match(name):
-        return Unread(file, "an earlier state of the cluster")
-    if has_likely_name and re.search(_PLAIN_COPY, name):
-        return Unread(file, _COPY_REASON)
-    has_usual_name = has_likely_name or name.lower().endswith(_USUAL_SUFFIXES)
-    if (
-        not notation_of_name
-        and not has_usual_name
-        and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES
-    ):
-        return None
+    only_begins_like_conf = name.startswith(CONF) and name != CONF
+    notation = "" if only_begins_like_conf else notations.notation_by_name(name)
+    if notation in ALWAYS_COUNTED:
+        return _classify_certain_name(file, name, notation)
+    if re.search(_LIKELY_NAME, name):
+        return _classify_likely_name(file, name)
+    return _classify_other_name(file, name)
+
+
+def _classify_certain_name(file: str, name: str, notation: str) -> ChosenFile | Unread:
     try:
-        head = head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
-    except OSError as error:
+        head = _read_head(file, name)
+    except OSError:
         # The file is chosen although it cannot be read, so that the run fails, as it does for a file that
         # is given by name.
-        if notation_of_name or (has_likely_name and isinstance(error, PermissionError)):
-            return ChosenFile(file)
-        denied = has_usual_name and isinstance(error, PermissionError)
-        return Unread(file, os_error_text(error)) if has_likely_name or denied else None
-    if has_likely_name and name.endswith(TEMPLATE_SUFFIXES):
+        return ChosenFile(file)
+    return _classify_named(file, notation, head)
+
+
+def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread:
+    """Classifies a file that is probably a configuration, so that it is never skipped in silence."""
+    if _HISTORY.match(name):
+        return Unread(file, "an earlier state of the cluster")
+    if re.search(_PLAIN_COPY, name):
+        return Unread(file, _COPY_REASON)
+    try:
+        head = _read_head(file, name)
+    except PermissionError:
+        return ChosenFile(file)  # The run fails, as with a certain name.
+    except OSError as error:
+        return Unread(file, os_error_text(error))
+    if name.endswith(TEMPLATE_SUFFIXES):
         kind = notations.notation_by_name(os.path.splitext(name)[0])
         is_foreign = kind and notations.is_misnamed(kind, head)
         return Unread(file, _MISNAMED_REASON) if is_foreign else ChosenFile(file, TEMPLATE_FILES)
-    if notation_of_name:
-        return _classify_named(file, notation_of_name, head)
-    if has_likely_name and unsupported.is_packed(head):
+    if unsupported.is_packed(head):
         return Unread(file, "compressed; give it by name to check it")
-    choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
-    if choice or not has_likely_name:
+    if choice := _classify_by_content(file, name, head, has_usual_name=True):
         return choice
     return Unread(file, notations.recognise("", head).why or "not clearly a configuration")
+
+
+def _classify_other_name(file: str, name: str) -> ChosenFile | Unread | None:
+    has_usual_name = name.lower().endswith(_USUAL_SUFFIXES)
+    if not has_usual_name and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES:
+        return None
+    try:
+        head = _read_head(file, name)
+    except PermissionError as error:
+        return Unread(file, os_error_text(error)) if has_usual_name else None
+    except OSError:
+        return None
+    return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+
+
+def _read_head(file: str, name: str) -> bytes:
+    return head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
 
 
 def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
