@@ -16,18 +16,28 @@ from hadoctor.syntax.shell import PROMPT
 
 _MAX_LENGTH = 4000
 _START = rf"[ \t]*(?:{PROMPT.pattern}|#[ \t]*)?(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?"
+"""What may stand before the program: a prompt, sudo and a folder."""
 _TAKES_SETTINGS = (
     r"pcs (?:-f \S+ |-\S+ )*(?:(?:resource|stonith) (?:create|update|meta|op add|clone|promotable|master)"
     r"|property set|cluster setup|quorum device add"
     r"|constraint (?:order|colocation|location) (?!(?:show|config)\b)[^\s-]\S*)(?!\S)"
     rf"|crm (?:-\S+ )*conf\w* {CRM_STATEMENT_START}|crm\(\S*\)configure# ?{CRM_STATEMENT_START}"
 )
+"""The first words of a command that takes settings, such as `pcs resource create`."""
 _OPAQUE = r""""(?:\\.|[^"\\])*"|'[^']*'|\{\{.*?\}\}|\$\([^()]*\)|<\w[\w .-]*>"""
 """Quoted strings and placeholders, which may have blanks in them."""
 _ARGUMENT = (
     r"[A-Za-z][\w-]*=\S*|op [a-z_-]+|--(?:group|after|before) \S+|--[a-z][\w=-]*"
     r"|(?:start|stop|monitor|promote|demote)(?= \S+=)|meta|params|clone|promotable|master"
 )
+"""An argument of such a command: `ip=10.0.0.1`, `op monitor`, `--group web` or a keyword."""
+_ONLY_ARGUMENTS = rf"(?:(?:{_ARGUMENT}) )+"
+_ONLY_ASSIGNMENTS = r"(?:\w+=\S* ?)+"
+_SHELL_SYNTAX = r"""[;|&<>"'`\\]|%\}| #"""
+"""An operator, an open quote, a template's tag or a comment: the line is more than a plain command."""
+_PLAIN_COMMAND = rf"""{_START}(?P<program>pcs|crm) [^;|&"'`(#]+"""
+_LINE_BREAK = r"\\[ \t\r]*\n(?:> )?|\A> "
+"""A backslash at the end of a line, and the shell's prompt for a further line."""
 _NEXT_COMMAND = (
     r"pcs (?:-f \S+ |-\S+ )*(?:resource|stonith|constraint|property|cluster|node|quorum|status|alert|tag)\b"
     r"|crm (?:-\S+ )*(?:conf\w*|resource|node|status|cluster)\b"
@@ -50,19 +60,33 @@ def program_continued_by(command: str, following: str) -> str:
     empty string."""
     if max(len(command), len(following)) > _MAX_LENGTH or not re.search("=|--", following):
         return ""
-    indent = re.match(r"[ \t]*", command)
-    words, arguments = _plain(command), _plain(following)
-    start = re.match(rf"(?:{_START})??(?={_TAKES_SETTINGS})", words)
-    if not start or not indent or re.search(r"""[;|&<>"'`\\]|%\}| #""", words[start.end() :]):
+    program = _program_that_takes_settings(_plain(command))
+    return program if program and _has_only_arguments(following, command) else ""
+
+
+def _program_that_takes_settings(line: str) -> str:
+    """Returns "pcs" or "crm" if the line is one plain command that takes settings, or else nothing."""
+    prefix = re.match(rf"(?:{_START})??(?={_TAKES_SETTINGS})", line)
+    if prefix is None:
         return ""
-    if not re.fullmatch(rf"(?:(?:{_ARGUMENT}) )+", f"{arguments} "):
+    command = line[prefix.end() :]
+    if re.search(_SHELL_SYNTAX, command):
         return ""
+    return "pcs" if command.startswith("pcs") else "crm"
+
+
+def _has_only_arguments(line: str, command: str) -> bool:
+    """Returns whether a line consists of arguments for the command before it."""
+    arguments = _plain(line)
+    if not re.fullmatch(_ONLY_ARGUMENTS, f"{arguments} "):
+        return False
+    if not re.fullmatch(_ONLY_ASSIGNMENTS, arguments):
+        return True
     # Assignments are valid on their own, unless their indentation or a backslash shows what they are for.
-    if re.fullmatch(r"(?:\w+=\S* ?)+", arguments):
-        is_indented = re.match(rf"{indent[0]}[ \t>]", following)
-        if not is_indented and not (arguments[0].islower() and "\\\n" in command + following):
-            return ""
-    return words[start.end() :][: len("pcs")]
+    indent = command.removesuffix(command.lstrip(" \t"))
+    is_indented_further = re.match(rf"{indent}[ \t>]", line) is not None
+    has_other_backslash = "\\\n" in command + line
+    return is_indented_further or (arguments[0].islower() and has_other_backslash)
 
 
 def stray_backslashes(text: Source, *, has_hash_comments: bool) -> Iterator[tuple[str, Span]]:
@@ -74,12 +98,12 @@ def stray_backslashes(text: Source, *, has_hash_comments: bool) -> Iterator[tupl
         before = _plain(line[0][: match.start()])
         if has_hash_comments and before.startswith("#"):
             continue
-        command = re.fullmatch(rf"""{_START}(?P<program>pcs|crm) [^;|&"'`(#]+""", before)
-        if command:
+        if command := re.fullmatch(_PLAIN_COMMAND, before):
             at = line.start() + match.start()
             yield command["program"], text.span(at, at + 1)
 
 
 def _plain(line: str) -> str:
     """Returns a logical line with single blanks, and with `x` for its quoted strings and placeholders."""
-    return " ".join(re.sub(_OPAQUE, "x", re.sub(r"\\[ \t\r]*\n(?:> )?|\A> ", " ", line)).split())
+    joined = re.sub(_LINE_BREAK, " ", line)
+    return " ".join(re.sub(_OPAQUE, "x", joined).split())
