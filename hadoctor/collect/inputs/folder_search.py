@@ -149,14 +149,6 @@ def _read_selected(
     the kinds in `COUNTED_IF_ALONE` also count if the folder has no file of the first group. Probable copies
     and test data are read last, and only if nothing else was found."""
 
-    def read_counted(chosen: ChosenFile) -> Iterator[Subject | Input]:
-        for subject in read(chosen.path, root):
-            if isinstance(subject, Subject) and _quotes_conf(subject):
-                why = "notes with a corosync.conf; give it by name to check it"
-                unread.append(Unread(chosen.path, why))
-            else:
-                yield _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
-
     named = search.named_files
     optional, unlikely = [], {}
     nothing_read = True
@@ -182,7 +174,7 @@ def _read_selected(
         elif chosen.optional_kind:
             optional.append(chosen)
         else:
-            for subject in read_counted(chosen):
+            for subject in _read_counted(chosen, read(chosen.path, root), unread, search):
                 nothing_read = nothing_read and not _is_configuration(subject)
                 yield subject
     kinds = {
@@ -197,15 +189,37 @@ def _read_selected(
             yield subject
     for chosen, why in unlikely.items():
         if nothing_read and not chosen.optional_kind:
-            # Read it anyway. Otherwise a folder that passed with hadoctor 0.1 would now fail, because it
-            # would have no configuration.
-            yield from (
-                _read_optional(chosen, read(chosen.path, root), unread, counts=False)
-                if search.is_pre_commit_hook
-                else read_counted(chosen)
-            )
+            yield from _read_unlikely(chosen, read(chosen.path, root), unread, search)
         elif chosen.is_certainly_configuration:
             unread.append(Unread(chosen.path, why))
+
+
+def _read_counted(
+    chosen: ChosenFile,
+    subjects: Iterable[Subject | Input],
+    unread: list[Unread],
+    search: SearchOptions,
+) -> Iterator[Subject | Input]:
+    """Yields the configurations of a file that always counts."""
+    for subject in subjects:
+        if isinstance(subject, Subject) and _quotes_conf(subject):
+            why = "notes with a corosync.conf; give it by name to check it"
+            unread.append(Unread(chosen.path, why))
+        else:
+            yield _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
+
+
+def _read_unlikely(
+    chosen: ChosenFile,
+    subjects: Iterable[Subject | Input],
+    unread: list[Unread],
+    search: SearchOptions,
+) -> Iterator[Subject | Input]:
+    """Reads a probable copy or test data in a folder that has nothing else. Such a folder passed with
+    hadoctor 0.1, and must not fail for having no configuration."""
+    if search.is_pre_commit_hook:
+        return _read_optional(chosen, subjects, unread, counts=False)
+    return _read_counted(chosen, subjects, unread, search)
 
 
 def _was_read_by_release_0_1(file: ChosenFile | Unread | Input) -> bool:
