@@ -46,16 +46,14 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
     node_states: list[NodeState] = []
     resources, failures, counts, attributes, bans = ResourceListParser(), [], [], [], []
     status_text = "\n".join(entry.text for entry in entries)
-    updated = re.search(f"Last updated: {_CAPTURED_TIME}", status_text)
+    updated = _first_group(status_text, f"Last updated: {_CAPTURED_TIME}")
     section = node = ""
     unparsed: list[str] = []
     for number, (text, indent) in enumerate(entries, 1):
         if re.match(HEADING, text):
             section, node = text.lower(), ""
-            # crm_mon prints no empty list of failures, so the entries are missing or unreadable.
             following = entries[number].text if number < len(entries) else ""
-            if section.startswith("failed") and not re.match(_FAILED_ENTRY, following):
-                unparsed.append(f"{text} {following}".strip())
+            unparsed += _heading_without_failures(text, following)
         elif listed := parse_nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
             # pcs lists corosync's view of the nodes under a heading of its own. Only Pacemaker's view
@@ -68,12 +66,8 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             failures.append(failed)
         elif match := re.match(r"Node:? ([\w.-]+)", text):
             node = match[1]
-        elif node and (match := re.match(rf"{MIGRATION_THRESHOLD} fail-count=(\w+)", text)):
-            last_failure = re.search(_CAPTURED_TIME, text)
-            age = seconds_between(last_failure[1], updated[1]) if last_failure and updated else None
-            counts.append(
-                FailCount(match[1], node, score(match[3]) or 0, score(match[2]) or 0, age)
-            )
+        elif node and (count := _parse_fail_count(text, node, updated)):
+            counts.append(count)
         elif node and (match := re.match(r"(\S+) : (\S*)", text)):
             attributes.append(Attribute(node, match[1], match[2]))
         elif match := re.match(r"(\S+) prevents (\S+) from running on (\S+)", text):
@@ -81,13 +75,14 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         elif _is_unparsed_failure(text) and not (unparsed and unparsed[-1].endswith(text)):
             unparsed.append(text)
     lacks_device = re.search(f"{NO_FENCING}|since no (?:STONITH|fencing) resources", status_text)
-    dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
+    dc = _parse_dc(status_text)
+    instances = tuple(resources.all())
     # A paste may lack any of these sections, so an empty one is unknown.
-    shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}
+    shown = {"dc": dc.is_shown, "nodes": node_states, "resources": instances}
     state = ClusterState(
-        dc[1] if dc and dc[1] != "NONE" else "",
-        quorate=not (dc and ("WITHOUT" in dc[2] or dc[1] == "NONE")),
-        has_mixed_releases=bool(dc and "MIXED-VERSION" in dc[2]),
+        dc.name,
+        quorate=dc.quorate,
+        has_mixed_releases=dc.has_mixed_releases,
         maintenance=_in_maintenance(status_text),
         stop_all_resources="will keep all resources stopped" in status_text,
         no_quorum_policy="",
@@ -107,14 +102,59 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
         inactive_instances=_count_inactive(status_text),
         missing_parts=("configuration", *(name for name, value in shown.items() if not value)),
         # These entries mention a failure but fit no other field, so the report quotes them.
-        unparsed_failures=tuple(
-            shorten_and_mask(text)
-            for text in dict.fromkeys(unparsed)
-            if not (lacks_device and re.match(f"{_NO_DEVICE_ERRORS}|Configuration invalid", text))
-        ),
+        unparsed_failures=_failures_to_quote(unparsed, lacks_device=bool(lacks_device)),
     )
     # This adds the resources that only the failures name, and marks those with a failed stop as blocked.
     return state.with_failed_resources()
+
+
+class _DcLine(NamedTuple):
+    """What the line `Current DC:` says."""
+
+    is_shown: bool
+    name: str = ""
+    quorate: bool = True
+    has_mixed_releases: bool = False
+
+
+def _parse_dc(status_text: str) -> _DcLine:
+    line = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
+    if line is None:
+        return _DcLine(is_shown=False)
+    name, remarks = line.groups()
+    has_dc = name != "NONE"
+    return _DcLine(
+        is_shown=True,
+        name=name if has_dc else "",
+        quorate=has_dc and "WITHOUT" not in remarks,
+        has_mixed_releases="MIXED-VERSION" in remarks,
+    )
+
+
+def _heading_without_failures(heading: str, following: str) -> Iterator[str]:
+    """Yields a heading whose failures are missing or unreadable: crm_mon prints no empty list."""
+    if heading.lower().startswith("failed") and not re.match(_FAILED_ENTRY, following):
+        yield f"{heading} {following}".strip()
+
+
+def _parse_fail_count(entry: str, node: str, updated: str) -> FailCount | None:
+    """Parses an entry of the migration summary. `updated` is the time of the status, if it is shown."""
+    match = re.match(rf"{MIGRATION_THRESHOLD} fail-count=(\w+)", entry)
+    if match is None:
+        return None
+    resource, threshold, failures = match.group(1, 2, 3)
+    last_failure = _first_group(entry, _CAPTURED_TIME)
+    age = seconds_between(last_failure, updated) if last_failure and updated else None
+    return FailCount(resource, node, score(failures) or 0, score(threshold) or 0, age)
+
+
+def _failures_to_quote(entries: list[str], *, lacks_device: bool) -> tuple[str, ...]:
+    """Returns each entry once, except those that a missing fence device explains."""
+    return tuple(
+        shorten_and_mask(text)
+        for text in dict.fromkeys(entries)
+        if not (lacks_device and re.match(f"{_NO_DEVICE_ERRORS}|Configuration invalid", text))
+    )
 
 
 def _is_unparsed_failure(entry: str) -> bool:
