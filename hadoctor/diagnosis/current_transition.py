@@ -115,44 +115,38 @@ def _node_clauses(
 ) -> dict[str, list[str]]:
     """Returns the nodes that the cluster is losing or has just lost, by the phrase for their state."""
     phrases = dict.fromkeys(silent_members(member), "has stopped answering")
-    # A node that is itself the lost one cannot tell what the cluster does.
-    if (
-        incident
-        and state.quorate
-        and state.dc
-        and not comparable_names([member.name]) & comparable_names(incident.absent)
-    ):
-        for name in incident.absent:
-            orderly = incident.trigger is Trigger.SHUT_DOWN
-            phrases[name] = "left in an orderly way" if orderly else "was lost"
-            # If no node is known to be at fault, it may be this one that is cut off.
-            if incident.node is None and not nodes_went_down(incident):
-                phrases[name] = "is out of reach"
-            if name in incident.fenced:
-                by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
-                phrases[name] = "was fenced" if by_order else "was lost and fenced"
     if state.dc and state.quorate:
+        # A node that is itself the lost one cannot tell what the cluster does.
+        if incident and not comparable_names([member.name]) & comparable_names(incident.absent):
+            phrases |= {name: _absence_phrase(name, incident) for name in incident.absent}
+        already_fenced = {*incident.fenced} & {*incident.absent} if incident else set()
         leftovers = set(state.leftover_nodes)
         for node in state.nodes:
-            if (
-                node.unclean
-                and node not in leftovers
-                and not (incident and node.name in {*incident.fenced} & {*incident.absent})
-            ):
-                is_member = node.online and not phrases.get(node.name)
-                if node.name in unfenced:
-                    phrase = "must be fenced" if is_member else "was lost"
-                else:
-                    phrase = (
-                        "is about to be fenced" if is_member else "was lost and is not fenced yet"
-                    )
-                phrases[node.name] = phrase
+            if node.unclean and node not in leftovers and node.name not in already_fenced:
+                is_member = node.online and node.name not in phrases
+                phrases[node.name] = _unclean_phrase(node.name, unfenced, is_member=is_member)
             elif node.online and node.leaving:
                 phrases[node.name] = "is shutting down"
     by_phrase: dict[str, list[str]] = {}
     for name, phrase in phrases.items():
         by_phrase.setdefault(phrase, []).append(name)
     return by_phrase
+
+
+def _absence_phrase(name: str, incident: Incident) -> str:
+    if name in incident.fenced:
+        by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
+        return "was fenced" if by_order else "was lost and fenced"
+    # If no node is known to be at fault, it may be this one that is cut off.
+    if incident.node is None and not nodes_went_down(incident):
+        return "is out of reach"
+    return "left in an orderly way" if incident.trigger is Trigger.SHUT_DOWN else "was lost"
+
+
+def _unclean_phrase(name: str, unfenced: Sequence[str], *, is_member: bool) -> str:
+    if name in unfenced:
+        return "must be fenced" if is_member else "was lost"
+    return "is about to be fenced" if is_member else "was lost and is not fenced yet"
 
 
 def silent_members(member: Member) -> list[str]:
