@@ -7,6 +7,7 @@ The kinds of events, such as "token", are defined in facts/logs/messages/."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from math import ceil
 
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
@@ -15,6 +16,8 @@ from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absence_case import AbsenceCase, AbsenceCause, last_line_time
 from hadoctor.diagnosis.history.nodes.splits import (
     SAME_CHANGE_WINDOW,
+    Split,
+    SplitView,
     find_pause,
     find_qdevice_loss,
     stated_seconds,
@@ -95,15 +98,77 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
     # so trouble with a link or the token is enough.
     if not view and not signs:
         return None
-    observers = {view.node for view in split.views if node in view.lost}
-    lost = view.lost if view else observers
-    # Prefer the names of the observers if all of them are known, as the node's own log may have only their
-    # IDs.
-    peers = sorted(observers if len(observers) == len(lost) else lost)
+    peers = _lost_peers(split, node)
     # Only two nodes lost each other, and this one kept quorum, so each may try to fence the other.
     is_fence_race = (
         view and not view.quorum_loss and len(view.lost) == 1 and not split.lost - {node, *peers}
     )
+    without_logs = [peer for peer in peers if not index.covers(peer, split.time)]
+    has_only_own_log = without_logs == peers
+    cause = _cut_off(case, split, peers, signs, has_only_own_log=has_only_own_log)
+    if view and view.quorum_loss:
+        cause = _with_quorum_loss(cause, case, view.quorum_loss)
+    if is_fence_race:
+        cause = _with_fence_race(cause, case, peers[0], has_both_logs=not without_logs)
+    noticed = split.token_event.time if split.token_event else split.time
+    suspected_nodes = [node, *peers] if is_fence_race else [node]
+    if suspect := suspects.find_network_suspect(index, suspected_nodes, split.onset, noticed):
+        return _with_suspect(cause, suspect, node_at_fault=suspect.node if is_fence_race else "")
+    cause = _with_onset(cause, case, split, noticed)
+    if not has_only_own_log:
+        return cause
+    cause = cause._replace(logs_wanted_from=tuple(filter(index.is_real_name, peers)))
+    # With only this node's log, its peers may just as well have failed. Its reset shows that the fault
+    # was here.
+    if case.restart or case.absence.first("watchdog-reset"):
+        return cause
+    return cause._replace(trigger=Trigger.UNKNOWN, node_at_fault=None)
+
+
+def _lost_peers(split: Split, node: str) -> list[str]:
+    view = split.view(node)
+    observers = {other.node for other in split.views if node in other.lost}
+    lost = view.lost if view else observers
+    # Prefer the names of the observers if all of them are known, as the node's own log may have only their
+    # IDs.
+    return sorted(observers if len(observers) == len(lost) else lost)
+
+
+def _cut_off(
+    case: AbsenceCase,
+    split: Split,
+    peers: list[str],
+    signs: Sequence[NodeEvent],
+    *,
+    has_only_own_log: bool,
+) -> AbsenceCause:
+    """Returns the plain network failure, to which the functions below add what else is known."""
+    view = split.view(case.node)
+    if has_only_own_log and view:
+        text = f"{case.name_or_it} lost contact with {format_nodes(peers)}"
+        question = "whether the network or the other side failed"
+    else:
+        text = f"{case.name_or_it} was alive but cut off from {format_nodes(peers)} on the network"
+        question = (
+            "whether a cable, a switch or a filter dropped the packets, and in which direction"
+        )
+    advice = _SECOND_LINK_ADVICE
+    if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
+        advice = f"all links failed together: check what they share on {case.node} (firewall, card)"
+    return AbsenceCause(
+        trigger=Trigger.CUT_OFF,
+        text=text,
+        start=split.onset,
+        steps=_cut_off_steps(view, peers, signs),
+        open_questions=(question,),
+        advice=(advice,),
+    )
+
+
+def _cut_off_steps(
+    view: SplitView | None, peers: list[str], signs: Sequence[NodeEvent]
+) -> tuple[Step, ...]:
+    """Returns how the node noticed the loss of its peers."""
     steps = [
         sign.step(f"lost its links to {format_nodes(peers)}")
         for sign in signs
@@ -117,63 +182,58 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         steps.append(view.event.step(text + (", and lost quorum" if view.quorum_loss else "")))
     steps = steps or [signs[0].step("waited for the token")]
     steps[-1] = steps[-1]._replace(shows_cause=True)
-    text = f"{case.name_or_it} was alive but cut off from {format_nodes(peers)} on the network"
-    unknown = ["whether a cable, a switch or a filter dropped the packets, and in which direction"]
-    advice, blamed = [_SECOND_LINK_ADVICE], ""
-    if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
-        advice = [f"all links failed together: check what they share on {node} (firewall, card)"]
-    without_logs = [peer for peer in peers if not index.covers(peer, split.time)]
-    if without_logs == peers and view:
-        text = f"{case.name_or_it} lost contact with {format_nodes(peers)}"
-        unknown = ["whether the network or the other side failed"]
-    if view and view.quorum_loss:
-        vote = _qdevice_steps(case, view.quorum_loss)
-        steps += vote
-        if vote:
-            text += f", and {vote[0].text}"
-        elif case.name_or_it == node or case.is_self_fenced:
-            text += ", and lost quorum"
-    if is_fence_race:
-        if not without_logs and not case.fencing.success:
-            text = f"{node} and {peers[0]} lost each other on the network while both were running"
-        unknown = ["whose connection failed, and whether clients could reach the other node"]
-        advice.append("add a quorum device, so that the node that still has a network wins")
-    noticed = split.token_event.time if split.token_event else split.time
-    start = split.onset
-    if suspect := suspects.find_network_suspect(
-        index, [node, *peers] if is_fence_race else [node], start, noticed
-    ):
-        text += f"; it probably began when {suspect.text}"
-        steps += suspect.steps
-        start, blamed = min(start, suspect.steps[0].time), suspect.node if is_fence_race else ""
-        unknown = ["whether this was the cause: only the timing links it to the loss"]
-        if suspect.advice:
-            advice = [suspect.advice]
-    else:
-        if split.token_event:
-            steps.append(Step(start, node, "onset", "was cut off at about this time", ()))
-        load = suspects.overload_steps(index, node, split.onset, noticed)
-        steps += load
-        text += ", after packet loss" if any(step.kind == "retransmits" for step in load) else ""
-        if any(step.kind == "paused" for step in load):
-            advice.insert(0, suspects.pause_advice(node))
-            unknown = ["whether the overload or the network cut it off"]
-    logs_wanted_from = (
-        tuple(filter(index.is_real_name, without_logs))
-        if without_logs == peers and not suspect
-        else ()
+    return tuple(steps)
+
+
+def _with_quorum_loss(cause: AbsenceCause, case: AbsenceCase, loss: NodeEvent) -> AbsenceCause:
+    if vote := _qdevice_steps(case, loss):
+        return cause._replace(text=f"{cause.text}, and {vote[0].text}", steps=(*cause.steps, *vote))
+    if case.name_or_it == case.node or case.is_self_fenced:
+        return cause._replace(text=f"{cause.text}, and lost quorum")
+    return cause
+
+
+def _with_fence_race(
+    cause: AbsenceCause, case: AbsenceCase, peer: str, *, has_both_logs: bool
+) -> AbsenceCause:
+    text = cause.text
+    if has_both_logs and not case.fencing.success:
+        text = f"{case.node} and {peer} lost each other on the network while both were running"
+    question = "whose connection failed, and whether clients could reach the other node"
+    advice = "add a quorum device, so that the node that still has a network wins"
+    return cause._replace(text=text, open_questions=(question,), advice=(*cause.advice, advice))
+
+
+def _with_suspect(
+    cause: AbsenceCause, suspect: suspects.NetworkSuspect, node_at_fault: str
+) -> AbsenceCause:
+    return cause._replace(
+        text=f"{cause.text}; it probably began when {suspect.text}",
+        start=min(cause.start, suspect.steps[0].time),
+        steps=(*cause.steps, *suspect.steps),
+        open_questions=("whether this was the cause: only the timing links it to the loss",),
+        advice=(suspect.advice,) if suspect.advice else cause.advice,
+        node_at_fault=node_at_fault,
+        suspect=suspect,
     )
-    cause = AbsenceCause(
-        Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), logs_wanted_from
-    )
-    # With only this node's log, its peers may just as well have failed. A suspect on this node, or its
-    # reset, would show that the fault was here.
-    is_undecided = without_logs == peers and not (
-        suspect or case.restart or case.absence.first("watchdog-reset")
-    )
-    if is_undecided:
-        return cause._replace(trigger=Trigger.UNKNOWN, node_at_fault=None)
-    return cause._replace(node_at_fault=blamed, suspect=suspect)
+
+
+def _with_onset(
+    cause: AbsenceCause, case: AbsenceCase, split: Split, noticed: float
+) -> AbsenceCause:
+    """Adds when the failure began, and the signs of overload at that time."""
+    steps = list(cause.steps)
+    if split.token_event:
+        steps.append(Step(split.onset, case.node, "onset", "was cut off at about this time", ()))
+    load = suspects.overload_steps(case.events, case.node, split.onset, noticed)
+    if any(step.kind == "retransmits" for step in load):
+        cause = cause._replace(text=f"{cause.text}, after packet loss")
+    if any(step.kind == "paused" for step in load):
+        cause = cause._replace(
+            advice=(suspects.pause_advice(case.node), *cause.advice),
+            open_questions=("whether the overload or the network cut it off",),
+        )
+    return cause._replace(steps=(*steps, *load))
 
 
 def _qdevice_steps(case: AbsenceCase, quorum_loss: NodeEvent) -> list[Step]:
