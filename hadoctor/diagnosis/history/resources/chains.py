@@ -117,6 +117,22 @@ def _plan_timing(
     )
 
 
+def _divide_plan(
+    plan: SchedulerPlan, chain_by_resource: dict[str, CausalChain]
+) -> dict[CausalChain, SchedulerPlan]:
+    """Returns each chain's part of the plan's actions and operations."""
+    parts: dict[CausalChain, SchedulerPlan] = {}
+    for action in plan.actions:
+        if chain := chain_by_resource.get(action.resource):
+            if chain not in parts:
+                parts[chain] = replace(plan, actions=[], operations=[])
+            parts[chain].actions.append(action)
+    for operation in plan.operations:
+        if chain := chain_by_resource.get(operation.resource):
+            parts[chain].operations.append(operation)
+    return parts
+
+
 def _failure_behind_fencing(
     loss: NodeLoss, failures: Sequence[LoggedOperation]
 ) -> LoggedOperation | None:
@@ -272,30 +288,39 @@ class _ChainBuilder:
             operation for operation in plan.operations if operation.failure_text
         ]
         if plan.dc_announcement and self._in_minority(plan.dc_announcement.node, plan.time):
-            # The plan comes from a partition that is not the cluster. All its operations are effects of
-            # that node's loss.
-            loss_chain = self._losses[plan.dc_announcement.node][1]
-            for operation in plan.operations:
-                self._append_plan(
-                    loss_chain, SchedulerPlan(operation.time, None, operations=[operation])
-                )
-                # If no partition has quorum, no other plan says that the resource is down.
-                if (
-                    operation.task == "stop"
-                    and self._latest_chain.get(operation.resource) is not loss_chain
-                ):
-                    self._latest_chain[operation.resource] = loss_chain
-                    self._down.add(operation.resource)
+            self._add_minority_plan(plan, plan.dc_announcement.node)
             return
         if plan.dc_announcement:
             plan = self._with_sources(plan)
-            self._timing, self._previous_plan = (
-                _plan_timing(plan, self._previous_plan, self._timing),
-                plan,
+            self._timing = _plan_timing(plan, self._previous_plan, self._timing)
+            self._previous_plan = plan
+        chain_by_resource = self._choose_chains(plan)
+        self._note_actions(plan, chain_by_resource)
+        self._note_starts(plan, chain_by_resource)
+        for chain, part in _divide_plan(plan, chain_by_resource).items():
+            self._append_plan(chain, part)
+        self._note_handled_failures(plan, chain_by_resource)
+
+    def _add_minority_plan(self, plan: SchedulerPlan, dc: str) -> None:
+        """Adds the plan of a partition that is not the cluster. All its operations are effects of the loss
+        of its DC."""
+        loss_chain = self._losses[dc][1]
+        for operation in plan.operations:
+            self._append_plan(
+                loss_chain, SchedulerPlan(operation.time, None, operations=[operation])
             )
-        # Choose a chain for each resource: that of the loss or failure that its action reacts to, or else
-        # the one that is already dealing with it. The remaining actions join the first triggered chain, or
-        # else that of a change.
+            # If no partition has quorum, no other plan says that the resource is down.
+            if (
+                operation.task == "stop"
+                and self._latest_chain.get(operation.resource) is not loss_chain
+            ):
+                self._latest_chain[operation.resource] = loss_chain
+                self._down.add(operation.resource)
+
+    def _choose_chains(self, plan: SchedulerPlan) -> dict[str, CausalChain]:
+        """Chooses a chain for each resource: that of the loss or failure that its action reacts to, or else
+        the one that is already dealing with it. The remaining actions join the first triggered chain, or
+        else that of a change."""
         triggered = {
             action.resource: chain
             for action in plan.actions
@@ -311,31 +336,42 @@ class _ChainBuilder:
         default_chain = next(iter(triggered.values()), None) or self._chain_of_change(
             unassigned, plan, ongoing
         )
-        plan_by_chain: dict[CausalChain, SchedulerPlan] = {}
+        if default_chain:
+            chain_by_resource |= {action.resource: default_chain for action in unassigned}
+        return chain_by_resource
+
+    def _note_actions(self, plan: SchedulerPlan, chain_by_resource: dict[str, CausalChain]) -> None:
+        """Remembers which chain deals with each resource, and which resources go down or are demoted."""
         for action in plan.actions:
-            if chain := chain_by_resource.get(action.resource, default_chain):
-                chain_by_resource[action.resource] = self._latest_chain[action.resource] = chain
-                if chain not in plan_by_chain:
-                    plan_by_chain[chain] = replace(plan, actions=[], operations=[])
-                plan_by_chain[chain].actions.append(action)
+            if chain := chain_by_resource.get(action.resource):
+                self._latest_chain[action.resource] = chain
                 if action.interrupts_service:
                     self._down.add(action.resource)
                 if action.is_primary:
                     self._demoted.add(action.resource)
+
+    def _note_starts(self, plan: SchedulerPlan, in_chains: Container[str]) -> None:
+        """Remembers which resources are up or promoted again, and where."""
         for operation in plan.operations:
-            if operation.resource in chain_by_resource:
-                plan_by_chain[chain_by_resource[operation.resource]].operations.append(operation)
-            if operation.succeeded and operation.task in ("start", "promote", "migrate_from"):
-                self._last_started_on[operation.resource] = operation.node
-                self._first_start.setdefault(
-                    operation.resource,
-                    0 if operation.resource in chain_by_resource else operation.end_time,
-                )
-                (self._demoted if operation.task == "promote" else self._down).discard(
-                    operation.resource
-                )
-        for chain, part in plan_by_chain.items():
-            self._append_plan(chain, part)
+            if not operation.succeeded or operation.task not in (
+                "start",
+                "promote",
+                "migrate_from",
+            ):
+                continue
+            resource = operation.resource
+            self._last_started_on[resource] = operation.node
+            self._first_start.setdefault(
+                resource, 0 if resource in in_chains else operation.end_time
+            )
+            if operation.task == "promote":
+                self._demoted.discard(resource)
+            else:
+                self._down.discard(resource)
+
+    def _note_handled_failures(
+        self, plan: SchedulerPlan, chain_by_resource: dict[str, CausalChain]
+    ) -> None:
         # A plan of the DC that was carried out has dealt with all failures so far. An inferred plan has
         # only dealt with those of its own resource.
         if plan.dc_announcement:
