@@ -78,6 +78,7 @@ def rule_examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]
 
 def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
     """Returns the examples in a text. `known` are the examples that a diff may name."""
+    known = known or {}
     parsed: list[Example] = []
     # A second `facts` block begins a new example.
     last_has_facts, end = False, 0
@@ -87,15 +88,10 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
         begins_example = not parsed or text[end : match.start()].strip() != ""
         end = match.end()
         if language == "facts":
-            original = (known or {}).get(words[0]) if words else None
+            original = known.get(words[0]) if words else None
             if begins_example or last_has_facts:
                 parsed.append(original or Example("", "", DEFAULT_TARGETS, {}))
-            if words:
-                full_text = (
-                    original.facts if original else read_text(str(BASES / f"{words[0]}.json"))
-                )
-                body = json.dumps(merge_json(json.loads(full_text), json.loads(body)))
-            parsed[-1] = parsed[-1]._replace(facts=body)
+            parsed[-1] = parsed[-1]._replace(facts=_full_facts(words, body, original))
             last_has_facts = True
         elif language in ("iptables", "ip6tables"):
             parsed[-1] = _with_firewall(parsed[-1], language, body)
@@ -108,18 +104,40 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
             if conf := re.search(r" with=(\S+)", info):
                 parsed.append(load_base(conf[1]))
                 last_has_facts = False
-            full_text = replace_sections(load_base(words[1]).text, body) if words[1:] else body
-            parsed[-1] = parsed[-1]._replace(files={**parsed[-1].files, words[0]: full_text})
+            parsed[-1] = _with_file(parsed[-1], words, body)
         else:
-            if language == "diff":
-                example = (known or {}).get(words[0]) or load_base(words[0])
-                example = example._replace(text=apply_diff(example.text, body))
-            else:
-                full_text = replace_sections(load_base(words[0]).text, body) if words else body
-                example = Example(full_text, FILE_NAMES[language], DEFAULT_TARGETS, {})
+            example = _parse_configuration(language, words, body, known)
             parsed.append(example._replace(targets=_parse_targets(example.targets, info)))
             last_has_facts = False
     return parsed
+
+
+def _parse_configuration(
+    language: str, bases: list[str], body: str, known: Mapping[str, Example]
+) -> Example:
+    """Returns the example that a block with a configuration or a diff begins."""
+    if language == "diff":
+        example = known.get(bases[0]) or load_base(bases[0])
+        return example._replace(text=apply_diff(example.text, body))
+    return Example(_full_text(bases, body), FILE_NAMES[language], DEFAULT_TARGETS, {})
+
+
+def _full_text(bases: list[str], body: str) -> str:
+    """Returns the text of a block, completed from its base if it names one."""
+    return replace_sections(load_base(bases[0]).text, body) if bases else body
+
+
+def _full_facts(bases: list[str], body: str, original: Example | None) -> str:
+    """Returns the JSON of a `facts` block, merged into the example or base that it names."""
+    if not bases:
+        return body
+    base = original.facts if original else read_text(str(BASES / f"{bases[0]}.json"))
+    return json.dumps(merge_json(json.loads(base), json.loads(body)))
+
+
+def _with_file(example: Example, words: list[str], body: str) -> Example:
+    """Adds a `file` block, whose `words` are the file's name and perhaps a base."""
+    return example._replace(files={**example.files, words[0]: _full_text(words[1:], body)})
 
 
 def _with_firewall(example: Example, tool: str, shown: str) -> Example:
