@@ -3,7 +3,7 @@ where it runs."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
@@ -36,13 +36,8 @@ def start_obstacles(
     compared_needs = active.needs.get(resource) if active else None
     on_active = {(need.kind, need.name): need for need in compared_needs or ()}
     active_node = active.node if active and compared_needs is not None else ""
-    # Of several alternatives, the one that the active node uses is named.
     needs = [
-        need._replace(
-            name=next(
-                (path for path in need.alternatives if (need.kind, path) in on_active), need.name
-            )
-        )
+        _named_as_on_active(need, on_active)
         for need in target.needs.get(resource, ())
         if need.kind is not NeedKind.PORT
     ]
@@ -51,37 +46,11 @@ def start_obstacles(
     )
     obstacles = []
     for need in needs:
-        other = on_active.get((need.kind, need.name), Need(need.kind, need.name))
-        differs = bool(active_node) and not (other.problem or other.why_unchecked)
-        # A string that only this node's configuration has may look like a path without being one. So the
-        # missing file is ignored if the service's own test of its configuration passes.
-        if test_passes and need.kind is NeedKind.FILE and (need.kind, need.name) not in on_active:
-            differs = False
-        if need.kind in _PROVEN_KINDS and (need.kind, need.name) not in on_active:
-            differs = False
-        # If the active node shows the same error and the resource runs there, the error is not certain to
-        # prevent a start.
-        certain = need.prevents_start and not (other.why_unchecked and other.lines == need.lines)
-        is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
-        if need.why_unchecked or (need.problem and (certain or differs)):
-            # The active node is named only if it does not have the problem.
-            obstacles.append(
-                StartObstacle(resource, target.node, need, active_node if differs else "")
-            )
-        elif need.problem and need.kind is NeedKind.TEST:
-            why = (
-                f"it also fails on {active_node}"
-                if active_node
-                else "it fails, but was not compared with the active node"
-            )
-            obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem="", why_unchecked=why))
-            )
-        elif is_account and need.value and other.value and need.value != other.value:
-            problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
-            obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem=problem), active_node)
-            )
+        other = on_active.get((need.kind, need.name))
+        differs = bool(active_node) and _is_met_on_active(need, other, test_passes=test_passes)
+        candidate = StartObstacle(resource, target.node, need, active_node)
+        if obstacle := _judge(candidate, other or Need(need.kind, need.name), differs=differs):
+            obstacles.append(obstacle)
     # Only the active node knows the servers that no file names.
     for need in compared_needs or ():
         if need.kind is NeedKind.SERVER and need.why_unchecked:
@@ -92,6 +61,48 @@ def start_obstacles(
     unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
     kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
     yield from sorted(kept, key=lambda obstacle: list(NeedKind).index(obstacle.need.kind))
+
+
+def _named_as_on_active(need: Need, on_active: Container[tuple[NeedKind, str]]) -> Need:
+    """Of several alternatives, names the one that the active node uses."""
+    used = (path for path in need.alternatives if (need.kind, path) in on_active)
+    return need._replace(name=next(used, need.name))
+
+
+def _is_met_on_active(need: Need, other: Need | None, *, test_passes: bool) -> bool:
+    """Returns whether the active node counts as free of the problem. `other` is the same need there."""
+    if other is not None:
+        return not (other.problem or other.why_unchecked)
+    # A string that only this node's configuration has may look like a path without being one. So the
+    # missing file is ignored if the service's own test of its configuration passes.
+    if test_passes and need.kind is NeedKind.FILE:
+        return False
+    return need.kind not in _PROVEN_KINDS
+
+
+def _judge(candidate: StartObstacle, other: Need, *, differs: bool) -> StartObstacle | None:
+    """Returns the obstacle, if any, that remains after a comparison with the active node's `other` need."""
+    resource, node, need, active_node = candidate
+    # If the active node shows the same error and the resource runs there, the error is not certain to
+    # prevent a start.
+    certain = need.prevents_start and not (other.why_unchecked and other.lines == need.lines)
+    if need.why_unchecked or (need.problem and (certain or differs)):
+        # The active node is named only if it does not have the problem.
+        return candidate if differs else StartObstacle(resource, node, need)
+    if need.problem and need.kind is NeedKind.TEST:
+        why = (
+            f"it also fails on {active_node}"
+            if active_node
+            else "it fails, but was not compared with the active node"
+        )
+        return StartObstacle(resource, node, need._replace(problem="", why_unchecked=why))
+    is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
+    if is_account and need.value and other.value and need.value != other.value:
+        problem = (
+            f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
+        )
+        return candidate._replace(need=need._replace(problem=problem))
+    return None
 
 
 def serving_obstacles(
