@@ -166,42 +166,60 @@ def is_group_option_on(group: Resource, name: str) -> bool:
 
 
 def _cyclic_components(edges: dict[Vertex, list[Edge]]) -> Iterator[list[Vertex]]:
-    """Yields the strongly connected components that contain a cycle (Tarjan's algorithm, without
-    recursion)."""
-    index: dict[Vertex, int] = {}
-    lowlink: dict[Vertex, int] = {}
-    stack: list[Vertex] = []
-    on_stack: set[Vertex] = set()
+    """Yields the strongly connected components that contain a cycle."""
+    search = _ComponentSearch(edges)
     for root in edges:
-        if root in index:
-            continue
-        work = [(root, iter(edges[root]))]
-        index[root] = lowlink[root] = len(index)
-        stack.append(root)
-        on_stack.add(root)
-        while work:
-            current, outgoing = work[-1]
-            for edge in outgoing:
-                if edge.to not in index:
-                    index[edge.to] = lowlink[edge.to] = len(index)
-                    stack.append(edge.to)
-                    on_stack.add(edge.to)
-                    work.append((edge.to, iter(edges[edge.to])))
-                    break
-                if edge.to in on_stack:
-                    lowlink[current] = min(lowlink[current], index[edge.to])
-            else:
-                work.pop()
-                if work:
-                    parent = work[-1][0]
-                    lowlink[parent] = min(lowlink[parent], lowlink[current])
-                if lowlink[current] == index[current]:
-                    component = []
-                    while True:
-                        vertex = stack.pop()
-                        on_stack.discard(vertex)
-                        component.append(vertex)
-                        if vertex == current:
-                            break
-                    if len(component) > 1 or any(edge.to == current for edge in edges[current]):
-                        yield component[::-1]
+        for component in search.components_from(root):
+            first = component[0]
+            if len(component) > 1 or any(edge.to == first for edge in edges[first]):
+                yield component
+
+
+class _ComponentSearch:
+    """Tarjan's algorithm for strongly connected components, without recursion."""
+
+    def __init__(self, edges: dict[Vertex, list[Edge]]) -> None:
+        self._edges = edges
+        self._index: dict[Vertex, int] = {}
+        self._lowlink: dict[Vertex, int] = {}
+        self._stack: list[Vertex] = []
+        self._on_stack: set[Vertex] = set()
+
+    def components_from(self, root: Vertex) -> Iterator[list[Vertex]]:
+        """Yields the components that `root` leads to, except those of earlier calls."""
+        if root in self._index:
+            return
+        path = [self._visit(root)]
+        while path:
+            current, outgoing = path[-1]
+            if edge := self._edge_to_unvisited(current, outgoing):
+                path.append(self._visit(edge.to))
+                continue
+            path.pop()
+            if path:
+                parent, _ = path[-1]
+                self._lowlink[parent] = min(self._lowlink[parent], self._lowlink[current])
+            if self._lowlink[current] == self._index[current]:
+                yield self._pop_component(current)
+
+    def _visit(self, vertex: Vertex) -> tuple[Vertex, Iterator[Edge]]:
+        self._index[vertex] = self._lowlink[vertex] = len(self._index)
+        self._stack.append(vertex)
+        self._on_stack.add(vertex)
+        return vertex, iter(self._edges[vertex])
+
+    def _edge_to_unvisited(self, vertex: Vertex, outgoing: Iterator[Edge]) -> Edge | None:
+        """Returns the next edge to follow. Those that lead back to the stack lower the vertex's lowlink."""
+        for edge in outgoing:
+            if edge.to not in self._index:
+                return edge
+            if edge.to in self._on_stack:
+                self._lowlink[vertex] = min(self._lowlink[vertex], self._index[edge.to])
+        return None
+
+    def _pop_component(self, first: Vertex) -> list[Vertex]:
+        component = [self._stack.pop()]
+        while component[-1] != first:
+            component.append(self._stack.pop())
+        self._on_stack.difference_update(component)
+        return component[::-1]
