@@ -139,48 +139,57 @@ def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
 
 def parse_entries(tables: Mapping[str, Any]) -> tuple[ServiceEntry, ...]:
     """Validates entries, given by their names. Raises ValueError, which never quotes a request."""
-    entries = []
-    blank = ServiceEntry("")._asdict()
-    for name, table in tables.items():
-        if not isinstance(table, dict):
-            raise ValueError(f"{name!r} must be a table, such as [{name}]")
-        for key, value in table.items():
-            if key not in blank or key == "from_cib":
-                raise ValueError(
-                    f"[{name}]: unknown key {key!r}{did_you_mean(suggest(key, ServiceEntry._fields))}"
-                )
-            if not isinstance(blank[key], tuple):
-                if type(value) is not type(blank[key]):
-                    kind = "true or false" if isinstance(blank[key], bool) else "a string"
-                    raise ValueError(f"[{name}]: {key} must be {kind}")
-            elif not isinstance(value, list) or not all(isinstance(word, str) for word in value):
-                raise ValueError(f"[{name}]: {key} must be a list of strings")
-        fields: dict[str, Any] = {"name": name}
-        fields |= {key: tuple(v) if isinstance(v, list) else v for key, v in table.items()}
-        entry = ServiceEntry(**fields)
-        if not (entry.agents or entry.units or (entry.resources and entry.has_only_request)):
-            or_resources = ", or resources" if entry.has_only_request else ""
-            raise ValueError(f"[{name}] needs agents or units{or_resources}")
-        if why := _why_request_invalid(entry, is_set="request" in table):
-            raise ValueError(f"[{name}]: {why}")
-        if not re.fullmatch(r"[\w|-]*", entry.log_setting):
-            raise ValueError(f"[{name}]: log_setting must be the name of a setting")
-        for pattern in (
-            *entry.refuses,
-            *entry.recovers,
-            *entry.refusal_reasons,
-            *entry.replica_answers,
-        ):
-            try:
-                re.compile(pattern)
-            except re.error as error:
-                raise ValueError(f"[{name}]: {pattern!r} is not a regular expression") from error
-        if entry.replication not in REPLICATIONS:
-            raise ValueError(f"[{name}]: replication must be {either(REPLICATIONS[1:])}")
-        if entry.web_server not in WEB_SERVERS:
-            raise ValueError(f"[{name}]: web_server must be {either(WEB_SERVERS[1:])}")
-        entries.append(entry)
-    return tuple(entries)
+    return tuple(_parse_entry(name, table) for name, table in tables.items())
+
+
+def _parse_entry(name: str, table: object) -> ServiceEntry:
+    if not isinstance(table, dict):
+        raise ValueError(f"{name!r} must be a table, such as [{name}]")
+    fields: dict[str, Any] = {"name": name}
+    for key, value in table.items():
+        _check_key_and_type(name, key, value)
+        fields[key] = tuple(value) if isinstance(value, list) else value
+    entry = ServiceEntry(**fields)
+    _check_values(name, entry, has_request="request" in table)
+    return entry
+
+
+def _check_key_and_type(name: str, key: str, value: object) -> None:
+    if key not in ServiceEntry._fields or key == "from_cib":
+        raise ValueError(
+            f"[{name}]: unknown key {key!r}{did_you_mean(suggest(key, ServiceEntry._fields))}"
+        )
+    default = getattr(ServiceEntry(""), key)
+    if isinstance(default, tuple):
+        if not isinstance(value, list) or not all(isinstance(word, str) for word in value):
+            raise ValueError(f"[{name}]: {key} must be a list of strings")
+    elif type(value) is not type(default):
+        kind = "true or false" if isinstance(default, bool) else "a string"
+        raise ValueError(f"[{name}]: {key} must be {kind}")
+
+
+def _check_values(name: str, entry: ServiceEntry, *, has_request: bool) -> None:
+    if not (entry.agents or entry.units or (entry.resources and entry.has_only_request)):
+        or_resources = ", or resources" if entry.has_only_request else ""
+        raise ValueError(f"[{name}] needs agents or units{or_resources}")
+    if why := _why_request_invalid(entry, is_set=has_request):
+        raise ValueError(f"[{name}]: {why}")
+    if not re.fullmatch(r"[\w|-]*", entry.log_setting):
+        raise ValueError(f"[{name}]: log_setting must be the name of a setting")
+    for pattern in (
+        *entry.refuses,
+        *entry.recovers,
+        *entry.refusal_reasons,
+        *entry.replica_answers,
+    ):
+        try:
+            re.compile(pattern)
+        except re.error as error:
+            raise ValueError(f"[{name}]: {pattern!r} is not a regular expression") from error
+    if entry.replication not in REPLICATIONS:
+        raise ValueError(f"[{name}]: replication must be {either(REPLICATIONS[1:])}")
+    if entry.web_server not in WEB_SERVERS:
+        raise ValueError(f"[{name}]: web_server must be {either(WEB_SERVERS[1:])}")
 
 
 def _why_request_invalid(entry: ServiceEntry, *, is_set: bool) -> str:
