@@ -16,7 +16,7 @@ from hadoctor.report.text import HANG, printable
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.facts.logs.incidents import History
+    from hadoctor.facts.logs.incidents import History, Incident
     from hadoctor.report.text import Lines
 
 
@@ -29,45 +29,57 @@ def excerpt_lines(
 ) -> Lines:
     """Yields the part of a diagnosis that shows the main incident: with `brief` only its cause, and with
     `verbose` all incidents."""
-    causes = diagnosis.report.causes
-    more = "" if causes and not verbose else _history_command(history, diagnosis.snapshots)
     # The incident that the diagnosis has linked to a cause takes precedence.
     main = diagnosis.report.account.incident or main_incident(history)
-    skews = [[HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews]
+    # If there are findings, they show the evidence and the next step, so the short form is enough.
+    is_short = bool(diagnosis.report.causes) and not verbose
     if brief:
-        current = [cause for cause in causes if is_current_problem(cause.findings)]
-        # An incident must not distract from a finding that it does not explain, or that has its own reason.
-        is_wanted = (
-            not causes
-            or diagnosis.snapshots.pasted
-            or any(
-                cause.incident == main and not causal_role(cause.finding).causes for cause in causes
-            )
-        )
-        shown = (*causes[:1], *current)
-        if is_wanted and not any(main.cause in cause.finding.finding.message for cause in shown):
+        if _is_relevant(main, diagnosis) and not _is_told_by_a_finding(main, diagnosis):
             yield [HANG, ("plain", f"{TITLE}: {printable(words.headline(main, history))}")]
-        yield from skews
+        yield from _clock_skew_lines(history)
     else:
         yield [("plain", f"{TITLE}:")]
-        yield from skews
+        yield from _clock_skew_lines(history)
+        incident_lines = short_incident if is_short else full_incident
         for incident in history.incidents if verbose else [main]:
-            # If there are findings, they show the evidence and the next step, so the short form is enough.
-            show = short_incident if causes and not verbose else full_incident
-            yield from (*show(incident, history, verbose=verbose), [])
-    if not (verbose or bundle_paths(diagnosis.snapshots)) and history.incidents[1:]:
-        more = f"-v shows all {words.incident_count(history)}"
-    if more:
-        yield [HANG, ("dim", printable(more))]
+            yield from incident_lines(incident, history, verbose=verbose)
+            yield []
+    if hint := _how_to_see_more(history, diagnosis.snapshots, verbose=verbose, is_short=is_short):
+        yield [HANG, ("dim", printable(hint))]
 
 
-def _history_command(history: History, snapshots: Snapshots) -> str:
-    """Returns a line with the `hadoctor history` command that shows more of these bundles. It is empty for
-    pasted text, which has no path to give to the command."""
+def _is_relevant(incident: Incident, diagnosis: Diagnosis) -> bool:
+    """An incident must not distract from a finding that it does not explain, or that has its own reason."""
+    causes = diagnosis.report.causes
+    if not causes or diagnosis.snapshots.pasted:
+        return True
+    explained = (cause.finding for cause in causes if cause.incident == incident)
+    return any(not causal_role(finding).causes for finding in explained)
+
+
+def _is_told_by_a_finding(incident: Incident, diagnosis: Diagnosis) -> bool:
+    """Returns whether the brief report already has the incident's cause in a message."""
+    causes = diagnosis.report.causes
+    current = [cause for cause in causes if is_current_problem(cause.findings)]
+    shown = (*causes[:1], *current)
+    return any(incident.cause in cause.finding.finding.message for cause in shown)
+
+
+def _clock_skew_lines(history: History) -> Lines:
+    for skew in history.skews:
+        yield [HANG, ("warning", printable(words.describe_skew(skew)))]
+
+
+def _how_to_see_more(
+    history: History, snapshots: Snapshots, *, verbose: bool, is_short: bool
+) -> str:
+    """Returns a line with the command or option that shows more, or an empty string."""
     paths = bundle_paths(snapshots)
-    what = (
-        f"all {words.incident_count(history)}"
-        if history.incidents[1:]
-        else "evidence and next steps"
-    )
-    return f"{what}: " + sh("hadoctor history -- {}", paths) if paths else ""
+    has_several = len(history.incidents) > 1
+    if paths and not is_short:
+        what = f"all {words.incident_count(history)}" if has_several else "evidence and next steps"
+        return f"{what}: " + sh("hadoctor history -- {}", paths)
+    # Pasted text has no path to give to `hadoctor history`.
+    if not paths and has_several and not verbose:
+        return f"-v shows all {words.incident_count(history)}"
+    return ""
