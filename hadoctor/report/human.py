@@ -89,14 +89,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
 def _report_lines(
     report: Report, options: DisplayOptions, old_advice_line: str
 ) -> Iterator[list[Piece]]:
-    for item in report.unreadable:
-        yield [
-            HANG,
-            ("path", printable(item.path)),
-            ("plain", ": "),
-            ("error", "not checked"),
-            ("plain", f": {printable(item.error)}"),
-        ]
+    yield from _unreadable_lines(report)
     infos = options.infos or options.verbose or options.full
     causes, remaining = (
         _current_causes(report, options) if report.causes and not options.full else ([], None)
@@ -105,13 +98,11 @@ def _report_lines(
     # A hook fails on the mistakes in a file, but not on the advice that is a part of them.
     uncounted = tuple(without_covered(report.uncounted_findings, findings))
     folded = fold(findings, infos_apart=options.full)
-    shown = [entry for entry in folded if infos or not _is_info(entry)]
+    shown = _visible(folded, infos=infos)
     if not (options.full and report.causes):
         shown.sort(key=_severity_key)
     uncounted_entries = fold(uncounted, infos_apart=options.full)
-    visible_uncounted = sorted(
-        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
-    )
+    visible_uncounted = sorted(_visible(uncounted_entries, infos=infos), key=_severity_key)
     # Even if these are hidden, the first line says that the file passes only as one for corosync 2.
     rejected_by_newer = [
         entry for entry in folded if entry.reported.upgrade and entry.reported.finding.blocks
@@ -145,42 +136,17 @@ def _report_lines(
     if not (infos or report.searched):
         yield from ignored_value_lines(findings)
     # Without --full, uncounted findings are only shown in full if there are no other findings.
-    uncounted_in_full = (
-        len(visible_uncounted)
-        if options.full
-        else 0
-        if shown
-        else _count_full_entries(visible_uncounted, options.columns, ())
-    )
-    sections = {
-        "mistakes that only fail the hook:": [
-            entry for entry in visible_uncounted if is_mistake(entry.reported)
-        ],
-        "advice that does not stop the commit:" if advice else "advice:": [
-            entry for entry in visible_uncounted if not is_mistake(entry.reported)
-        ],
-    }
+    if options.full:
+        uncounted_in_full = len(visible_uncounted)
+    elif shown:
+        uncounted_in_full = 0
+    else:
+        uncounted_in_full = _count_full_entries(visible_uncounted, options.columns, ())
+    sections = _uncounted_sections(visible_uncounted, other_advice_stops_commit=bool(advice))
     yield from _section_lines(sections, uncounted_in_full, options.columns, ())
     if old_advice_line:
         yield [HANG, ("plain", old_advice_line)]
-    for broken in report.broken:
-        yield [
-            HANG,
-            ("error", f"{broken.code} {broken.name} failed"),
-            ("plain", f" on {printable(broken.input)}: {printable(broken.error)}"),
-        ]
-        yield [("dim", "this is a bug in hadoctor, not in the file; please report it")]
-    for unused in sorted(report.unused, key=_location_key):
-        place = f"{printable(unused.at.source.name)}:{unused.at.line}"
-        yield [HANG, ("path", place), ("plain", f": {printable(unused.why)}")]
-    if report.unread:
-        from hadoctor.report.gaps import unread_lines
-
-        for line in unread_lines(report.unread, verbose=options.verbose):
-            yield [HANG, ("plain", line)]
-    yield from dropped_lines(report, verbose=options.verbose)
-    if options.verbose:
-        yield from skipped_lines(report)
+    yield from _gap_lines(report, options)
     has_compact_list = counted_in_full < len(shown) or uncounted_in_full < len(visible_uncounted)
     yield from summary(
         report,
@@ -202,6 +168,53 @@ def _report_lines(
     mistakes, advice, _ = _by_effect_on_commit(current_entries + shown, options.stops_commit)
     if mistakes or advice:
         yield [HANG, ("error", commit_line(len(mistakes), len(advice)))]
+
+
+def _unreadable_lines(report: Report) -> Iterator[list[Piece]]:
+    for item in report.unreadable:
+        yield [
+            HANG,
+            ("path", printable(item.path)),
+            ("plain", ": "),
+            ("error", "not checked"),
+            ("plain", f": {printable(item.error)}"),
+        ]
+
+
+def _visible(entries: Iterable[ShownFinding], *, infos: bool) -> list[ShownFinding]:
+    return [entry for entry in entries if infos or not _is_info(entry)]
+
+
+def _uncounted_sections(
+    entries: Sequence[ShownFinding], *, other_advice_stops_commit: bool
+) -> dict[str, list[ShownFinding]]:
+    """Returns the findings that do not affect the exit code, by their heading."""
+    mistakes = [entry for entry in entries if is_mistake(entry.reported)]
+    advice = [entry for entry in entries if not is_mistake(entry.reported)]
+    heading = "advice that does not stop the commit:" if other_advice_stops_commit else "advice:"
+    return {"mistakes that only fail the hook:": mistakes, heading: advice}
+
+
+def _gap_lines(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
+    """Yields the rules that failed, the unused suppressions, and what was not read or checked."""
+    for broken in report.broken:
+        yield [
+            HANG,
+            ("error", f"{broken.code} {broken.name} failed"),
+            ("plain", f" on {printable(broken.input)}: {printable(broken.error)}"),
+        ]
+        yield [("dim", "this is a bug in hadoctor, not in the file; please report it")]
+    for unused in sorted(report.unused, key=_location_key):
+        place = f"{printable(unused.at.source.name)}:{unused.at.line}"
+        yield [HANG, ("path", place), ("plain", f": {printable(unused.why)}")]
+    if report.unread:
+        from hadoctor.report.gaps import unread_lines
+
+        for line in unread_lines(report.unread, verbose=options.verbose):
+            yield [HANG, ("plain", line)]
+    yield from dropped_lines(report, verbose=options.verbose)
+    if options.verbose:
+        yield from skipped_lines(report)
 
 
 def _by_effect_on_commit(
