@@ -72,7 +72,7 @@ def lms_device_votes(corosync: Corosync) -> Findings:
     calculable = not votes.expected_votes and votes.node_count == votes.node_votes
     edits = remove_keys(corosync, "quorum.device.votes")
     yield Finding(
-        f"the quorum device has {votes.device_votes or 0} votes, but {qdevice.algorithm} requires {needed}"
+        f"the quorum device has votes: {votes.device_votes or 0}, but {qdevice.algorithm} requires {needed}"
         " (one less than all nodes together)",
         at=qdevice.votes_entry.span,
         why="the last node loses quorum, or the device outvotes all nodes",
