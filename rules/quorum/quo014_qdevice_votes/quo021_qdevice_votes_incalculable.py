@@ -62,7 +62,7 @@ def qdevice_votes_incalculable(corosync: Corosync) -> Findings:
     expected = qdevice.expected
     reason = f"expected_votes is {expected.text}" if expected else "not every node has one vote"
     yield Finding(
-        f"the quorum device has no votes, but {reason}",
+        f"the votes of the quorum device are not set, but {reason}",
         at=qdevice.place.span,
         notes=(Note(expected.span, "expected_votes"),) if expected else uneven_vote_notes(corosync),
         why="corosync cannot calculate the votes of the device and doesn't start",
