@@ -71,9 +71,10 @@ def waits_for_fencing(cluster: ClusterState) -> Findings:
         ]
         if waiting:
             are = "is" if len(waiting) == 1 else "are"
+            them = "it" if len(waiting) == 1 else "them"
             yield Finding(
                 f"{listed(waiting)} {are} down until '{lost.name}' is fenced",
                 at=crm_mon_evidence(f'node name="{lost.name}" unclean="true"'),
-                why=f"'{lost.name}' may still be running them: the cluster must not start them elsewhere",
+                why=f"'{lost.name}' may still be running {them}: the cluster must not start {them} elsewhere",
                 about=(node(lost.name), *resources(*waiting)),
             )
