@@ -279,8 +279,10 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
             tuple(Occurrence(other, "another one") for other in others[: _MAX_LISTED - 1]),
-            why="nothing replaces them when the file is loaded",
-            fix=guided("replace them with the real values"),
+            why=f"nothing replaces {'them' if others else 'it'} when the file is loaded",
+            fix=guided(
+                "replace them with the real values" if others else "replace it with the real value"
+            ),
         )
     if not complete:
         return Unchecked("the template is too large, or its tags do not fit together", at)
