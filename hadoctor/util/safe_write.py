@@ -92,11 +92,11 @@ def _is_output(path: str) -> bool:
 
 
 def _overwrite(path: str, data: bytes) -> None:
-    """Overwrites in place; the disk space is reserved before the first byte changes."""
+    """Overwrites in place. Except on macOS, the disk space is reserved before the first byte changes."""
     with deferred_signals(), open(path, "r+b") as stream:
         size = os.fstat(stream.fileno()).st_size
         try:
-            if data:
+            if data and hasattr(os, "posix_fallocate"):
                 os.posix_fallocate(stream.fileno(), 0, len(data))
         except OSError:
             # The failed reservation may have made the file longer.
@@ -121,6 +121,8 @@ def _copy_attributes(handle: int, target: str, before: os.stat_result) -> None:
     if (status.st_uid, status.st_gid) != (before.st_uid, before.st_gid):
         os.fchown(handle, before.st_uid, before.st_gid)
     os.fchmod(handle, before.st_mode & 0o7777)
+    if not hasattr(os, "listxattr"):  # Python has it only on Linux
+        return
     try:
         names = os.listxattr(target)
     except OSError:  # a file system without attributes

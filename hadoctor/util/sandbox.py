@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.util.processes import end_programs
@@ -22,6 +23,8 @@ from hadoctor.util.processes import end_programs
 SIZE_MAX = 64 * 1024 * 1024
 """Maximum size in bytes of the output, and of each file that is written."""
 MEMORY_MAX = 4 * 1024 * 1024 * 1024
+_OUTPUT_ROOM = 1024 * 1024
+"""The free bytes that a job should have, besides a few times the size of its input."""
 
 
 class SandboxJob(NamedTuple):
@@ -65,8 +68,9 @@ class Sandbox:
         """Runs a job, and returns its result or the reason why there is none. Many threads can call it at
         once."""
         name, folder = os.path.basename(job.program), ""
+        room = _OUTPUT_ROOM + 4 * sum(map(len, job.reads.values()))
         try:
-            folder = tempfile.mkdtemp(prefix="hadoctor-")
+            folder = make_private_folder((None, "/run"), room)
             self._folders.add(folder)
             result = self._run_in(folder, job)
         except subprocess.TimeoutExpired:
@@ -128,6 +132,16 @@ class Sandbox:
             write: _content(paths[write]) for write in job.writes if os.path.exists(paths[write])
         }
         return SandboxResult(code, stdout, stderr, written)
+
+
+def make_private_folder(places: Sequence[str | None], room: int = 1) -> str:
+    """Makes a folder in the first place that has `room` free bytes, as a disk may be full or read-only.
+    None stands for the usual place. If no place will do, the first one is tried anyway."""
+    for place in places:
+        with suppress(OSError):
+            if shutil.disk_usage(place or tempfile.gettempdir()).free >= room:
+                return tempfile.mkdtemp(prefix="hadoctor-", dir=place)
+    return tempfile.mkdtemp(prefix="hadoctor-", dir=places[0])
 
 
 def _content(path: str) -> bytes:
