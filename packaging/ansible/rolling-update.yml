@@ -7,19 +7,23 @@
   gather_facts: false
   become: false
   vars:
-    # In a local action, a plain ansible_host would be this computer.
-    node_host: "{{ hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
-    node_user: "{{ hostvars[inventory_hostname].ansible_user | default('') }}"
-    node_login: "{{ (node_user ~ '@' ~ node_host if node_user else node_host) | quote }}"
-    node_options: "--on {{ node_login }} {{ hadoctor_options | default([]) | map('quote') | join(' ') }}"
+    # All hosts of the group, also with --limit: this computer may not reach them by the nodelist.
+    logins: >-
+      {% for name in query('inventory_hostnames', nodes) -%}
+      {{ hostvars[name].ansible_user ~ '@' if hostvars[name].ansible_user | default('') else '' -}}
+      {{ hostvars[name].ansible_host | default(name) }}{{ '' if loop.last else ',' }}
+      {%- endfor %}
+    node_options: "--on {{ logins | quote }} {{ hadoctor_options | default([]) | map('quote') | join(' ') }}"
   tasks:
     - &wait
       name: Wait until the cluster is healthy and its replicas are current
       local_action: command hadoctor diagnose --wait {{ wait | default(600) }} {{ node_options }}
+      changed_when: false
     - name: Ask whether this node may be stopped
       local_action: command hadoctor plan --stop {{ inventory_hostname }} {{ node_options }} --fail-on unsafe
+      changed_when: false
     - name: Move the services away, and bring them back unless they work
-      local_action: command hadoctor drill {{ node_options }} --keep-standby --yes
+      local_action: command hadoctor drill {{ inventory_hostname }} {{ node_options }} --keep-standby --yes
     - become: true
       block:
         - {name: Leave the cluster, command: systemctl stop pacemaker corosync}
