@@ -1,4 +1,4 @@
-"""`--all` and `--on`: polls all nodes, with progress and the prompt for sudo on the terminal."""
+"""`--all` and `--on`: polls all nodes, with progress and the prompts for logins and sudo on the terminal."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from functools import cache
 
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.logins import LOGINS
 from hadoctor.cli.progress import counting_progress, progress_paused, showing_progress
 from hadoctor.collect.remote.askpass import run_askpass
 from hadoctor.collect.remote.route import is_destination
@@ -17,6 +18,7 @@ from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 _SUDO_PROMPT = "Password for sudo on the nodes: "
+_SUDO_RETRIES = 2
 _sudo_accepted: dict[str, bool] = {}
 """Whether sudo has accepted the password of this run, by host."""
 
@@ -46,22 +48,56 @@ def poll_all_nodes(
     destinations = parse_destinations(on)
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    with showing_progress("waiting for the nodes"), counting_progress() as advance:
-        node_survey = survey(
-            destinations,
-            _ask_sudo_password,
-            advance,
-            meanwhile,
-            poll,
-            earlier,
-            _sudo_accepted,
-            guessed,
-        )
+
+    def poll_once(meanwhile: Callable[[], object] = lambda: None) -> Survey:
+        with showing_progress("waiting for the nodes"), counting_progress() as advance:
+            return survey(
+                destinations,
+                _ask_sudo_password,
+                advance,
+                meanwhile,
+                poll,
+                earlier,
+                _sudo_accepted,
+                guessed,
+            )
+
+    node_survey = poll_once(meanwhile)
+    # A repeated poll verifies a change, whose timer does not wait for a person.
+    if not earlier:
+        node_survey = _with_logins(node_survey, poll_once)
     if not node_survey.node_results:
         if not quiet:
             say_unreachable(node_survey.unreachable)
         raise NoNodeAnswers(node_survey.unreachable)
     return node_survey
+
+
+def _with_logins(node_survey: Survey, poll_again: Callable[[], Survey]) -> Survey:
+    """Lets a person log in, and correct sudo's password. Each login may lead to further nodes."""
+    retries = 0
+    while True:
+        if retries < _SUDO_RETRIES and _correct_sudo_password():
+            retries += 1
+        elif not LOGINS.offer(node_survey):
+            return node_survey
+        node_survey = poll_again()
+
+
+def _correct_sudo_password() -> bool:
+    """Asks again if no node has accepted the typed password. Returns whether there is a new one."""
+    is_rejected = set(_sudo_accepted.values()) == {False}
+    if not (is_rejected and LOGINS.may_ask) or os.environ.get("SUDO_ASKPASS"):
+        return False
+    if _ask_sudo_password() is None:  # The user has given up.
+        return False
+    with progress_paused():
+        say("sudo rejected the password; type it again, or only Enter to give up")
+    _ask_sudo_password.cache_clear()
+    if _ask_sudo_password() is None:
+        return False
+    _sudo_accepted.clear()
+    return True
 
 
 def parse_destinations(on: Sequence[str]) -> list[str]:

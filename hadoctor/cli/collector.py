@@ -57,7 +57,7 @@ class Collector:
         self.for_planned_work, self.with_requests = for_planned_work, with_requests
         config, self.rules = loaded or load_config_and_rules(options)
         self.settings = config.settings()
-        self._request_entries: list[tuple[str, RequestEntries]] = []
+        self._request_entries: dict[str, RequestEntries] = {}
         """The requests in each node's own settings, during a poll for planned work."""
 
     def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
@@ -80,7 +80,7 @@ class Collector:
         from hadoctor.diagnosis.stop.skipped_requests import read_request_entries, skipped_requests
 
         here = read_request_entries(Machine())
-        reasons = skipped_requests(diagnosis.snapshots, self._request_entries, here)
+        reasons = skipped_requests(diagnosis.snapshots, [*self._request_entries.items()], here)
         return diagnosis._replace(skipped_requests=tuple(reasons))
 
     @property
@@ -95,7 +95,7 @@ class Collector:
             diagnosis._replace(
                 report=report,
                 node_options=self._node_options,
-                sudo_user=sudo_user_if_root_lacks_keys(),
+                sudo_user=_user_with_untried_login(),
             )
         )
 
@@ -150,7 +150,7 @@ class Collector:
         if self.for_planned_work and not self.options.no_config:
             from hadoctor.diagnosis.stop.skipped_requests import read_request_entries
 
-            self._request_entries.append((node.name, read_request_entries(world)))
+            self._request_entries[node.name] = read_request_entries(world)
         # The gauges for the loss of a node depend on the replicas that a database needs for its writes.
         if not (self.for_planned_work or "prometheus" in self.options.formats):
             return node
@@ -269,3 +269,13 @@ class Collector:
             fail(str(error), Exit.USAGE)
         diagnosis = self._apply_rules(bundled._replace(archive_logs=inputs.archive_logs))
         return diagnosis._replace(history=diagnosis.report.account.history)
+
+
+def _user_with_untried_login() -> str:
+    """Returns the user behind sudo, if a report may recommend that user's own ssh."""
+    user = sudo_user_if_root_lacks_keys()
+    if not user:
+        return ""
+    from hadoctor.collect.remote.masters import MASTERS
+
+    return "" if MASTERS.has_failure else user

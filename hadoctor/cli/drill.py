@@ -50,8 +50,8 @@ def drill(
         typer.Option(
             "--on",
             metavar="[USER@]NODE,...",
-            help="Run the drill from any computer, over ssh. One node is enough: its nodelist names the"
-            " others.",
+            help="Run the drill from any computer, over ssh. Name the nodes as your ssh knows them:"
+            " --on admin@n1,admin@n2.",
         ),
     ] = None,
     dry_run: Annotated[

@@ -119,6 +119,16 @@ def _wrap(text: str, indent: int, width: int) -> list[str]:
 
 
 class GuidedCommand(TyperCommand):
+    def invoke(self, ctx: Any) -> Any:
+        """Runs the command. One that may use ssh can offer logins, which end with it."""
+        asks_for_ssh = any(map(ctx.params.get, ("on", "all_", "fix", "fix_cluster")))
+        if "on" not in ctx.params or not asks_for_ssh:
+            return super().invoke(ctx)
+        from hadoctor.cli.logins import LOGINS
+
+        with LOGINS.during_command(ctx.params):
+            return super().invoke(ctx)
+
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _write_page(self.name or "", ctx, formatter)
 

@@ -83,7 +83,7 @@ GUIDES = {
         },
         {
             "Diagnose this node, as root. This changes nothing": "hadoctor diagnose",
-            "Diagnose all nodes from another computer": "hadoctor diagnose --on root@node1",
+            "Diagnose all nodes from another computer": "hadoctor diagnose --on admin@n1,admin@n2",
             "Also measure the network paths to the other nodes": "hadoctor diagnose --probe",
             "Diagnose status output or log lines that you paste": "hadoctor diagnose -",
             "Diagnose a support bundle": "hadoctor diagnose report.tar.bz2",
@@ -154,7 +154,7 @@ GUIDES = {
             "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
             "Move everything off node1, after confirmation": "hadoctor drill node1",
             "Empty this node before you patch it": "hadoctor drill --keep-standby",
-            "The same from a workstation": "hadoctor drill --keep-standby --on admin@node1",
+            "The same from a workstation": "hadoctor drill n1 --keep-standby --on admin@n1,admin@n2",
         },
     ),
     "generate": Guide(

@@ -126,7 +126,8 @@ On = Annotated[
     typer.Option(
         "--on",
         metavar="[USER@]NODE,...",
-        help="Like --all, from any computer. One node is enough: its nodelist names the others.",
+        help="Like --all, from any computer. Name the nodes as your ssh knows them:"
+        " --on admin@n1,admin@n2. Any others are sought by the nodelist.",
     ),
 ]
 

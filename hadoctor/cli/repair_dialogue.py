@@ -7,10 +7,12 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
 from hadoctor.cli.dialogue import Dialogue
+from hadoctor.cli.logins import LOGINS
 from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_report
 from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
+from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
@@ -102,7 +104,8 @@ class RepairDialogue(Dialogue):
         return sh("hadoctor diagnose {}", [*same, "--fix", *words])
 
     def undo_command(self, identities: Sequence[str]) -> Command:
-        return sh("hadoctor undo {}", [*self.node_options, *identities])
+        command = sh("hadoctor undo {}", [*self.node_options, *identities])
+        return as_typed(command) if self.human else command
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty() and sys.stdout.isatty()
@@ -116,7 +119,13 @@ class RepairDialogue(Dialogue):
         self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
     ) -> bool:
         self.summarize(diagnosis, codes)
-        return ask_yes_or_no(printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh?"))
+        account = sudo_account()
+        login = f", as root or else as {account.pw_name}" if account else ""
+        question = f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh{login}?"
+        agrees = ask_yes_or_no(printable(question))
+        if agrees and account:
+            LOGINS.accept_own_account()
+        return agrees
 
     def confirm_plan(self, planned: Sequence[Job]) -> bool:
         numbers = sorted(map(self.number, planned))

@@ -19,6 +19,7 @@ from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjec
 from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.facts import Facts
 from hadoctor.phrase import PREDICTION_HEADING
@@ -166,11 +167,11 @@ class _UndoDialogue:
 
     @property
     def list_command(self) -> str:
-        return sh("hadoctor undo {}", [*self._node_options, "--list"])
+        return as_typed(sh("hadoctor undo {}", [*self._node_options, "--list"]))
 
     @property
     def fix_command(self) -> str:
-        return sh("hadoctor diagnose {}", [*self._node_options, "--fix"])
+        return as_typed(sh("hadoctor diagnose {}", [*self._node_options, "--fix"]))
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty()

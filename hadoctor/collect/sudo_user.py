@@ -1,9 +1,41 @@
-"""Finds out whether sudo has separated hadoctor from the user's ssh keys."""
+"""Finds the user behind sudo, from whose ssh keys and settings it has separated hadoctor."""
 
 from __future__ import annotations
 
 import os
+import pwd
 from pathlib import Path
+from typing import Any
+
+from hadoctor.command import Command, sh
+
+
+def sudo_account() -> pwd.struct_passwd | None:
+    """Returns the account of the user who has become root with sudo, if any."""
+    try:
+        account = pwd.getpwnam(os.environ["SUDO_USER"])
+    except KeyError:
+        return None
+    return account if os.geteuid() == 0 and account.pw_uid != 0 else None
+
+
+def as_typed(command: Command) -> Command:
+    """Returns a command with sudo before it, if the user has started hadoctor that way."""
+    return sh("sudo {}", command) if sudo_account() else command
+
+
+def without_sudo() -> dict[str, Any]:
+    """Returns the arguments with which `subprocess` runs a program as the user behind sudo."""
+    account = sudo_account()
+    if account is None:
+        return {}
+    name = account.pw_name
+    return {
+        "user": account.pw_uid,
+        "group": account.pw_gid,
+        "extra_groups": os.getgrouplist(name, account.pw_gid),
+        "env": {**os.environ, "HOME": account.pw_dir, "USER": name, "LOGNAME": name},
+    }
 
 
 def sudo_user_if_root_lacks_keys() -> str:

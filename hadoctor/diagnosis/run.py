@@ -169,11 +169,12 @@ def _without_repeated_failures(findings: Sequence[Reported]) -> tuple[Reported, 
 def source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
     """Returns the command line arguments with which another hadoctor command examines the same cluster."""
     if snapshots.ssh_results:
-        return (
-            ()
-            if snapshots.local_member_name
-            else ("--on", snapshots.ssh_results[0].route.destination)
-        )
+        if snapshots.local_member_name:
+            return ()
+        first, *others = snapshots.ssh_results
+        # The nodelist does not lead to a node that this computer knows by another name.
+        aliased = [node for node in others if node.route.host != node.name and not node.route.jump]
+        return "--on", ",".join(node.route.destination for node in (first, *aliased))
     return snapshots.cib_paths or tuple(
         dict.fromkeys(origin.path for origin in snapshots.bundle_origins if origin.used)
     )

@@ -29,6 +29,11 @@ class ConnectionFailure(Enum):
     INVALID = "invalid"
     """The node's answers violate the protocol or its limits."""
 
+    @property
+    def is_denial(self) -> bool:
+        """Whether sshd answers, but ssh does not get in without asking a person."""
+        return self in (ConnectionFailure.LOGIN, ConnectionFailure.UNKNOWN_HOST_KEY)
+
 
 class Unreachable(NamedTuple):
     """A node of the cluster that hadoctor could not connect to, with the reason."""

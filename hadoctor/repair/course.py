@@ -200,9 +200,7 @@ class RepairCourse:
         if is_alone and snapshots.unreachable and self._is_root:
             silent = [node for node in snapshots.unreachable if node.kind is ConnectionFailure.OFF]
             self._silent_nodes = tuple(node.name for node in silent)
-            self._ssh_denied = any(
-                node.kind is ConnectionFailure.LOGIN for node in snapshots.unreachable
-            )
+            self._ssh_denied = any(node.kind.is_denial for node in snapshots.unreachable)
             self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
             self._repair_own_share()
         else:

@@ -41,6 +41,9 @@ from hadoctor.repair.work.step import ClusterEvent, Repair, Run
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
+_NETWORK_PROGRAMS = frozenset(
+    "ip tc ethtool nmcli sysctl hostname hostnamectl iptables ip6tables nft ufw firewall-cmd".split()
+)
 _LOSSES_WITHOUT_ROLLBACK = (
     LossKind.MOVE,
     LossKind.REPLICA,
@@ -80,6 +83,8 @@ class JobRun:
         self._snapshots_before = planner.diagnosis.snapshots
         self._addresses_to_announce = addresses_to_announce
         self._has_announced = False
+        self._lock_out = ""
+        """Why a new ssh connection has failed after the change."""
         self._baseline: Baseline | None = None
         """The state before the job. A transfer needs none, as it has no effect on the running daemons."""
         if not isinstance(job.work, Transfer):
@@ -191,9 +196,9 @@ class JobRun:
         """Returns why the change must be rolled back, or an empty string."""
         work = self._job.work
         self._tell("verifying")
-        if _may_affect_logins(work):
-            # An open connection survives a change that locks new logins out.
-            self._operations.log_out()
+        self._lock_out = self._force_new_connections()
+        if self._lock_out:
+            return self._lock_out
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
             return why_unverified(work, self._planner.hosts())
@@ -218,6 +223,14 @@ class JobRun:
         losses = self._unaccepted_losses()
         reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
         return "; ".join(describe_losses(reversible))
+
+    def _force_new_connections(self) -> str:
+        """Tests ssh where the job could have locked it out. Returns what has failed, or an empty string."""
+        at_risk = _nodes_at_risk_of_lock_out(self._job)
+        for node in self._snapshots_before.ssh_results:
+            if node.name in at_risk and (why := self._operations.force_new_connection(node.route)):
+                return f"{node.name} no longer answers a new connection: {why}"
+        return ""
 
     def _fresh_report(self) -> Report:
         """Diagnoses again, and returns the report without the findings that the job is not to blame for."""
@@ -286,7 +299,7 @@ class JobRun:
         return "; ".join(gate.undo(self._job.node, returning, commands).objections)
 
     def _is_locked_out(self) -> bool:
-        return self._job.node not in self._latest_facts()
+        return bool(self._lock_out) or self._job.node not in self._latest_facts()
 
     def _cures_error(self) -> bool:
         errors = {item.code for item in self._before.findings if item.severity is Severity.ERROR}
@@ -371,8 +384,14 @@ def _may_disconnect(work: Transfer | Repair | Rollout) -> bool:
     return isinstance(work, Repair) and work.may_disconnect
 
 
-def _may_affect_logins(work: Transfer | Repair | Rollout) -> bool:
-    """Returns whether the work does more than copy the cluster's files and restart its daemons."""
+def _nodes_at_risk_of_lock_out(job: Job) -> set[str]:
+    """Returns the nodes whose network, firewall or names the job changes."""
+    work = job.work
+    if isinstance(work, Transfer):
+        return set()
     if isinstance(work, Rollout):
-        return any(isinstance(action, Execute) for action in flatten(work.actions))
-    return isinstance(work, Repair)
+        commands = (action for action in flatten(work.actions) if isinstance(action, Execute))
+        risky = (command for command in commands if command.do[0] in _NETWORK_PROGRAMS)
+        return {node for command in risky for node in command.nodes}
+    programs = {step.do[0] for step in work.steps if isinstance(step, Run)}
+    return {job.node} if work.may_disconnect or programs & _NETWORK_PROGRAMS else set()

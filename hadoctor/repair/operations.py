@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.remote.connection import Connection
-from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
+from hadoctor.collect.remote.lock_out import force_new_connection
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
 from hadoctor.repair.apply import run, sessions
@@ -53,7 +54,7 @@ class Operations(NamedTuple):
     probe_again: Callable[[Sessions, frozenset[str], Notify], None]
     losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
     relay_key: Callable[[Transfer, Sessions, Sequence[NodeResult]], None]
-    log_out: Callable[[], None]
+    force_new_connection: Callable[[SshRoute], str]
 
 
 def _read_local_runs() -> Sequence[RolloutRun]:
@@ -79,5 +80,5 @@ REAL_OPERATIONS = Operations(
     probe_again=probe_again,
     losses_after_waiting=losses_after_waiting,
     relay_key=relay_for_transfer,
-    log_out=KEPT_AGENTS.log_out,
+    force_new_connection=force_new_connection,
 )

@@ -9,7 +9,7 @@ from .pages import TOUR, tokens
 def _repair(page: str) -> tuple[str, str]:
     """The command and its output."""
     (block,) = (token.content for token in tokens(page) if token.info == "console")
-    command, _, output = block.partition(":~# ")[2].partition("\n")
+    command, _, output = block.partition(" ")[2].partition("\n")
     return command, output
 
 

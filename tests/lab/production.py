@@ -33,10 +33,8 @@ from .plan import FLOATING
 from .polling import until
 from .services import NGINX
 from .state import CIB
+from .terminal import ADMIN, PASSWORD
 
-ADMIN = "admin"
-PASSWORD = "quince-Vb27"
-"""The administrator's password. See `set_sudo`."""
 _PCSD_PASSWORD = "medlar-Qz54"
 _GUEST_AGENT = """\
 [Service]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
@@ -14,7 +15,13 @@ from .node import CHECKOUT, Node
 
 COLUMNS, ROWS = 80, 24
 LIMIT = 600.0
-_PROMPT = re.compile(r"(\[y/N\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
+ADMIN = "admin"
+PASSWORD = "quince-Vb27"
+"""The administrator's password, on the sites that have this account."""
+_PASSWORD_PROMPT = re.compile(r"[Pp]assword( for [\w ]+)?: \Z")
+_HOST_KEY_PROMPT = "(yes/no/[fingerprint])? "
+_LOGIN_OFFER = "[y/N/USER] "
+_PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
 _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
 _BACKSLASH = " \\"
 _TO_TYPE = re.compile(r"\(([^()]+)\):\Z")
@@ -91,9 +98,20 @@ def on_a_terminal(
     *arguments: str,
     policy: Policy = always_yes,
     timeout: float = LIMIT,
+    passwords: Sequence[str] = (),
 ) -> Session:
-    """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for."""
-    program, *words = [*node.enter(), node.python, "-Bm", "hadoctor", *arguments]
+    """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for.
+
+    If the arguments begin with `sudo hadoctor`, the user is ADMIN, who accepts host keys, and types
+    `passwords` and from then on the right one. Root knows no password, and declines to log in."""
+    is_admin = arguments[:1] == ("sudo",)
+    start = (
+        as_admin(shlex.join(arguments))
+        if is_admin
+        else [node.python, "-Bm", "hadoctor", *arguments]
+    )
+    program, *words = [*node.enter(), *start]
+    to_type = iter(passwords)
     environment = ENVIRONMENT | {"TERM": "xterm", "PYTHONPATH": str(CHECKOUT)}
     del environment["HADOCTOR_WIDTH"]
     sent, questions, deadline = "", [], time.monotonic() + timeout
@@ -113,12 +131,25 @@ def on_a_terminal(
             if time.monotonic() > deadline:
                 code = TIMED_OUT
                 break
-            if _PROMPT.search("\n".join(rows_of(sent[-2000:]))):
+            shown = "\n".join(rows_of(sent[-2000:]))
+            if _PASSWORD_PROMPT.search(shown):
+                terminal.sendline(next(to_type, PASSWORD))
+            elif shown.endswith(_HOST_KEY_PROMPT):
+                terminal.sendline("yes")
+            elif shown.endswith(_LOGIN_OFFER) and not is_admin:
+                terminal.sendline("n")
+            elif _PROMPT.search(shown):
                 *above, text = unwrapped(rows_of(sent))
                 questions.append(Question(text.strip(), policy(text), len(above)))
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
     return Session(code, rows, questions)
+
+
+def as_admin(command: str) -> list[str]:
+    """Returns what runs a command as ADMIN, on a terminal of the node's own, which sudo needs."""
+    user = (f"--reuid={ADMIN}", f"--regid={ADMIN}", "--init-groups", "--reset-env")
+    return ["setpriv", *user, "env", "LANG=C.UTF-8", "script", "-qec", command, "/dev/null"]
 
 
 def in_turn(sessions: Mapping[str, Session]) -> Session:

@@ -11,7 +11,7 @@ from .inside import ENVIRONMENT
 from .node import CHECKOUT
 from .test_dormant_differences import resources, with_address
 from .test_playbook import _ansible, install_hadoctor
-from .test_tutorial import tutorial_cluster
+from .tutorial import tutorial_cluster
 
 __all__ = ["_ansible", "lab"]
 pytestmark = pytest.mark.lab

@@ -26,7 +26,7 @@ from .polling import until
 from .state import CIB
 from .terminal import Session, always_yes, no_to, on_a_terminal
 from .test_fix_without_ssh import is_active, remove_two_node
-from .test_tutorial import tutorial_cluster
+from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab

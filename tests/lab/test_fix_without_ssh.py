@@ -16,7 +16,8 @@ from .layout import LIMIT, Layout, built, everywhere
 from .mishaps import NEW_KEY, RELOAD, START, STOP, edit, starts_after
 from .node import Node
 from .terminal import Session, no_to, on_a_terminal
-from .test_tutorial import assert_works, tutorial_cluster
+from .test_tutorial import assert_works
+from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab

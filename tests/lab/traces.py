@@ -28,7 +28,12 @@ def journal(node: Node, tag: str, since: float) -> list[str]:
 
 def logins(cluster: Cluster, since: float) -> list[str]:
     """Returns the line of sshd for each login on any node."""
-    lines = (line for node in cluster.nodes for line in journal(node, "sshd", since))
+    lines = (
+        line
+        for node in cluster.nodes
+        for tag in ("sshd", "sshd-session")
+        for line in journal(node, tag, since)
+    )
     return [line for line in lines if line.startswith("Accepted ")]
 
 

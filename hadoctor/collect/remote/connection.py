@@ -29,8 +29,9 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
 from hadoctor.util.processes import ask_to_end
 
-LOGIN_TIMEOUT = 12.0
-"""Seconds for the whole login; ssh has no limit for a login shell that hangs."""
+LOGIN_TIMEOUT = 60.0
+"""Seconds for the whole login; ssh has no limit for a login shell that hangs. If the name servers are
+dead, sudo alone takes 40 s. A node that is off fails earlier, by CONNECT_TIMEOUT."""
 HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
 MAX_ANSWER_BYTES = 192 * 1024 * 1024

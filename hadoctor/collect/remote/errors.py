@@ -28,6 +28,8 @@ class ConnectionLostError(Exception):
         self.why = why
         self.hint = hint
         self.busy = busy
+        self.route: SshRoute | None = None
+        """The route of the survey's login that has failed in this way."""
 
     def as_unreachable(self, name: str) -> Unreachable:
         """Returns this error as an `Unreachable` for the node `name`."""
@@ -93,7 +95,7 @@ _KNOWN_FAILURES = (
         r"Permission denied \(|Too many authentication",
         ConnectionFailure.LOGIN,
         "ssh login was denied",
-        "'{}' must work without a prompt: use ssh-add or ssh-copy-id, or --on USER@NODE",
+        "in a script, '{}' must work without a prompt: use ssh-copy-id, or --on USER@NODE",
     ),
     (
         "Could not resolve hostname",

@@ -44,19 +44,21 @@ class KeptAgents:
                 connection.is_kept = True
                 self._connections[key] = connection
 
-    def log_out(self) -> None:
-        """Ends all kept agents, so that the next use of each node needs a new login."""
+    def log_out(self, route: SshRoute | None = None) -> None:
+        """Ends the kept agents of one route or of all, so that their next use needs a new login."""
         with self._lock:
-            connections = list(self._connections.values())
-            self._connections.clear()
+            connections = [
+                self._connections.pop(key)
+                for key, kept in list(self._connections.items())
+                if route is None or kept.route.key == route.key
+            ]
         for connection in connections:
             connection.is_kept = False
             connection.close()
 
 
 def _key(route: SshRoute, program: str) -> tuple[str, ...]:
-    """Leaves out what only the login needs: the password, and the place of the host key."""
-    return route.destination, route.address, route.jump, program
+    return *route.key, program
 
 
 KEPT_AGENTS = KeptAgents()

@@ -12,6 +12,7 @@ from queue import SimpleQueue
 from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
+from hadoctor.collect.remote.masters import MASTERS
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 
@@ -66,12 +67,15 @@ class Connections:
                 )
 
     def _log_in(self, routes: Sequence[SshRoute]) -> Connection | ConnectionLostError:
-        first, *others = routes
+        shared = MASTERS.find(routes)
+        if isinstance(shared, ConnectionLostError):
+            return shared
+        first, *others = [shared] if shared else routes
         if self._accepted.get(first.host) is False:
             return ConnectionLostError(
                 ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password"
             )
-        if self._accepted.get(first.host):
+        if self._accepted.get(first.host) or (first.destination and any(self._accepted.values())):
             # This saves the login that only shows that sudo needs the password.
             first = first._replace(password=self._password())
         route, outcome = self._race([first, *others])
@@ -92,8 +96,10 @@ class Connections:
         def attempt(route: SshRoute, delay: float) -> None:
             start_others.wait(delay)
             if not decided.is_set():
-                route, outcome = self._with_known_key(route, decided)
-                results.put((route, outcome))
+                variant, outcome = self._with_known_key(route, decided)
+                if isinstance(outcome, ConnectionLostError):
+                    outcome.route = route
+                results.put((variant, outcome))
                 # A route that connects after another one has won is not needed. The last outcome is the
                 # winner.
                 if (
@@ -123,7 +129,9 @@ class Connections:
                 errors[route] = outcome
             start_others.set()
         # `ConnectionFailure` lists the stages of a login in order, so this is the route that got furthest.
-        return max(errors.items(), key=lambda item: list(ConnectionFailure).index(item[1].kind))
+        # Among equals, it is the most direct one.
+        in_order = sorted(errors.items(), key=lambda item: routes.index(item[1].route))
+        return max(in_order, key=lambda item: list(ConnectionFailure).index(item[1].kind))
 
     def _with_known_key(
         self, route: SshRoute, decided: threading.Event
@@ -200,4 +208,5 @@ def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:
         yield route._replace(proxmox=True)
     if route.address:
         # known_hosts may have the address instead of the name.
-        yield SshRoute(route.destination.removesuffix(route.host) + route.address, jump=route.jump)
+        destination = route.destination.removesuffix(route.host) + route.address
+        yield SshRoute(destination, jump=route.jump, jump_socket=route.jump_socket)

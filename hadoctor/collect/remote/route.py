@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 import sys
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.command import HOST_PATTERN, Command, as_word, sh
@@ -68,6 +69,12 @@ class SshRoute(NamedTuple):
     """The password for sudo."""
     proxmox: bool = False
     """Whether to check the host key against this computer's PROXMOX_KEYS, as Proxmox VE itself does."""
+    socket: str = ""
+    """The socket of the master connection that hadoctor has opened to the node, if any."""
+    account: str = ""
+    """The account to which that master has logged in."""
+    jump_socket: str = ""
+    """The socket of the master connection to the jump host."""
 
     def __repr__(self) -> str:
         # The password must not appear in any output.
@@ -77,19 +84,34 @@ class SshRoute(NamedTuple):
     def host(self) -> str:
         return self.destination.rpartition("@")[2]
 
+    @property
+    def key(self) -> tuple[str, ...]:
+        """Identifies the route without what only the login needs, such as the password."""
+        return self.destination, self.address, self.jump
+
     def command(self) -> list[str]:
         if not self.destination:
             return ["/bin/sh", "-c", self._script(f"{PYTHONS} {shlex.quote(sys.executable)}")]
-        options = list(_OPTIONS)
+        return [*self.ssh(), f"exec /bin/sh -c '{self._script(PYTHONS)}'"]
+
+    def ssh(self, *flags: str, overrides: Sequence[str] = ()) -> list[str]:
+        """Returns the ssh command up to the destination."""
+        # ssh takes the first value of an option.
+        options = [*overrides, *_OPTIONS]
+        if self.socket:
+            options += [f"ControlPath={self.socket}", f"User={self.account}"]
         if self.address:
             options += [f"HostName={self.address.replace('%', '%%')}", f"HostKeyAlias={self.host}"]
         if self.proxmox:
             path = PROXMOX_KEYS.format(self.host.replace("%", "%%"))
             options += [f"UserKnownHostsFile={path}", f"HostKeyAlias={self.host}", *_READ_ONLY_KEYS]
-        if self.jump:
+        if self.jump_socket:
+            # ProxyJump would log in to the jump host anew. Without its master, this command just fails.
+            through_master = f"ssh -F /dev/null -oProxyCommand=false -S {self.jump_socket}"
+            options.append(f"ProxyCommand={through_master} -W '[%h]:%p' jump")
+        elif self.jump:
             options.append(f"ProxyJump={self.jump}")
-        script = f"exec /bin/sh -c '{self._script(PYTHONS)}'"
-        return ["ssh", "-T", *(f"-o{option}" for option in options), "--", self.destination, script]
+        return ["ssh", "-T", *flags, *(f"-o{option}" for option in options), "--", self.destination]
 
     def typed(self, command: Command) -> Command:
         """Returns what a person types on this computer to run one program as root on the node."""
@@ -98,11 +120,12 @@ class SshRoute(NamedTuple):
             options += [f"-oHostName={self.address}", f"-oHostKeyAlias={self.host}"]
         if self.password is not None:
             options.append("-t")
-        user = self.destination.rpartition("@")[0]
+        login = f"{self.account}@{self.host}" if self.account else self.destination
+        user = login.rpartition("@")[0]
         is_root = user == "root" if user else os.geteuid() == 0
         if not is_root:
             command = sh("sudo {}", command)
-        return sh("ssh {} {}", [*options, self.destination], as_word(command))
+        return sh("ssh {} {}", [*options, login], as_word(command))
 
     def _script(self, pythons: str) -> str:
         """Returns the shell script that starts Python as root.
@@ -111,7 +134,9 @@ class SshRoute(NamedTuple):
         # -k: sudo does not remember the password. -ISB: no foreign modules, and no bytecode files.
         sudo = "sudo -n" if self.password is None else f"sudo -k -S -p {PROMPT}"
         return (
-            f'cd /; export LC_ALL=C.UTF-8; [ "$(id -u)" = 0 ] || set -- {sudo}; for p in {pythons}; do '
+            # LANGUAGE outranks LC_ALL, and sudo's answers are only recognised in English.
+            "cd /; unset LANGUAGE; export LC_ALL=C.UTF-8; "
+            f'[ "$(id -u)" = 0 ] || set -- {sudo}; for p in {pythons}; do '
             f'[ -x "$p" ] && exec "$@" "$p" -ISB -c "{_BOOTSTRAP}" {READY} {NO_PYTHON}; done; '
             f"echo {NO_PYTHON} >&2"
         )

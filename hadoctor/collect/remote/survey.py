@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import cache, partial
@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.errors import ConnectionLostError, printable_last_line
+from hadoctor.collect.remote.missed_nodes import describe_missed_node, naming_hint
 from hadoctor.collect.remote.nodelist import MAX_NODES
 from hadoctor.collect.remote.reach import Connections
 from hadoctor.collect.remote.route import SshRoute
@@ -59,6 +60,8 @@ class Survey(NamedTuple):
     unreachable: tuple[Unreachable, ...]
     seconds: float
     """How long the survey took."""
+    denied: Mapping[str, SshRoute] = {}
+    """The route to each unreachable node on which a person could try to log in."""
 
 
 def survey(
@@ -136,6 +139,14 @@ class _Surveyor:
         self._has_started_guesses = False
         self._second_tries: list[tuple[str, Callable[[], NodeResult | None]]] = []
         """For each guessed node that a nodelist names, how to reach it if the guess leads elsewhere."""
+        self._unidentified = {route.host for route in start_routes if route.host}
+        """The hosts that the user has named, until they have shown which node they are."""
+        self._node_names: dict[str, str] = {}
+        """The node behind each of the other named hosts."""
+        self._deferred: dict[str, Callable[[], NodeResult | None]] = {}
+        """How to reach each listed node that may yet turn out to be one of `_unidentified`."""
+        self._searched: list[str] = []
+        """The listed nodes that the user has not named, so that their routes are guesses."""
         self._known = known_routes
         """The routes that worked in an earlier survey, by node name."""
         self._progress = progress
@@ -184,17 +195,66 @@ class _Surveyor:
         def position(result: NodeResult | Unreachable) -> tuple[int, str]:
             return order.get(result.name, len(order)), result.name
 
-        names = {address: entry.name for entry in self._entries for address in entry.addresses}
-        failed = {names.get(name, name): error for name, error in self._failed.items()}
-        seen = {result.name for result in self._node_results}
+        failed = self._failures_by_node()
+        missed = [name for name in self._searched if name in failed]
+        hint = naming_hint(self._start_routes, missed)
+        facts = [result.node.facts for result in self._node_results]
         unreachable = (
-            error.as_unreachable(name) for name, error in failed.items() if name not in seen
+            describe_missed_node(name, error, facts, hint if name in missed else "")
+            for name, error in failed.items()
         )
         return Survey(
             tuple(sorted(self._node_results, key=position)),
             tuple(sorted(unreachable, key=position)),
             time.monotonic() - start,
+            {
+                name: error.route
+                for name, error in sorted(failed.items())
+                if error.kind.is_denial and error.route and not error.route.socket
+            },
         )
+
+    def _failures_by_node(self) -> dict[str, ConnectionLostError]:
+        """Returns why nodes were not reached, under their names in the nodelist where those are known."""
+        names = {address: entry.name for entry in self._entries for address in entry.addresses}
+        names |= self._node_names
+        failed = {names.get(name, name): error for name, error in self._failed.items()}
+        aliases = sorted(self._unknown_aliases())
+        if len(aliases) == len(self._deferred) == 1:
+            (alias,), (name,) = aliases, self._deferred
+            error = failed.pop(alias)
+            why = f"{error.why} (tried as {alias})"
+            failed[name] = ConnectionLostError(error.kind, why, error.hint)
+            failed[name].route = error.route
+        else:
+            why = "it is none of the named hosts that have answered"
+            for name in self._deferred:
+                failed[name] = ConnectionLostError(ConnectionFailure.OTHER, why)
+        seen = {result.name for result in self._node_results}
+        return {name: error for name, error in failed.items() if name not in seen}
+
+    def _unknown_aliases(self) -> set[str]:
+        """Returns the named hosts that could be any node."""
+        return self._unidentified - self._listed_words()
+
+    def _listed_words(self) -> set[str]:
+        return {word for entry in self._entries for word in (entry.name, *entry.addresses)}
+
+    def _identify(self, host: str, name: str) -> None:
+        self._unidentified.discard(host)
+        self._node_names[host] = name
+
+    def _search_unnamed_nodes(self) -> None:
+        """Starts the threads for the listed nodes, once it is clear that the user has not named them all."""
+        for name in self._node_names.values():
+            self._deferred.pop(name, None)
+        aliases = self._unknown_aliases()
+        have_all_failed = aliases <= self._failed.keys()
+        if have_all_failed and len(self._deferred) > len(aliases):
+            for name, work in self._deferred.items():
+                self._searched.append(name)
+                self._start(name, work)
+            self._deferred.clear()
 
     def _wait_for_nodes(self) -> None:
         while self._ended < self._started:
@@ -246,6 +306,7 @@ class _Surveyor:
             self._node_results += filter(None, [result.result()])
         except ConnectionLostError as error:
             self._failed[name] = error
+        self._search_unnamed_nodes()
         self._progress(name, self._started)
 
     def _start_guesses(self, named: Membership) -> None:
@@ -260,7 +321,7 @@ class _Surveyor:
         listed = first.nodelist
         if len(listed) > MAX_NODES:
             self._record_unnamed(f"the nodelist has more than {MAX_NODES} nodes")
-        known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
+        known = self._listed_words()
         start_hosts = {start.host for start in self._start_routes}
         if "" in start_hosts and (self._start_routes[1:] or self._guessed_routes):
             # This machine is among the start routes, and needs no login if another one lists it.
@@ -281,7 +342,8 @@ class _Surveyor:
                 if guesses := aliases & guessed_hosts:
                     self._second_tries.append((min(guesses), work))
                 else:
-                    self._start(entry.name, work)
+                    self._deferred[entry.name] = work
+        self._search_unnamed_nodes()
 
     def _record_unnamed(self, why: str) -> None:
         """Records why some nodes of the cluster cannot be named."""
@@ -330,8 +392,9 @@ class _Surveyor:
             host = reached.host
             own_entry = host.find_entry(entry for entry in reached.nodelist if is_host(entry.name))
             name = self._name(host, own_entry.name if own_entry else route.host or host.hostname)
+            self._calls.put(partial(self._identify, route.host, name or self._hosts[host]))
             self._calls.put(partial(self._start_guesses, reached))
-            self._calls.put(partial(self._add, reached, route))
+            self._calls.put(partial(self._add, reached, connection.route))
             return self._probe(world, name) if name else None
 
     def _probe_listed(
@@ -404,7 +467,8 @@ def _routes_to(entry: NodelistEntry, first: SshRoute) -> list[SshRoute]:
             if ":" in first.host
             else first.destination
         )
-        routes.append(SshRoute(destination, next(iter(entry.addresses), ""), jump))
+        address = next(iter(entry.addresses), "")
+        routes.append(SshRoute(destination, address, jump, jump_socket=first.socket))
     return routes
 
 

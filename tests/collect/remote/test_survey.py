@@ -81,6 +81,26 @@ def test_aliases_and_names_of_the_wrong_host(ssh):
     )
 
 
+def test_management_names(ssh):
+    for number, alias in (1, "web-a"), (2, "web-b"):
+        ssh.node(number, files(2), '[ "$named" ] && exec {}; echo Connection timed out >&2')
+        ssh.script(alias, f"named=yes node=n{number}; . $folder/n{number}.sh")
+    assert outcome(survey(["web-a", "web-b"])) == (["n1", "n2"], {})
+    ssh.script("web-b", "echo Connection refused >&2")
+    assert outcome(survey(["web-a", "web-b"])) == (["n1"], {"n2": ConnectionFailure.REFUSED})
+    assert len(ssh.calls) == 4
+    (missed,) = survey(["admin@web-a"]).unreachable
+    assert missed.hint.endswith("--on admin@web-a,admin@HOST")
+
+
+def test_sudo_speaks_english(ssh, monkeypatch):
+    monkeypatch.setenv("LANGUAGE", "de")
+    ssh.program("id", "#!/bin/sh\necho 1000")
+    ssh.program("sudo", '#!/bin/sh\necho "sudo: ${LANGUAGE:-a password is required}" >&2')
+    ssh.script("n1")
+    assert outcome(survey(["n1"])) == ([], {"n1": ConnectionFailure.SUDO_PASSWORD})
+
+
 def test_guessed_peers_must_belong_to_the_cluster(ssh):
     """Only the nodelist of n2 shows that n3 belongs."""
     ssh.node(1, {})

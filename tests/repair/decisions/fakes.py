@@ -215,7 +215,7 @@ class FakeCluster:
             probe_again=self._probe_again,
             losses_after_waiting=lambda _: self.earlier_losses,
             relay_key=self.relay_key,
-            log_out=self.log_out,
+            force_new_connection=self.force_new_connection,
         )
 
     def open_jobs(self):
@@ -335,9 +335,11 @@ class FakeCluster:
             raise RefusedError("its origin cannot be reached")
 
     logouts = 0
+    lock_out = ""
 
-    def log_out(self):
+    def force_new_connection(self, route):
         self.logouts += 1
+        return self.lock_out
 
     def finish(self, order, usual):
         self.orders.append(order)

@@ -421,7 +421,9 @@ def with_work(job, **fields):
 
 
 @table("job, logouts", {
-    "a repair": (repair(), 1),
+    "a small repair": (repair(), 0),
+    "a firewall": (with_work(repair(), may_disconnect=True), 1),
+    "a harmless command": (with_work(rollout(), actions=(Execute(("n1",), ("mkdir",)),)), 0),
     "a command": (with_work(rollout(), actions=(Execute(("n1",), ("ip",)),)), 1),
     "a restart": (rollout(), 0),
     "a copy": (transfer("a"), 0),
@@ -429,6 +431,15 @@ def with_work(job, **fields):
 def test_what_is_verified_with_new_logins(job, logouts):
     cluster, _ = carry_out(Fault(job))
     assert cluster.logouts == logouts
+
+
+def test_a_lock_out_is_rolled_back_although_the_node_still_answers():
+    job = with_work(repair(), may_disconnect=True)
+    cluster = FakeCluster([Fault(job)])
+    cluster.lock_out = "refused"
+    result = job_run(cluster, job).carry_out(ask=False)
+    assert result.state is Status.UNDONE
+    assert result.why == "n1 no longer answers a new connection: refused"
 
 
 def test_a_key_that_does_not_arrive_changes_nothing():

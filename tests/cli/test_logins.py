@@ -1,0 +1,117 @@
+"""When a login is offered, and what each answer does. tests/lab/test_tutorial.py has the real sshd."""
+
+import io
+import os
+import subprocess
+import sys
+
+import pytest
+
+from hadoctor.cli import logins
+from hadoctor.collect.remote import masters
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.survey import Survey
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import sh
+from hadoctor.facts.unreachable import ConnectionFailure
+
+DENIED = ConnectionLostError(ConnectionFailure.LOGIN, "denied")
+ROUTES = {name: SshRoute(name) for name in ("n1", "n2")}
+SURVEY = Survey((), tuple(map(DENIED.as_unreachable, ROUTES)), 0, ROUTES)
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+@pytest.fixture
+def tried(monkeypatch):
+    """Returns the logins that some answers lead to. The account `bad` is denied."""
+
+    def run(answers, stdin=Terminal, **parameters):
+        attempts = []
+
+        def log_in(route, account):
+            attempts.append(f"{account}@{route.host}")
+            return DENIED if account == "bad" else None
+
+        with monkeypatch.context() as patch:
+            patch.setattr(logins.MASTERS, "log_in", log_in)
+            patch.setattr(logins, "default_account", lambda _: "me")
+            patch.setattr(logins, "print_text", print)
+            patch.setattr(sys, "stdin", stdin(answers))
+            patch.setattr(sys, "stdout", Terminal())
+            with logins.LOGINS.during_command(parameters):
+                assert logins.LOGINS.offer(SURVEY) == bool(attempts)
+        return attempts
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("answers", "attempts"),
+    [
+        ("y\n", ["me@n1", "me@n2"]),
+        ("\n", []),
+        ("", []),
+        ("-oX=y\nops\n", ["ops@n1", "ops@n2"]),
+        ("bad\nn\n", ["bad@n1"]),
+        ("bad\ny\n", ["bad@n1", "me@n2", "me@n1"]),
+    ],
+)
+def test_one_answer_holds_until_a_login_fails(tried, answers, attempts):
+    assert tried(answers, format_="human", wait=None, yes=False) == attempts
+
+
+@pytest.mark.parametrize(
+    "how",
+    [
+        {"yes": True},
+        {"approve": "plan"},
+        {"wait": 0},
+        {"watch": True},
+        {"format_": "json"},
+        {"stdin": io.StringIO},
+    ],
+)
+def test_a_script_is_offered_nothing(tried, how):
+    assert tried("y\n", **how) == []
+
+
+@pytest.mark.parametrize(
+    ("said", "is_open"),
+    [
+        ("Welcome\nme@n1: Permission denied (password).\n", True),
+        ("ssh: connect to host n1 port 22: Connection refused\n", False),
+        (
+            "me@jump: Permission denied (password).\nConnection closed by UNKNOWN port 65535\n",
+            False,
+        ),
+    ],
+)
+def test_only_the_denial_of_the_node_shows_that_its_port_is_open(monkeypatch, said, is_open):
+    def ssh(command, **_):
+        assert next(word for word in command if "ControlPath" in word) == "-oControlPath=none"
+        return subprocess.CompletedProcess(command, 255, "", said)
+
+    monkeypatch.setattr(subprocess, "run", ssh)
+    assert (masters.try_new_connection(SshRoute("n1", socket="/s")) is None) == is_open
+
+
+def test_a_master_that_has_ended_is_a_lost_connection(monkeypatch, tmp_path):
+    opened = masters.Masters()
+    monkeypatch.setattr(opened, "_socket_folder", lambda: tmp_path)
+    monkeypatch.setattr(opened, "_start", lambda route: os.mkfifo(route.socket) is None)
+    assert opened.log_in(ROUTES["n1"], "me") is None
+    assert opened.find([ROUTES["n2"]]) is None
+    os.unlink(opened.find([ROUTES["n1"]]).socket)
+    assert opened.find([ROUTES["n1"]]).kind is ConnectionFailure.LOST
+
+
+@pytest.mark.parametrize(("user", "prefix"), [("nobody", "sudo "), ("root", ""), ("", "")])
+def test_a_printed_command_has_the_users_sudo(monkeypatch, user, prefix):
+    monkeypatch.setenv("SUDO_USER", user)
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    assert as_typed(sh("hadoctor undo")) == f"{prefix}hadoctor undo"
