@@ -91,7 +91,7 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         gaps = (gap._replace(seen_from=gap.seen_from.partition(",")[0]) for gap in outcome.gaps)
         yield from _outage_lines([(gap, gap.back) for gap in gaps if gap.back])
         yield from _stay_lines(outcome.elsewhere)
-    for problem in outcome.problems:
+    for problem in outcome.causes:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
     for failure in outcome.cleared:
         yield [HANG, ("plain", f"  then cleared: {_format_failure(failure)}")]

@@ -24,9 +24,12 @@ from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.phrase import quoted
 from hadoctor.repair.apply.sessions import NodeSession
 from hadoctor.repair.drill.drill_aftermath import (
+    AT_THE_END,
+    consequences_of_failures,
     new_faults,
     open_doubts,
     phase_problems,
+    silence_problem,
     standby_problems,
     takeover_faults,
     untried_services,
@@ -308,6 +311,9 @@ class _Drill:
         return self.outcome._replace(
             cleared=tuple(failure for failure in self._tried if failure not in failures),
             not_cleared=failures,
+            consequences=frozenset(
+                consequences_of_failures(plan, self.outcome, self._why_not_kept)
+            ),
             still_down=tuple(down),
             bring_back=tuple(dict.fromkeys(commands)),
         )
@@ -619,10 +625,10 @@ class _Drill:
         if self.outcome.away:
             yield from standby_problems(self.plan, self.outcome.away, self.outcome.gaps)
         if self.outcome.back:
-            yield from phase_problems(self.plan, "at the end", self.outcome.back)
+            yield from phase_problems(self.plan, AT_THE_END, self.outcome.back)
         for gap in self.outcome.gaps:
             if gap.back is not None and not gap.back.ended:
-                yield f"{gap.target} ('{gap.resource}') does not answer at the end"
+                yield silence_problem(gap)
         cib = live_cib(self.world)
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"

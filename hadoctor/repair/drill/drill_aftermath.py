@@ -15,12 +15,14 @@ from hadoctor.engine import Unmet
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.requests import Requests, regressions
-from hadoctor.repair.drill.drill_outcome import DrillPhase
+from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.repair.drill.drill_permission import DrillPlan, Examination
 from hadoctor.repair.verify.client_requests import drill_faults
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import Handover, handover_between
-from hadoctor.scheduler.stopped import failure_reason
+from hadoctor.scheduler.stopped import DownResource, failure_reason
+
+_DURING, AT_THE_END = "during the test", "at the end"
 
 
 def takeover_faults(
@@ -85,7 +87,7 @@ def phase_problems(
     predicted = plan.handover if is_standby else Handover({}, {})
     for missing in phase.down:
         if missing.resource not in {expected.resource for expected in predicted.down}:
-            yield f"'{missing.resource}' is down {when}: {missing.why}"
+            yield _down_problem(missing, when)
     for failure in phase.failures:
         where = f"'{failure.resource}' on '{failure.node}'"
         yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
@@ -104,11 +106,41 @@ def phase_problems(
 def standby_problems(
     plan: DrillPlan, phase: DrillPhase, gaps: Iterable[DrillOutage]
 ) -> Iterator[str]:
-    yield from phase_problems(plan, "during the test", phase, is_standby=True)
+    yield from phase_problems(plan, _DURING, phase, is_standby=True)
     for gap in gaps:
         is_silent = gap.port and gap.away and not gap.away.ended
         if is_silent and not phase.down and (gap.back is None or gap.back.ended):
             yield f"{gap.target} ('{gap.resource}') did not answer during the test"
+
+
+def silence_problem(gap: DrillOutage) -> str:
+    return f"{gap.target} ('{gap.resource}') does not answer {AT_THE_END}"
+
+
+def consequences_of_failures(
+    plan: DrillPlan, outcome: DrillOutcome, faults: Iterable[Objection]
+) -> Iterator[str]:
+    """Yields the problems about resources that are down after a failed action."""
+    phases = {_DURING: outcome.away, AT_THE_END: outcome.back}
+    if not any(phase and phase.failures for phase in phases.values()):
+        return
+    down: set[str] = set()
+    for when, phase in phases.items():
+        if phase is None:
+            continue
+        for missing in phase.down:
+            yield _down_problem(missing, when)
+            named = plan.pacemaker.resources_named(missing.resource)
+            down.update(member.id for resource in named for member in resource.walk())
+        for request in drill_faults(plan.examination.requests, phase.requests):
+            if request.resource in down:
+                yield f"{when}, {request.text}"
+    yield from (silence_problem(gap) for gap in outcome.gaps if gap.resource in down)
+    yield from (fault.text for fault in faults if fault.subject in down)
+
+
+def _down_problem(missing: DownResource, when: str) -> str:
+    return f"'{missing.resource}' is down {when}: {missing.why}"
 
 
 def _serving(node: ExaminedNode) -> ExaminedNode:

@@ -66,10 +66,16 @@ class DrillOutcome(NamedTuple):
     """The commands that bring it back, in their order."""
     on_options: tuple[str, ...] = ()
     """--on with its value, for the commands that the report suggests."""
+    consequences: frozenset[str] = frozenset()
+    """Those of the problems that only repeat what a failed action has taken down."""
 
     @property
     def brought_back(self) -> tuple[Move, ...]:
         return tuple(self.home.move_times) if self.home else ()
+
+    @property
+    def causes(self) -> list[str]:
+        return [problem for problem in self.problems if problem not in self.consequences]
 
     @property
     def way_back(self) -> str:

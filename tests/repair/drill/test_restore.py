@@ -152,3 +152,10 @@ def test_the_wait_for_a_silent_port(down, waits, clock):
     meter, start = OutageMeter((), contextlib.ExitStack()), clock.monotonic()
     meter._pollers[ProbedAddress("app", None, 80)] = SimpleNamespace(reply_times=[start - 1])
     assert (meter.wait_for_ports(down) - start > LISTEN_DELAY) is waits
+
+
+def test_a_failed_start_is_shown_as_one_problem(trial):
+    outcome = trial.run()
+    (cause,) = outcome.causes
+    assert cause.startswith("the start of 'app'")
+    assert len(outcome.problems) > 1
