@@ -47,6 +47,7 @@ from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
 from hadoctor.repair.plan.cib_aside import sets_cib_aside
+from hadoctor.repair.plan.planners.firewall import BLOCKED_LINK_CODES
 from hadoctor.repair.work.actions import (
     COROSYNC,
     PACEMAKER,
@@ -73,7 +74,6 @@ from hadoctor.thing import ThingKind, port
 
 SCHEDULER_TIMEOUT = 60.0
 NOTHING_MOVES = "no resource moves or stops"
-_BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")  # a firewall blocks corosync's links
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
 _HARM_TO_CLIENTS = (StopRisk.OUTAGE, StopRisk.TAKEOVER)
@@ -95,7 +95,7 @@ def narrow_rollout(rollout: Rollout, reached: Collection[str]) -> Rollout:
 
 
 def opens_firewall_links(cures: Iterable[CuredSymptom]) -> bool:
-    return any(symptom.code in _BLOCKED_LINK_CODES for symptom in cures)
+    return any(symptom.code in BLOCKED_LINK_CODES for symptom in cures)
 
 
 class Gate:
@@ -427,7 +427,7 @@ def _blocked_links(cures: Iterable[CuredSymptom]) -> set[int]:
     """Returns the links that a firewall has blocked. As in a finding, naming none means all."""
     links: set[int] = set()
     for symptom in cures:
-        if symptom.code not in _BLOCKED_LINK_CODES:
+        if symptom.code not in BLOCKED_LINK_CODES:
             continue
         named = {int(thing.name) for thing in symptom.about if thing.kind is ThingKind.LINK}
         if not named:

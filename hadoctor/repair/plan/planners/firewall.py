@@ -59,7 +59,7 @@ from hadoctor.repair.work.step import (
 )
 
 _CERTAINLY_BLOCKED = (Passage.BLOCKED, Passage.ONLY_AS_REPLY)
-_LINK_CODES = ("FW001", "FW003", "FW004")
+BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")
 _OUTLASTS_REBOOT = (
     "the entry does not just open corosync's ports, and then outlasts every reboot, even if it was only"
     " meant for a test"
@@ -75,7 +75,7 @@ class FinalRule(NamedTuple):
     why: str
 
 
-@repairs(*_LINK_CODES, "FW007")
+@repairs(*BLOCKED_LINK_CODES, "FW007")
 def restore_firewalld_service(context: Context, network: FirewallContext) -> Repairs:
     """Adds the service that pcs's guides set up, if a zone blocks pcsd as well as corosync. That opens more
     than the rules below, so a person must agree."""
@@ -137,7 +137,7 @@ def _service_steps(world: World, zone: str) -> Iterator[Run]:
             yield Run(add, JOINS, remove, query, written)
 
 
-@repairs(*_LINK_CODES)
+@repairs(*BLOCKED_LINK_CODES)
 def open_for_peers(
     context: Context,
     corosync: Corosync,
@@ -232,7 +232,9 @@ def _unblock(
 ) -> Repairs:
     """Yields a repair that lets the blocked packets pass, and procedures where no added rule helps."""
     code = context.findings[0].code
-    finder = _RuleFinder(rules, context.world, f"{TAG}:{'FW001' if code in _LINK_CODES else code}")
+    finder = _RuleFinder(
+        rules, context.world, f"{TAG}:{'FW001' if code in BLOCKED_LINK_CODES else code}"
+    )
     passable: list[Packet] = []
     cured: list[FirewallObstacle] = []
     final: dict[tuple[str, int, str], tuple[FinalRule, list[Packet]]] = {}
@@ -247,7 +249,7 @@ def _unblock(
             passable += blocker.packets
             cured.append(blocker)
     openings = finder.openings(passable)
-    events = JOINS if code in _LINK_CODES else _helper_events(cured)
+    events = JOINS if code in BLOCKED_LINK_CODES else _helper_events(cured)
     steps = [
         *_opening_steps(openings, events),
         *boot_file_steps(openings, context.world, firewall, units),
