@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.collect.probe import pacemaker
-from hadoctor.collect.probe.corosync import quorum_state
+from hadoctor.collect.probe.corosync import quorum_state, running_map
 from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.pacemaker import IDLE, dc_state, reasons_not_ready
 from hadoctor.collect.probe.world import World
@@ -16,7 +16,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.node.votequorum import QuorumState, Voter
 from hadoctor.repair.work.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Disruption, Repair
@@ -168,7 +168,7 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     titles = (" ".join(process.arguments).split() for process in processes if process.name == SBD)
     node = NodeStatus(
         running,
-        quorum_state(world) if COROSYNC in running else _NOT_RUNNING,
+        _membership(world) if COROSYNC in running else _NOT_RUNNING,
         pacemaker_status(world) if PACEMAKER in running else _NOT_RUNNING,
         tuple(word for words in titles if "watcher:" in words for word in words if word[0] == "/"),
     )
@@ -177,6 +177,18 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     if isinstance(dlm, Unknown):
         return f"{name} cannot be reached: {dlm.why}"
     return node._replace(running=running | {process.name for process in dlm})
+
+
+def _membership(world: World) -> QuorumState | Unknown:
+    """Without a quorum provider, corosync-quorumtool fails. corosync still knows its members."""
+    state = quorum_state(world)
+    if not isinstance(state, Unknown):
+        return state
+    running = running_map(world)
+    if isinstance(running, Unknown) or not running.member_ids or "quorum.provider" in running.keys:
+        return state
+    voters = tuple(Voter(nodeid, 0) for nodeid in sorted(running.member_ids))
+    return QuorumState(quorate=False, provider="", nodeid=running.local_nodeid, voters=voters)
 
 
 def fences_with_quorum(cluster: ClusterState) -> bool:
