@@ -90,8 +90,13 @@ def _cluster_names(hosts: Sequence[LiveHost], cibs: Sequence[Pacemaker]) -> Iter
     for host in hosts:
         if host.conf and not has_sample_file(host.facts):
             yield (readable(host.conf) or host.conf).text("totem.cluster_name")
+    # The package's sample leaves its name in the CIB of a node that has never met another.
+    was_cluster = any(cib.members[1:] for cib in cibs)
     names = (setting.value for cib in cibs if (setting := cib.property("cluster-name")))
-    yield from sorted((name for name in names if name and is_plain(name)), key=_SAMPLE_NAME.__eq__)
+    usable = [name for name in names if name and is_plain(name)]
+    yield from (name for name in usable if name != _SAMPLE_NAME)
+    if was_cluster:
+        yield from usable
 
 
 def _bound_networks(shared: Sequence[Network], hosts: Sequence[LiveHost]) -> Iterator[Network]:
