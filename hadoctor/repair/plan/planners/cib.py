@@ -18,6 +18,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.down_services import down_among
 from hadoctor.repair.observe.status import why_busy
@@ -137,6 +138,10 @@ def plan_fix(
         yield _manual_procedure(
             context, reported, cluster, unpredicted_restart, condition=_IF_RESTART_IS_ACCEPTED
         )
+        if context.lowest is Certainty.PROPOSED:
+            # The resource has failed already, so a person may well want that restart.
+            repair = _repair(context, reported, steps, prediction, min_disruption, risk)
+            yield repair._replace(is_proposed=True, later_effect=unpredicted_restart)
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
         yield _despite_error(repair, find_error(context, reported, prediction.touched))
