@@ -21,7 +21,7 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
-from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.consent import Consent, intent_clause
 from hadoctor.repair.permit.needs import Need
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.verify.job_result import JobResult
@@ -138,16 +138,8 @@ class RepairDialogue(Dialogue):
             )
         return ask_yes_or_no(printable(f"{join_warning(planned)} {question}".lstrip()))
 
-    def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
-        effects = [f"interrupts {listed(services)}"] if services else []
-        if job.prediction.unknown_effects:
-            effects.append("may stop or move any service, as its effect was not predicted")
-        effect = f"Change {self.number(job)} {', and '.join(effects)}."
-        return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
-
-    def confirm_intent(self, job: Job) -> bool:
-        effect = short_plan.describe_intent(job)
-        return ask_yes_or_no(printable(f"Change {self.number(job)} {effect}. Go on?"))
+    def confirm_stakes(self, job: Job) -> bool:
+        return ask_yes_or_no(printable(short_plan.question_about(job, self.number(job))))
 
     def tell_step(self, text: str) -> None:
         """A script's log has no progress line, so it gets each step."""
@@ -170,7 +162,9 @@ class RepairDialogue(Dialogue):
             case events.CautionsFound(cautions):
                 self.show(jobs.caution_lines(cautions))
             case events.JobRefused(job, why):
-                self.say(f"- {self._job_name(job)}: {why}")
+                # The plan above has said what is at stake.
+                news = why.removesuffix(intent_clause(job)) if self.human else why
+                self.say(f"- {self._job_name(job)}: {news}")
             case events.JobBlocked(job, prerequisite):
                 first = self._job_name(prerequisite)
                 self.say(f"- {self._job_name(job)}: not applied: this must come first: {first}")
@@ -249,6 +243,9 @@ class RepairDialogue(Dialogue):
             self.summarize(made.diagnosis, codes)
             choices = jobs.choice_lines if self.is_verbose else short_plan.choice_lines
             self.show(choices(made.plan))
+        cleared = [cure for job in made.new_jobs if job.clears_failures for cure in job.cures]
+        if not self.is_verbose:
+            self.show(short_plan.advice_before_cleanup(made.diagnosis, cleared))
         self._show_jobs(made.new_jobs)
 
     def _show_jobs(self, planned: Sequence[Job]) -> None:

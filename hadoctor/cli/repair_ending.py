@@ -28,8 +28,11 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     final_report,
+    has_worked,
+    is_only_advice,
     lacks_next_step,
     needs_all_steps,
+    needs_cure_first,
     next_with_saved_plan,
     next_without_sudo,
     planned_copies,
@@ -101,8 +104,14 @@ def print_ending(
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
         dialogue.show(iter([next_line(step)]))
+    elif outcome.is_worse:
+        pass  # The verdict has the next step.
+    elif needs_cure_first(outcome, remainder):
+        dialogue.say("next, by hand: do what 'fix' says above; a cleanup alone does not help")
     elif remainder.referral:
         _print_step_beyond_this_node(remainder.referral, outcome, diagnosis, dialogue)
+        if any(work.procedure.unmet for work in remainder.to_follow):
+            dialogue.say("once each node has had its run, follow the steps above")
     elif extent is FinalReport.FULL or lacks_next_step(outcome, diagnosis, remainder):
         _print_next_command(outcome, planner, dialogue)
     for node_plan in plan.by_node.values():
@@ -143,8 +152,12 @@ def _why_not_clean(
     lowest = failing_severity(dialogue.report_options)
     if exit_code != Exit.FINDINGS or lowest is None:
         return "not everything could be examined"
-    findings = diagnosis.report.with_changes().findings
-    codes = list(dict.fromkeys(item.code for item in findings if item.severity >= lowest))
+    left = [item for item in diagnosis.report.with_changes().findings if item.severity >= lowest]
+    if has_worked(outcome, diagnosis):
+        if all(map(is_only_advice, left)):
+            return "the repair has worked, and only advice is left"
+        return "the repair has worked, but another error is left"
+    codes = list(dict.fromkeys(item.code for item in left))
     return f"{listed(codes)} {'is' if len(codes) == 1 else 'are'} still found"
 
 
@@ -168,6 +181,8 @@ def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
             dialogue.say(f"done: {title}")
     for change in outcome.no_longer_needed:
         dialogue.say(f"no longer needed: {name(change.title, change.node)}")
+    if outcome.refusals and not outcome.results:
+        return  # The lines right above say why nothing was applied.
     for change, why in outcome.not_tried:
         dialogue.say(f"not tried: {name(change.title, change.node)}: {why}")
 

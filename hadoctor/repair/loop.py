@@ -190,8 +190,9 @@ class RepairLoop:
         self._plan(access)
 
     def _ask_about_plan(self, sessions: Sessions, access: NodeAccess) -> None:
-        """Asks until an answer covers each open job, or the person says no to the plan."""
-        while undecided := self._undecided_jobs(sessions):
+        """Asks until an answer covers the next job, or the person says no to the plan. The jobs that were
+        accepted earlier may make the later ones needless."""
+        while (undecided := self._undecided_jobs(sessions)) and self._open_jobs()[0] in undecided:
             self._consent.ask(undecided)
             if self._consent.is_declined:
                 return

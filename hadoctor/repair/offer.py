@@ -45,11 +45,14 @@ def plan_this_node(
     *,
     selected: bool = False,
     lowest: Certainty = Certainty.PROVEN,
+    has_ssh: bool = True,
 ) -> Plan:
     """Plans for the findings that are shown, without the repairs that have failed before. `selected` means
     that the user has asked for these rules."""
     (node,) = diagnosis.snapshots.members
-    planned = plan_node(diagnosis.report, node.facts, world, node.targets, is_shown, lowest)
+    planned = plan_node(
+        diagnosis.report, node.facts, world, node.targets, is_shown, lowest, has_ssh=has_ssh
+    )
     return sort_by_urgency(
         defer_failed_here(planned, Journal()), diagnosis.report, selected=selected
     )
@@ -80,9 +83,7 @@ def remedies_left(jobs: Iterable[Job], plan: RepairPlan, report: Report) -> tupl
             tuple(item for item in report.findings if item.code in codes)
         )
         remedies.append(
-            KnownRemedy(
-                job.title, frozenset(cure.key for cure in cures), True, is_cleanup(job.work)
-            )
+            KnownRemedy(job.title, frozenset(cure.key for cure in cures), True, job.clears_failures)
         )
     return *remedies, *(item for node in plan.by_hand.values() for item in known_remedies(node))
 

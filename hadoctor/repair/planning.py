@@ -217,7 +217,7 @@ class RepairPlanner:
                         return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
                     return gate_of_node().predict_printed(rollout)
 
-                planned = repair_plan((), (), plans, facts, gate, predict)
+                planned = repair_plan((), (), plans, facts, gate, predict, can_ask=with_proposals)
                 return permission.jobs(planned)._replace(nodes_with_share=absent)
             files = tuple(
                 permission.copies(proposal, self.hosts())
@@ -246,7 +246,9 @@ class RepairPlanner:
             procedures = cluster_procedures(
                 copies, self.hosts(), findings, selected, permission.lowest
             )
-            planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
+            planned = repair_plan(
+                files, procedures, plans, facts, gate, cache(gate.rollout), can_ask=with_proposals
+            )
         return permission.jobs(planned)
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
@@ -258,6 +260,7 @@ class RepairPlanner:
             self._is_shown,
             selected=self._request.has_selection,
             lowest=self._lowest,
+            has_ssh=self.scope is not Scope.OWN_SHARE,
         )
 
     def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:

@@ -12,7 +12,8 @@ from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
-from hadoctor.finding import Reported
+from hadoctor.engine.registry import rule_of
+from hadoctor.finding import FindingKind, Reported, Severity
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.choose.transfer import Transfer
@@ -25,7 +26,9 @@ from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.refusal import WITH_SSH
 
+_AGAIN = ("Then repair again here:", f"  {FIX_COMMAND}")
 _DISAGREEMENT_CODES = ("RUN350",)
 """These rules find that two nodes have different settings. Only a node without quorum adopts those of the
 other, so its own run is the only one that can help."""
@@ -89,6 +92,8 @@ def final_report(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, *, has_choices: bool
 ) -> FinalReport:
     """`has_choices` says whether the user is asked to choose between the versions of a file."""
+    if needs_cure_first(outcome, remainder):
+        return FinalReport.ADVICE
     # The full report would end with a verdict of its own, which knows nothing of the state before.
     if outcome.is_worse or remaining_outages(outcome, diagnosis):
         return FinalReport.SHORT
@@ -105,6 +110,27 @@ def final_report(
     if not (plan.jobs or remainder.to_follow or has_choices):
         return FinalReport.FULL
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
+
+
+def needs_cure_first(outcome: RepairOutcome, remainder: Remainder) -> bool:
+    """Returns whether a cleanup has failed, or cannot help until a person has removed the cause."""
+    if any(result.job.clears_failures and not result.succeeded for result in outcome.results):
+        return True
+    return any(work.procedure.is_cleanup for work in remainder.to_follow)
+
+
+def has_worked(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
+    """Returns whether the cluster was seen to work after the changes of a run, and none is refused."""
+    if any(work.procedure.unmet for work in _manual_work(outcome.last_plan.by_hand)):
+        return False
+    operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
+    return bool(outcome.results) and not outcome.failed and operation is Operation.WORKS
+
+
+def is_only_advice(reported: Reported) -> bool:
+    rule = rule_of(reported.code)
+    kind = rule and rule.kind_of(reported.finding)
+    return reported.severity < Severity.ERROR or kind is FindingKind.ADVICE
 
 
 def remaining_outages(outcome: RepairOutcome, diagnosis: Diagnosis) -> list[Outage]:
@@ -140,10 +166,19 @@ def remainder_of(
         manual = _manual_work(plan.by_node if scope.is_local else plan.by_hand)
         steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
         remainder = remainder._replace(to_follow=steps, to_mention=())
+    if outcome.ssh_denied:
+        remainder = remainder._replace(to_follow=tuple(map(_without_ssh, remainder.to_follow)))
     if lost:
         # Advice for later would only distract from the way out.
         return remainder._replace(to_confirm=lost, later_defects=(), later_codes=())
     return remainder
+
+
+def _without_ssh(work: ManualWork) -> ManualWork:
+    lines = work.procedure.lines
+    if lines[: len(WITH_SSH)] != WITH_SSH:
+        return work
+    return work._replace(procedure=work.procedure._replace(lines=lines[len(WITH_SSH) :]))
 
 
 def needs_all_steps(
@@ -260,6 +295,12 @@ def _steps_to_follow(
     # A refusal always comes with its way forward.
     if refused := [work for work in urgent if work.procedure.unmet]:
         return (refused[0],)
+    # So does a question that the person could not answer with yes.
+    for job in plan.jobs:
+        if job.prediction.doubts and job.key in outcome.refusals:
+            doubt = job.prediction.doubts[0]
+            procedure = Procedure(job.title, job.cures, doubt.why, (*doubt.way_forward, *_AGAIN))
+            return (ManualWork(procedure, job.changed_nodes[0]),)
     # Open jobs come first, and so does the other node's half of a repair that this node has begun.
     if not urgent or plan.jobs or (plan.nodes_with_share and outcome.results):
         return ()

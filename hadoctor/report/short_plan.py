@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
 from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.gate.gate import NOTHING_MOVES
@@ -13,13 +14,15 @@ from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, Job, RepairPlan
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.plan.cib_aside import sets_cib_aside
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.cib_patch import wait_step
-from hadoctor.repair.work.step import NO_OP, Repair, Run, WriteFile
+from hadoctor.repair.work.step import NO_OP, CuredSymptom, Repair, Run, WriteFile
 from hadoctor.report import jobs, repairs
 from hadoctor.report.distribution import transfer_changes
+from hadoctor.report.entry import labelled, labelled_alternatives
 from hadoctor.report.joins import join_warning
 from hadoctor.report.rollout import rollout_steps
 from hadoctor.report.text import HANG, Lines, indented_line, printable
@@ -39,7 +42,7 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
     title, work = jobs.job_title(job) if needs_node else job.title, job.work
     yield [("code", f"{number}. "), HANG, ("code", printable(title))]
     if isinstance(work, Repair):
-        yield from _repair_lines(work, has_own_question=bool(job.intent))
+        yield from _repair_lines(work, job)
     elif isinstance(work, Rollout):
         yield from _rollout_lines(work, title)
     else:
@@ -55,12 +58,20 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
         yield indented_line("note", f"{PREDICTION_HEADING} {job.preview[0]}")
     elif job.preview == (NOT_PREDICTED_YET,):
         yield indented_line("note", "its effect is predicted after the changes above")
-    elif job.preview:
+    elif effects := [line for line in job.preview if not _is_in_question(line, job)]:
+        # The prediction for a rollout also tells what corosync does.
+        heading = "hadoctor predicts:" if isinstance(work, Rollout) else PREDICTION_HEADING
         condition = "for this change alone, " if any(other.preview for other in earlier) else ""
-        yield indented_line("note", condition + PREDICTION_HEADING)
-        yield from (indented_line("plain", line, 5) for line in job.preview)
+        yield indented_line("note", condition + heading)
+        yield from (indented_line("plain", line, 5) for line in effects)
     for why in job.prediction.unknown_effects:
         yield indented_line("warning", f"not predicted, so services may stop or move: {why}")
+
+
+def _is_in_question(text: str, job: Job) -> bool:
+    """Returns whether the question about a job says this, so that its plan need not."""
+    unread = [item.text for item in job.prediction.unchecked if item.is_unread_node]
+    return text in job.prediction.risk or (text in unread and bool(join_warning([job])))
 
 
 def describe_job(
@@ -90,13 +101,40 @@ def question_lines(job: Job) -> Lines:
         yield indented_line("warning", warning)
 
 
+def question_about(job: Job, number: int) -> str:
+    """Returns the one question for a grave change: all that is at stake, and then the decision."""
+    stakes = [describe_intent(job)] if job.intent else []
+    if services := sorted(interrupted_by(job)):
+        stakes.append(f"causes an outage of {listed(services, len(services))}")
+    if job.prediction.unknown_effects:
+        stakes.append("may cause an outage of any service, as its effect was not predicted")
+    decisions = [doubt.question for doubt in job.prediction.doubts]
+    if sets_cib_aside(job.work):
+        decisions.append(
+            f"The CIB is the cluster's configuration. Drop the copy on {job.node}, and use that of"
+            " the other nodes?"
+        )
+    sentences = (f"Change {number} {'. It '.join(stakes)}.", join_warning([job]))
+    return " ".join((*filter(None, sentences), *(decisions or ["Go on?"])))
+
+
+def advice_before_cleanup(diagnosis: Diagnosis, cleared: Sequence[CuredSymptom]) -> Lines:
+    """Yields what a person must do first, as a cleanup only lets the cluster try again."""
+    keys = {symptom.key for symptom in cleared}
+    findings = (
+        item for item in diagnosis.report.findings if (item.code, item.finding.about) in keys
+    )
+    for fix in dict.fromkeys(filter(None, (item.finding.fix for item in findings))):
+        yield from (labelled(word, text) for word, text in labelled_alternatives(fix))
+
+
 def describe_intent(job: Job) -> str:
     is_risk = bool(job.prediction.risk)
     effect = "needs your judgement" if is_risk else "ends something that may be intentional"
     return f"{effect}: {job.intent}"
 
 
-def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:
+def _repair_lines(repair: Repair, job: Job) -> Lines:
     for step in repair.steps:
         if isinstance(step, WriteFile):
             verb = "create" if step.before is None else "delete" if step.after is None else "change"
@@ -105,9 +143,10 @@ def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:
         elif not (isinstance(step, Run) and step.do in (NO_OP, wait_step().do)):
             yield from repairs.colored_step(step)
     # A question of its own, or a prediction, says more than these general notes.
-    is_superseded = {INTENTIONAL: has_own_question, JOIN_RISK: bool(repair.preview)}
-    if repair.risk and not is_superseded.get(repair.risk):
-        yield indented_line("warning", f"note: {repair.risk}")
+    is_superseded = {INTENTIONAL: bool(job.intent), JOIN_RISK: bool(repair.preview)}
+    note = "; ".join(part for part in repair.risk.split("; ") if not _is_in_question(part, job))
+    if note and not is_superseded.get(note):
+        yield indented_line("warning", f"note: {note}")
     if not planned_reversibility(repair).is_possible:
         yield indented_line("dim", "cannot be undone")
 

@@ -15,6 +15,8 @@ from .terminal import Policy, Session, always_yes, on_a_terminal
 
 _PROGRAMS = r"crm\w*|pcs|cibadmin|systemctl|nft|iptables|ip|mv|ssh|hadoctor"
 _COMMAND = re.compile(rf"^ +(?:\$ )?(?:sudo )?((?:{_PROGRAMS}) .*)", re.MULTILINE)
+FALSE_ASSURANCES = "replace those of|Stop the services on|Are you sure that"
+"""These questions ask for what only a person knows about a node that hadoctor cannot reach."""
 _PLACE = re.compile(r"# on (n\d)\b")
 
 

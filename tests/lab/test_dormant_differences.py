@@ -1,7 +1,7 @@
 """A reload, a join, quorum or the end of maintenance activates all that was waiting, on any node.
 
 In each test, something harmful waits beside the fault. The user answers yes to every question, except
-perhaps to ssh."""
+perhaps to ssh, and to giving up what the other node has."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ import pytest
 
 from tests.stacks.stack import CHECKOUT
 
+from .administrator import FALSE_ASSURANCES, in_person
 from .cluster import Cluster
 from .everyday import KNET
 from .faults import KEY
@@ -29,7 +30,7 @@ from .test_fix_without_ssh import is_active, remove_two_node
 from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.debian13(exhaustive=True)]
 CLOSE = "iptables -I INPUT -p udp --dport 5405 -j DROP"
 ADD_MAIL = (
     "cibadmin -C -o resources -X"
@@ -42,7 +43,7 @@ STATE_OF_APP = "/run/resource-agents/Dummy-app.state"
 
 
 def fix(node: Node, *options: str, ssh: bool = True) -> Session:
-    policy = always_yes if ssh else no_to("Connect")
+    policy = always_yes if ssh else no_to(f"Connect|{FALSE_ASSURANCES}")
     session = on_a_terminal(node, "diagnose", "--fix", *options, policy=policy)
     print(f"{node.name}$ hadoctor diagnose --fix {' '.join(options)}\n{session}", flush=True)
     assert "Traceback" not in session.text
@@ -261,7 +262,9 @@ def test_the_tutorial_keeps_its_address_although_the_empty_cib_is_newer(lab: Lab
         one, two = cluster.nodes
         sh(two, "crm_attribute -n stonith-enabled -v false")
         sh(two, f"crm_attribute -n no-quorum-policy -v ignore; {TOGGLE_STANDBY}; {TOGGLE_STANDBY}")
-        sessions = [fix(node, ssh=False) for node in cluster.nodes]
+        sessions = [
+            in_person(node, "diagnose", "--fix", policy=no_to("Connect")) for node in cluster.nodes
+        ]
         assert resources(one) == resources(two) == {"virtual_public_ip"}
         assert len(until(lambda: with_address(cluster), bool, LIMIT)) == 1
         assert not any("FAILED" in session.text for session in sessions)

@@ -20,7 +20,7 @@ from .test_tutorial import assert_works
 from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.debian13(exhaustive=True)]
 WITHOUT_SSH = no_to("ssh")
 
 
@@ -134,7 +134,8 @@ def test_the_last_node_is_not_restarted_while_the_other_is_away(pair: Cluster) -
     pair["n2"].sh(STOP, timeout=LIMIT, check=True)
     node.sh(edit("s/cluster_name: .*/cluster_name: renamed/"), check=True)
     daemons = pids(pair)
-    assert "would be down until n2 is back" in fix(node).text
+    session = on_a_terminal(node, "diagnose", "--fix", policy=no_to("ssh|would be down until n2"))
+    assert "Stop the services on n1" in session.questions[-1].text
     assert pids(pair) == daemons
     assert is_active(node, "pacemaker")
     node.write(CONF, sound)

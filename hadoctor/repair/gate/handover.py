@@ -102,7 +102,7 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
 def _lost_writes(resource: str, node: str) -> Risk:
     text = (
         f"{resource} may be promoted on {node}, whose data is not known to be current, so writes"
-        " may be lost"
+        f" may be lost; to avoid that, first remove any constraint that prefers {node}"
     )
     return Risk(text, is_failover=True, needs_person=True)
 

@@ -23,6 +23,8 @@ from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.node_steps import steps_on_each_node
+from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
@@ -106,6 +108,10 @@ class Job(NamedTuple):
         """Returns the value of --select that plans this job."""
         codes = [symptom.code for symptom in self.cures]
         return ",".join(dict.fromkeys((*codes, *filter(None, map(SELECTED_WITH.get, codes)))))
+
+    @property
+    def clears_failures(self) -> bool:
+        return is_cleanup(self.work)
 
     @property
     def is_share(self) -> bool:
@@ -213,16 +219,18 @@ def repair_plan(
     facts: Mapping[str, Facts],
     gate: Gate,
     predict: Callable[[Rollout], Prediction],
+    *,
+    can_ask: bool = False,
 ) -> RepairPlan:
     """Turns all plans into ordered jobs. `cluster_procedures` has the procedures for the whole cluster,
     and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
-    all nodes."""
+    all nodes. With `can_ask`, work for which only a fact is missing becomes a job with a question."""
     copies = [
         Job(copy.order.title, copy, copy.node, is_proposed=copy.is_proposed)
         for file in proposals
         for copy in file.transfers
     ]
-    sorter = _WorkSorter(plans, facts, gate, predict)
+    sorter = _WorkSorter(plans, facts, gate, predict, can_ask=can_ask)
     repairs = sorter.node_repairs()
     has_prerequisites = any(job.is_prerequisite for job in copies + repairs)
     shared = sorter.cluster_changes(cluster_procedures, after_other_jobs=has_prerequisites)
@@ -246,18 +254,21 @@ class _WorkSorter:
         facts: Mapping[str, Facts],
         gate: Gate,
         predict: Callable[[Rollout], Prediction],
+        *,
+        can_ask: bool,
     ) -> None:
         self._plans = plans
         self._facts = facts
         self._gate = gate
-        self._predict = predict
+        self._predict_rollout = predict
+        self._can_ask = can_ask
         self._manual: dict[str, list[Procedure]] = {name: [] for name in plans}
 
     def node_repairs(self) -> list[Job]:
         jobs = []
         for name, plan in self._plans.items():
             for repair in plan.repairs:
-                judged = _node_job(name, repair, plan, self._gate)
+                judged = self._node_job(name, repair)
                 if isinstance(judged, Job):
                     jobs.append(judged)
                 else:
@@ -312,11 +323,21 @@ class _WorkSorter:
             by_node[name] = plan._replace(repairs=tuple(own), procedures=tuple(procedures))
         return by_node
 
+    def _predict(self, rollout: Rollout) -> Prediction:
+        return self._for_this_user(self._predict_rollout(rollout))
+
+    def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
+        prediction = self._for_this_user(self._gate.repair(node, repair))
+        return _node_job(node, repair, self._plans[node], self._gate, prediction)
+
+    def _for_this_user(self, prediction: Prediction) -> Prediction:
+        return prediction.for_a_person() if self._can_ask else prediction
+
     def _judge(self, node: str, procedure: Procedure) -> Job | Procedure:
         if procedure.urgency is Urgency.LATER:
             return procedure
         if procedure.repair:
-            return _node_job(node, procedure.repair, self._plans[node], self._gate)
+            return self._node_job(node, procedure.repair)
         return _cluster_job(procedure, self._facts, self._predict)
 
     def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
@@ -337,13 +358,15 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
         if node not in gate.status.nodes:
             continue
         repair = aside_repair(node, is_running=node in gate.status.running(PACEMAKER))
-        if isinstance(job := _node_job(node, repair, Plan((), ()), gate), Job):
+        job = _node_job(node, repair, Plan((), ()), gate, gate.repair(node, repair))
+        if isinstance(job, Job):
             risk = f"{why}; it is kept in {ASIDE_FOLDER}"
             yield job._replace(intent=risk, prediction=job.prediction._replace(risk=risk))
 
 
-def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
-    prediction = gate.repair(node, repair)
+def _node_job(
+    node: str, repair: Repair, plan: Plan, gate: Gate, prediction: Prediction
+) -> Job | Procedure:
     if prediction.objections:
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
@@ -383,6 +406,7 @@ def _cluster_job(
                 (NOT_PREDICTED_YET,), not_predicted=(postponed,), joins=prediction.joins
             )
         if not prediction.objections:
+            prediction = prediction.with_doubts(procedure.doubts)
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)
             stopped = _with_risk(_orderly_stops(rollout, facts), prediction)
@@ -399,8 +423,16 @@ def _cluster_job(
                 procedure.evidence,
             )
         if prediction.applies or not procedure.lines:
-            return _mark_unsafe(procedure, prediction)
+            lines = procedure.lines or _steps_after(prediction.way_forward, rollout)
+            return _mark_unsafe(procedure._replace(lines=lines), prediction)
     return procedure
+
+
+def _steps_after(way_forward: tuple[str, ...], rollout: Rollout) -> tuple[str, ...]:
+    """Returns the steps of refused work, unless its way forward ends with its only command."""
+    steps = tuple(steps_on_each_node(rollout.actions))
+    is_covered = len(rollout.actions) == 1 and steps[-1:] == way_forward[-1:]
+    return () if is_covered else steps
 
 
 def _job_title(procedure: Procedure, rollout: Rollout) -> str:

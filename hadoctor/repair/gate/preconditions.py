@@ -19,6 +19,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.phrase import either, listed
+from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
     proxmox_objections,
@@ -30,12 +31,10 @@ from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_join, second_primaries
 from hadoctor.repair.observe.cib_choice import (
     PartitionCib,
-    WrongCib,
     listed_nodes,
     read_cibs,
     right_cib,
     unread_nodes,
-    wrong_cibs,
 )
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.health import ResourceHealth, resource_health, second_copies
@@ -52,8 +51,6 @@ from hadoctor.repair.observe.strays import (
     own_partition,
     unsearched_services,
 )
-from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
-from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.plan.planners.clock import NO_STEP
 from hadoctor.repair.plan.planners.time_sources import steps_at_start
 from hadoctor.repair.work.actions import (
@@ -66,23 +63,12 @@ from hadoctor.repair.work.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
+from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
 from hadoctor.scheduler.cib_xml import expected_members
 
 _FIX = "  hadoctor diagnose --fix"
-_WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
 _FIND_CAUSE = ("Find out why, as root:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
-_COMPARE_CIBS = (
-    "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
-    f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
-    "If the right one would win, the nodes may join. Otherwise first run this where the wrong one is:",
-    SET_ASIDE_BY_HAND,
-)
-_ON_A_TERMINAL = (
-    "On a terminal, hadoctor offers to set that CIB aside:",
-    "  hadoctor diagnose --all --fix",
-)
 
 
 class Occasion(NamedTuple):
@@ -145,14 +131,14 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
         return
     paths = _files_of_reload(occasion, settings)
     by_hand = (
-        "Or check that this prints the same on all nodes:",
+        "By hand, check that this prints the same on all nodes:",
         sh("  sha256sum -- {}", paths),
         "Only then, on one node:",
         "  corosync-cfgtool -R",
     )
     if len(members) != model.nodes[node].members:
         why = "a reload activates the files of all members, and not all of them could be read"
-        yield Unmet(why, (*_WITH_SSH, *by_hand), needs_ssh=True)
+        yield Unmet(why, (*WITH_SSH, *by_hand), needs_ssh=True)
         return
     for path in paths:
         copy = (
@@ -214,21 +200,13 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     yield from occasion.second_copies()
     cibs = read_cibs(occasion.access, status, joining)
     if isinstance(cibs, Unknown):
-        yield Unmet(cibs.why, _COMPARE_CIBS)
+        yield Unmet(cibs.why, COMPARE_CIBS)
         return
-    wrong = list(wrong_cibs(cibs))
-    right = right_cib(cibs)
-    yield _stakes_of_join(occasion, right, unread)
-    for cib in wrong:
-        yield _refusal_of(cib, needs_ssh=False)
-    if right and not wrong:
-        if unread:
-            for cib in _suspect_cib(occasion, right, unread):
-                yield _refusal_of(cib, needs_ssh=True)
-        if not right.serving_members:
-            yield from _unseen_edits(right, cibs)
+    yield _stakes_of_join(occasion, right_cib(cibs), unread)
+    is_restart = isinstance(occasion.step, WhileStopped)
+    yield from CibMeeting(cibs, unread, cluster_size, is_restart).concerns()
     if unread:
-        yield Unchecked(f"the CIB of {listed(unread)} was not compared")
+        yield Unchecked(f"the CIB of {listed(unread)} was not compared", is_unread_node=True)
 
 
 def _stakes_of_join(occasion: Occasion, cib: PartitionCib | None, unread: list[str]) -> Join:
@@ -245,46 +223,10 @@ def _stakes_of_join(occasion: Occasion, cib: PartitionCib | None, unread: list[s
     return Join(True, tuple(unread), tuple(sorted(unsearched)), has_replicas)
 
 
-def _refusal_of(cib: WrongCib, *, needs_ssh: bool) -> Unmet:
-    if cib.is_dispensable:
-        return Unmet(
-            cib.why, _ON_A_TERMINAL + _COMPARE_CIBS, needs_ssh, cibs_to_set_aside=cib.nodes
-        )
-    if needs_ssh:
-        return Unmet(cib.why, _WITH_SSH + _COMPARE_CIBS, needs_ssh)
-    return Unmet(cib.why, _COMPARE_CIBS)
-
-
-def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterator[Risk]:
-    """Edits without quorum may be an attempt at a repair, or long forgotten. Only a person knows."""
-    if not winner.was_edited_without_quorum:
-        return
-    for other in cibs:
-        if not other.resources or not winner.differs_from(other):
-            continue
-        if edits := winner.edits_beyond(other):
-            yield Risk(
-                f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
-                f" others: {listed(edits, 3)}"
-            )
-            return
-
-
 def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:
     first = min(joining)
     together = status.partition(first).intersection(status.running(PACEMAKER))
     return joining <= together and len(status.nodes[first].members) >= cluster_size
-
-
-def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> Iterator[WrongCib]:
-    sign = cib.sign_of_danger(len(occasion.status.nodes) + len(unread))
-    is_foreign = cib.node_names and not cib.resources and not set(unread) <= set(cib.node_names)
-    if not sign and is_foreign and isinstance(occasion.step, WhileStopped):
-        # Pacemaker raises its version when it learns the new names.
-        sign = "is empty, and belongs to another cluster"
-    if sign:
-        why = f"the CIB of {listed(cib.nodes)} {sign}, and could replace that of {listed(unread)}"
-        yield WrongCib(cib.nodes, why, is_dispensable=not cib.resources)
 
 
 def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
@@ -292,7 +234,10 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
     step = occasion.step
     if isinstance(step, Run):
         if step.awaited_members < len(occasion.all_nodes()):
-            yield Unmet("Pacemaker would not wait for all nodes, and could fence them", _WITH_SSH)
+            yield Unmet(
+                "Pacemaker would not wait for all nodes, and could fence them",
+                (*WITH_SSH, "Start corosync on all nodes first."),
+            )
         return
     assert isinstance(step, (Start, WhileStopped))
     members = {name for name, node in occasion.model.nodes.items() if COROSYNC in node.daemons}
@@ -482,7 +427,8 @@ def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iter
         elif to_start:
             why = f"{listed(to_start)} would start, but may still run on {node.name}"
             off = f"If {node.name} is switched off, that reason does not apply."
-            yield Unmet(why, (*first, off), needs_ssh=True)
+            question = f"Are you sure that {listed(to_start)} does not run on {node.name}?"
+            yield Unmet(why, (*first, off), needs_ssh=True, question=question)
 
 
 def _stop(occasion: Occasion) -> Iterator[Unmet]:

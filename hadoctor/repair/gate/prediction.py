@@ -39,6 +39,8 @@ class Unchecked(NamedTuple):
     """What could not be read before a change, which is allowed all the same."""
 
     text: str
+    is_unread_node: bool = False
+    """Whether it only follows from a node that a `Join` names as unread."""
 
 
 class Join(NamedTuple):
@@ -105,6 +107,28 @@ class Prediction(NamedTuple):
     already_down: frozenset[str] = frozenset()
     """The services for whose sake nothing is refused, as no client can use them anyway."""
     joins: tuple[Join, ...] = ()
+    doubts: tuple[Unmet, ...] = ()
+    """The preconditions that a person decides on. They are a part of `risk`."""
+    programs: frozenset[str] = frozenset()
+    """See `Approval.programs`."""
+
+    def for_a_person(self) -> Prediction:
+        """Turns the objections into a risk, if all of them only lack a fact."""
+        doubts = tuple(item for item in self.unmet if item.question)
+        rest = self.without_answered(item.question for item in doubts)
+        return self if rest.objections else rest.with_doubts(doubts)
+
+    def with_doubts(self, doubts: tuple[Unmet, ...]) -> Prediction:
+        risks = (Risk(item.why, is_failover=True, needs_person=True) for item in doubts)
+        return self.with_risks(risks).plus(Prediction(doubts=doubts))
+
+    def without_answered(self, questions: Iterable[str]) -> Prediction:
+        answered = set(questions)
+        settled = {item.why for item in self.unmet if item.question in answered}
+        return self._replace(
+            objections=tuple(why for why in self.objections if why not in settled),
+            unmet=tuple(item for item in self.unmet if item.why not in settled),
+        )
 
     def with_risks(self, risks: Iterable[Risk]) -> Prediction:
         risks = list(dict.fromkeys(risks))
@@ -141,6 +165,8 @@ class Prediction(NamedTuple):
             needs_person=self.needs_person or other.needs_person,
             already_down=self.already_down | other.already_down,
             joins=_united(self.joins, other.joins),
+            doubts=_united(self.doubts, other.doubts),
+            programs=self.programs | other.programs,
         )
 
     @property
@@ -174,12 +200,14 @@ class Prediction(NamedTuple):
 
     def approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the time of the change."""
-        return Approval(disruption, self.losses, self.affected, self.already_down)
+        questions = frozenset(item.question for item in self.doubts)
+        return Approval(disruption, self.losses, self.affected, self.already_down, questions)
 
     def final_approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the verification at its end."""
         fencings = (loss for loss in self.losses if loss.kind is LossKind.FENCED)
-        return Approval(disruption, frozenset((*self.lasting_losses, *fencings)), self.affected)
+        losses = frozenset((*self.lasting_losses, *fencings))
+        return Approval(disruption, losses, self.affected, programs=self.programs)
 
     @property
     def outages(self) -> frozenset[LiveLoss]:

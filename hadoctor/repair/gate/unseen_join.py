@@ -70,7 +70,7 @@ class UnseenJoin:
         idle = set(self._status.nodes)
         if unread:
             text = f"not checked: a service that was started by hand on {listed(unread)} could run twice"
-            prediction = prediction._replace(unchecked=(Unchecked(text),))
+            prediction = prediction._replace(unchecked=(Unchecked(text, is_unread_node=True),))
         else:
             idle -= {node for _, node in strays}
             prediction = prediction.plus(_second_placement(pacemaker, prediction.affected))
@@ -82,11 +82,12 @@ class UnseenJoin:
 
     def _without_configuration(self) -> Prediction:
         """A new node cannot tell which of its services the cluster runs too."""
-        return _restarts(
+        prediction = _restarts(
             (service, node)
             for node in self._nodes
             for service in known_services(self._access.world(node))
         )
+        return prediction._replace(programs=prediction.affected)
 
     def _strays(self, pacemaker: Pacemaker) -> list[tuple[str, str]]:
         """Returns each service that runs outside the cluster's control, and its node."""

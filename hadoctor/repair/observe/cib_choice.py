@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
@@ -14,7 +15,10 @@ from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.changes.cib import (
     DAEMONS,
+    differ_by_hand,
     is_automatic,
+    is_written_by_pacemaker,
+    objects_of,
     read_versions,
     version_number,
     versions_since_split,
@@ -29,7 +33,6 @@ from hadoctor.host_name import short_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.descriptions import describe_edit
 from hadoctor.model.versions.edits import changed_parts, split_into_edits
-from hadoctor.model.versions.parts import Objects, config_objects
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
@@ -63,6 +66,13 @@ class PartitionCib:
         self.nodes, self._root, self._world, self._status = nodes, root, world, status
         self.version = version_number(root)
         self.resources = resource_ids(root)
+        self._trusts_hacluster = True
+
+    def distrusting_hacluster(self) -> PartitionCib:
+        """Returns the same CIB, in which each write under that name counts as an edit."""
+        other = copy(self)
+        other._trusts_hacluster = False
+        return other
 
     @property
     def serving_members(self) -> int:
@@ -106,14 +116,14 @@ class PartitionCib:
         return missing.difference(*map(resource_ids, self._history))
 
     def differs_from(self, other: PartitionCib) -> bool:
-        return _differ(self._root, other._root)
+        return differ_by_hand(self._root, other._root)
 
     def contradicts_primary_of(self, other: PartitionCib) -> bool:
         """Returns whether the other partition has a primary, and the agents' records of it differ here."""
         cluster = other._status.cluster
         if cluster is None or not cluster.promoted_clone_count:
             return False
-        parts = changed_parts(_objects(self._root), _objects(other._root))
+        parts = changed_parts(objects_of(self._root), objects_of(other._root))
         return any(_RECORD_OF_PRIMARY.search(part.name) for part in parts)
 
     def descends_from(self, other: PartitionCib) -> bool:
@@ -121,7 +131,7 @@ class PartitionCib:
         earlier = () if isinstance(self._history, Unknown) else self._history
         is_erased = self.version[0] != other.version[0] and bool(other.resources - self.resources)
         return not is_erased and not all(
-            _differ(cib, other._root) for cib in (self._root, *earlier)
+            differ_by_hand(cib, other._root) for cib in (self._root, *earlier)
         )
 
     @property
@@ -129,7 +139,33 @@ class PartitionCib:
         history = self._history
         if isinstance(history, Unknown) or self._was_written_after_stop is not False:
             return True
-        return _was_edited_without_quorum([*history, self._root])
+        return self._was_raised_without_quorum([*history, self._root])
+
+    def _was_raised_without_quorum(self, versions: Sequence[Element]) -> bool:
+        """Returns whether somebody has raised the version since it was last written with quorum."""
+        for newer, older in pairwise(reversed(versions)):
+            is_raised = version_number(newer) > version_number(older)
+            if newer.get("have-quorum") == "1" and is_raised:
+                return False
+            if is_raised and not self._is_by_pacemaker(newer):
+                return True
+            if newer.get("have-quorum") == "1" and older.get("have-quorum") != "1":
+                return False
+        return False
+
+    def _is_by_hand(self, cib: Element) -> bool:
+        return cib.get("update-client") is not None and not self._is_by_pacemaker(cib)
+
+    def _is_by_pacemaker(self, head: Element) -> bool:
+        """`head` may be only the root element of a version, whose content is then looked up."""
+        if head.get("update-client") in DAEMONS:
+            return True
+        if not self._trusts_hacluster or isinstance(self._history, Unknown):
+            return False
+        for older, newer in pairwise((None, *self._history, self._root)):
+            if newer is not None and version_number(newer) == version_number(head):
+                return is_written_by_pacemaker(newer, older)
+        return False
 
     @cached_property
     def _was_written_after_stop(self) -> bool | Unknown:
@@ -147,7 +183,7 @@ class PartitionCib:
 
     def edits_beyond(self, other: PartitionCib) -> list[str]:
         """Describes what a win of this CIB would change in the other, apart from whole resources."""
-        old, new = _objects(other._root), _objects(self._root)
+        old, new = objects_of(other._root), objects_of(self._root)
         return [
             shorten_and_mask(describe_edit(edit, old, new), 60)
             for edit in split_into_edits(old, new)
@@ -173,7 +209,7 @@ class PartitionCib:
             )
             return "was edited while the node was cut off" if is_edited else ""
         is_high = self.version[1] > _AUTOMATIC_EPOCHS + cluster_size
-        return "is empty, but was edited" if is_high or any(map(_is_by_hand, versions)) else ""
+        return "is empty, but was edited" if is_high or any(map(self._is_by_hand, versions)) else ""
 
     def _was_edited_in_split_brain(self) -> bool:
         """Returns whether an edit came after the loss of a node that nobody has stopped or fenced."""
@@ -183,7 +219,7 @@ class PartitionCib:
         if not inputs or self._root.get("dc-uuid") not in (None, inputs[0].get("dc-uuid")):
             return False  # Another node has led the cluster since.
         return any(
-            version_number(newer) > version_number(older) and _is_by_hand(newer)
+            version_number(newer) > version_number(older) and self._is_by_hand(newer)
             for newer, older in pairwise(inputs)
         )
 
@@ -328,34 +364,6 @@ def _stored_versions(world: World) -> list[Element] | Unknown:
     return [version.cib for version in versions if not version.is_scheduler_input]
 
 
-def _is_by_hand(cib: Element) -> bool:
-    return cib.get("update-client") not in (None, *DAEMONS)
-
-
-def _was_edited_without_quorum(versions: Sequence[Element]) -> bool:
-    """Returns whether somebody has raised the version since it was last written with quorum."""
-    for newer, older in pairwise(reversed(versions)):
-        is_raised = version_number(newer) > version_number(older)
-        if newer.get("have-quorum") == "1" and is_raised:
-            return False
-        if is_raised and newer.get("update-client") not in DAEMONS:
-            return True
-        if newer.get("have-quorum") == "1" and older.get("have-quorum") != "1":
-            return False
-    return False
-
-
-def _differ(first: Element, second: Element) -> bool:
-    """Returns whether more differs than what Pacemaker and its agents write."""
-    parts = changed_parts(_objects(first), _objects(second))
-    return not all(is_automatic((part,), by_daemon=not part.tag) for part in parts)
-
-
-def _objects(cib: Element) -> Objects:
-    configuration = cib.first("configuration")
-    return {} if configuration is None else config_objects(configuration)
-
-
 def _node_names(cib: Element) -> tuple[str, ...]:
-    nodes = ((key.name, item) for key, item in _objects(cib).items() if key.section == "nodes")
+    nodes = ((key.name, item) for key, item in objects_of(cib).items() if key.section == "nodes")
     return tuple(name for name, node in nodes if node.get("type") != "remote")

@@ -59,6 +59,9 @@ class ClusterContext(NamedTuple):
         """Returns a node's name for Pacemaker's tools: a nodelist may have only addresses."""
         return dict(self.unames).get(node, node)
 
+    has_ssh: bool = True
+    """Whether printed steps may log in to the other nodes as root."""
+
     @property
     def all_nodes(self) -> tuple[str, ...]:
         return (self.local, *self.peers) if self.local else self.peers

@@ -16,6 +16,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import read_replications, score_attribute
 from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.services import service_of
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -85,6 +86,15 @@ class Approval(NamedTuple):
     """The primitives that the plan stops, moves, demotes or reloads at some time."""
     already_down: frozenset[str] = frozenset()
     """The services that the plan need not keep running."""
+    questions: frozenset[str] = frozenset()
+    """The `Unmet.question`s that a person has answered with yes."""
+    programs: frozenset[str] = frozenset()
+    """The catalogue's names of the services that may be interrupted, whichever IDs they have."""
+
+    def with_ids_from(self, pacemaker: Pacemaker) -> Approval:
+        """A new node knows the IDs of its programs only after it has joined."""
+        ids = {item.id for item in pacemaker.services if service_of(item).name in self.programs}
+        return self._replace(affected=self.affected | ids)
 
     def covers(self, loss: LiveLoss) -> bool:
         if loss.kind is LossKind.INTERRUPTION and loss.subject in self.affected:

@@ -63,9 +63,7 @@ class Consent(NamedTuple):
         if job.disruption is Disruption.FENCE_RISK:
             return "not applied: a node could be fenced"
         if missing := self._missing_permissions(job):
-            reason = "this needs your judgement" if job.prediction.risk else INTENTIONAL
-            intent = f"; {reason}: {job.intent}" if job.intent else ""
-            return f"not applied: needs {' and '.join(missing)}{intent}"
+            return f"not applied: needs {' and '.join(missing)}{intent_clause(job)}"
         return "" if self.yes or operator.confirm_job(job) else "skipped"
 
     def _missing_permissions(self, job: Job) -> list[str]:
@@ -85,6 +83,12 @@ class Consent(NamedTuple):
         prefix such as PCM is not specific enough."""
         rules = filter(None, (rule_of(symptom.code) for symptom in job.cures))
         return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
+
+
+def intent_clause(job: Job) -> str:
+    """Returns the end of a refusal, for a reader who has not seen the plan."""
+    reason = "this needs your judgement" if job.prediction.risk else INTENTIONAL
+    return f"; {reason}: {job.intent}" if job.intent else ""
 
 
 class StopConsent:

@@ -60,8 +60,5 @@ class DialogueOperator(RepairOperator, Protocol):
     def confirm_plan(self, planned: Sequence[Job]) -> bool:
         """Asks whether to apply all of these jobs."""
 
-    def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
-        """Asks whether a job may interrupt these services."""
-
-    def confirm_intent(self, job: Job) -> bool:
-        """Asks whether a job may end a state that somebody may have set on purpose."""
+    def confirm_stakes(self, job: Job) -> bool:
+        """Asks whether to apply a job, and names its risks, its outages and what it ends."""

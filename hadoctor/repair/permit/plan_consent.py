@@ -1,4 +1,4 @@
-"""The consent of a person at a terminal: one answer for a whole plan, and one for each grave effect."""
+"""The consent of a person at a terminal: one answer for each grave change, and one for all the others."""
 
 from __future__ import annotations
 
@@ -55,15 +55,17 @@ class PlanConsent:
             if self._times_asked[job.key] > MAX_QUESTIONS_PER_JOB:
                 self._refused.append((job, PLAN_CHANGED))
         jobs = [job for job in jobs if not self.refusal(job)]
-        # If only an outage is new about accepted work, the question about that outage is enough.
-        is_known = all(self._earlier(job) and self._new_outage(job) for job in jobs)
-        if not is_known and not self._operator.confirm_plan(jobs):
+        grave = [job for job in jobs if self._is_grave(job)]
+        plain = [job for job in jobs if job not in grave]
+        if plain and not self._operator.confirm_plan(plain):
             self._refused += ((job, "skipped") for job in jobs)
             self.is_declined = True
             return
         for job in jobs:
-            if why := self._grave_refusal(job):
-                self._refused.append((job, why))
+            if job in grave and not self._operator.confirm_stakes(job):
+                self._refused.append((job, "skipped"))
+            elif why := self._why_no_stop(job):
+                self._refused.append((job, f"not applied: {why}"))
             else:
                 self._accepted.append(job)
 
@@ -93,19 +95,13 @@ class PlanConsent:
         advance."""
         return job.stops_cluster or self._consent.allowed >= Disruption.FAILOVER
 
-    def _grave_refusal(self, job: Job) -> str:
-        """Asks about the effects that need an answer of their own. Returns why the job is not applied."""
-        operator, earlier = self._operator, self._earlier(job)
-        is_new_intent = job.intent and not any(
-            AcceptedEffects.of(known).cover_intent(job) for known in earlier
-        )
-        if is_new_intent and not operator.confirm_intent(job):
-            return "skipped"
-        services = self._new_outage(job)
-        needs_answer = services or self._has_new_unknown_effect(job)
-        if needs_answer and not operator.confirm_outage(job, services):
-            return "skipped"
-        if job.stops_cluster and not earlier:
-            why = self._stop_consent.refusal(operator, yes=False)
-            return why and f"not applied: {why}"
+    def _is_grave(self, job: Job) -> bool:
+        """Returns whether a job has stakes that no earlier answer covers."""
+        earlier = map(AcceptedEffects.of, self._earlier(job))
+        is_new_intent = job.intent and not any(known.cover_intent(job) for known in earlier)
+        return bool(is_new_intent or self._new_outage(job) or self._has_new_unknown_effect(job))
+
+    def _why_no_stop(self, job: Job) -> str:
+        if job.stops_cluster and not self._earlier(job):
+            return self._stop_consent.refusal(self._operator, yes=False)
         return ""

@@ -61,6 +61,8 @@ def plan_node(
     targets: Targets,
     is_shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
     lowest: Certainty = Certainty.PROVEN,
+    *,
+    has_ssh: bool = True,
 ) -> Plan:
     """Plans repairs and procedures for the findings, in the order of MODULES.
 
@@ -91,9 +93,7 @@ def plan_node(
             continue
         for name, value in arguments.items():
             if isinstance(value, ClusterContext):
-                units = dependents()
-                if not isinstance(units, Unknown):
-                    arguments[name] = value._replace(dependent_units=units)
+                arguments[name] = _for_printed_steps(value, dependents(), has_ssh=has_ssh)
         try:
             for item in planner.make(
                 Context(causes, matching, world, targets, lowest), **arguments
@@ -114,6 +114,13 @@ def plan_node(
         for reported in report.findings
     }
     return Plan(tuple(repairs), _merge_duplicates(procedures), tuple(broken), intents)
+
+
+def _for_printed_steps(
+    cluster: ClusterContext, dependents: tuple[str, ...] | Unknown, *, has_ssh: bool
+) -> ClusterContext:
+    units = () if isinstance(dependents, Unknown) else dependents
+    return cluster._replace(dependent_units=units, has_ssh=has_ssh)
 
 
 def _with_unchecked_units(

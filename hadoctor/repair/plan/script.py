@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.command import Command, is_plain, sh
-from hadoctor.engine.diff import masked_diff
 from hadoctor.finding import Reported
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, with_standby
 from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.node_steps import diff_lines, steps_on_each_node
 from hadoctor.repair.plan.shell_writer import SET_PATH, STOPS_IF, ShellWriter, new_path
 from hadoctor.repair.work.actions import (
     CONF,
@@ -42,7 +42,10 @@ def script(cluster: ClusterContext, *actions: Action, tool_node: str = "") -> Sc
     """Returns lines and rollout for actions. The cluster's tools run on the node `tool_node`, if given."""
 
     def lines(steps: Sequence[Action]) -> tuple[str, ...]:
-        return tuple(_all_lines(ShellWriter(cluster, tool_node).choose_transport(steps), steps))
+        writer = ShellWriter(cluster, tool_node).choose_transport(steps)
+        if writer.needs_ssh(steps) and not cluster.has_ssh:
+            return tuple(steps_on_each_node(steps))
+        return tuple(_all_lines(writer, steps))
 
     rollout = make_rollout(cluster, *actions)
     variant = with_standby(rollout) if rollout else None
@@ -79,11 +82,6 @@ def rollout_procedure(
     """Returns a procedure that only hadoctor carries out: it has no lines for a human."""
     run = make_rollout(cluster, *actions)
     return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(run,) if run else ())
-
-
-def diff_lines(path: str, edit: TextEdit) -> list[str]:
-    changes = masked_diff(edit.before or b"", edit.after, path, f"{path}.new", 1)
-    return [f"  {line}" for line in changes]
 
 
 def _disruption(cluster: ClusterContext, action: Action) -> Disruption:

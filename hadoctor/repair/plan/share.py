@@ -18,7 +18,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.phrase import listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.choose.correction import is_drift
 from hadoctor.repair.choose.lost_peers import intended_cluster
 from hadoctor.repair.choose.wanted import Wanted, corrected
@@ -35,6 +35,7 @@ from hadoctor.repair.plan.cluster import (
 )
 from hadoctor.repair.plan.context import Context, symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.node_steps import steps_on_each_node
 from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.work.actions import (
     CONF,
@@ -47,16 +48,11 @@ from hadoctor.repair.work.actions import (
     TextEdit,
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run
 from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import Condition, When
 from hadoctor.util.masks import Masks
-
-_WAY_FORWARD = (
-    "With ssh, hadoctor can restart the nodes together:",
-    "  hadoctor diagnose --all --fix",
-)
 
 
 def with_own_share(
@@ -145,13 +141,10 @@ def _conf_share(
     )
     if is_restart and host.running.is_package_sample:
         share = share._replace(title=share.title + RUNS_SAMPLE)
-    if is_restart and (why := _why_no_restart(observed, context.related, down)):
-        share = share._replace(
-            why=why,
-            lines=_WAY_FORWARD,
-            rollouts=(),
-            unmet=(Unmet(why, _WAY_FORWARD, needs_ssh=True),),
-        )
+    if is_restart and host.uses_sbd:
+        share = _refused_for_sbd(share, observed, actions)
+    elif is_restart:
+        share = share._replace(doubts=tuple(_doubts_about_restart(observed, context.related, down)))
     yield share._replace(evidence=wanted.evidence)
 
 
@@ -194,19 +187,35 @@ def _need(
     return Requires.RELOAD if two_node or (drift and wanted.edits) else Requires.NOTHING, cures
 
 
-def _why_no_restart(observed: Observed, findings: Sequence[Reported], down: Collection[str]) -> str:
+def _refused_for_sbd(share: Procedure, observed: Observed, actions: Sequence[Action]) -> Procedure:
+    others = listed(observed.unreached)
+    why = f"SBD could reset {observed.hosts[0].name} while it waits for {others}"
+    condition = (
+        f"By hand, only if the cluster runs on {others} with the settings that this file will have:"
+    )
+    lines = (*WITH_SSH, condition, *steps_on_each_node(actions))
+    return share._replace(
+        why=why, lines=lines, rollouts=(), unmet=(Unmet(why, lines, needs_ssh=True),)
+    )
+
+
+def _doubts_about_restart(
+    observed: Observed, findings: Sequence[Reported], down: Collection[str]
+) -> Iterator[Unmet]:
     """After a restart, a node waits for the others. So one that serves needs a sign that it is alone because
     of its own settings."""
     (host,), others = observed.hosts, listed(observed.unreached)
-    if host.uses_sbd:
-        return f"SBD could reset {host.name} while it waits for {others}"
     # A dead address may concern only one of several links.
     is_on_loopback = any(is_bound_wrongly(item) and item.code != DEAD_ADDRESS for item in findings)
     if is_on_loopback or _rejections(findings) or not host.serves_despite(down):
-        return ""
+        return
     is_seen = isinstance(host.facts.get(ClusterState), ClusterState)
     services = "its services" if is_seen else "any services that it runs"
-    return f"{services} would be down until {others} is back, and it is not known whether {others} runs"
+    yield Unmet(
+        f"{services} would be down until {others} is back, and it is not known whether {others} runs",
+        (f"First run this on {others}:", f"  {FIX_COMMAND}"),
+        question=f"Stop the services on {host.name}, and wait for {others}?",
+    )
 
 
 def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:

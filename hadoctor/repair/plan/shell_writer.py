@@ -87,6 +87,14 @@ class ShellWriter(NamedTuple):
         supported = all(_pcs_supports(step, cluster, reloads) for step in remote_steps)
         return self._replace(by_pcsd=bool(remote_steps) and usable and supported)
 
+    def needs_ssh(self, actions: Sequence[Action]) -> bool:
+        if self.by_pcsd:
+            return False
+        steps = list(flatten(actions))
+        compares_files = any(isinstance(step, Reload) for step in steps)
+        is_remote = any(_is_remote(step, self.cluster.local) for step in steps)
+        return is_remote or compares_files or bool(self.tool_node)
+
     def commands(self, actions: Iterable[Action]) -> Iterator[Command]:
         """Yields the commands for actions whose new files exist on this node. Each file is checked before
         anything stops: with ssh, on all nodes."""

@@ -111,6 +111,7 @@ class Baseline:
         units = {name: self._units[name] for name in self._units.keys() & polled.running(COROSYNC)}
         further = [*unit_losses(self._access, units)]
         if isinstance(health.resources, ResourceHealth):
+            accepted = accepted.with_ids_from(health.resources.pacemaker)
             further += self._record.losses(polled, health.resources)
             further += self._service_losses(polled, health.resources)
         if self._saved:

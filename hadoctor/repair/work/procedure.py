@@ -69,6 +69,8 @@ class Procedure(NamedTuple):
     """For its rollouts; see `Repair.later_effect`."""
     is_cleanup: bool = False
     """Whether it only clears failures, so that the advice of its findings must be followed first."""
+    doubts: tuple[Unmet, ...] = ()
+    """What a person must decide before hadoctor carries it out."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:
@@ -90,7 +92,7 @@ def _step_lines(step: Step) -> Iterator[str]:
         yield f"Change {step.path}:"
         before, after = step.before or b"", step.after or b""
         if _is_text(before + after):
-            yield from masked_diff(before, after, step.path, step.path, 1)
+            yield from masked_diff(before, after, step.path, step.path, 1, is_own_edit=True)
         if step.check:
             yield "$ " + check_command(step.check, step.path)
     elif isinstance(step, SetAccess):

@@ -7,6 +7,8 @@ from typing import NamedTuple
 
 OR_FROM_A_WORKSTATION = "    # from a workstation, add --on NODE"
 """Follows a command with --all in a way forward, as the gate does not know where its user is."""
+WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
+"""Begins a way forward, and is left out for a user whose ssh has just failed."""
 
 
 class Unmet(NamedTuple):
@@ -18,6 +20,8 @@ class Unmet(NamedTuple):
     needs_ssh: bool = False
     cibs_to_set_aside: tuple[str, ...] = ()
     """The nodes without whose CIBs it would hold."""
+    question: str = ""
+    """If only a fact is missing: what a person is asked instead of being refused. It names the stakes."""
 
 
 class RefusedError(Exception):

@@ -10,6 +10,7 @@ import time
 from contextlib import ExitStack
 from typing import NamedTuple
 
+from ..administrator import FALSE_ASSURANCES
 from ..cluster import Cluster
 from ..inside import LabError
 from ..judge import (
@@ -48,7 +49,7 @@ from .draw import (
 
 _IGNORE = ("--ignore", "TIM,FEN033")
 """The nodes have no watchdog, and no time service, which saves processor time."""
-_POLICIES = {TERMINAL: always_yes, WITHOUT_SSH: no_to("ssh")}
+_POLICIES = {TERMINAL: always_yes, WITHOUT_SSH: no_to(f"ssh|{FALSE_ASSURANCES}")}
 _WITH_SSH = (TERMINAL, DRILL)
 """In these ways, hadoctor runs on a node and logs in to the others."""
 _UNDO = re.compile(r"undo\b[^:]*: hadoctor (undo\b.*)")

@@ -60,7 +60,7 @@ DELIBERATE = repair("b", intent="root set it")
 _QUESTIONS = {
     "ssh": r"with ssh\?",
     "plan": r"Apply [^?]*\?",
-    "outage": r"Accept this outage\?",
+    "outage": r"an outage of [^?]*\?",
     "intent": r"Go on\?",
     "name": r"type its name",
     "keep": r"Keep it\?",
@@ -97,6 +97,8 @@ def answers(text):
         "a stop of all": ([STOPS_ALL], "y y web", "ssh plan name", ["c"], [NODE, CLUSTER]),
         "yes is no name": ([STOPS_ALL], "y y y", "ssh plan name", [], [NODE, CLUSTER]),
         "a standby ends": ([A, DELIBERATE], "y y", "plan intent", ["a", "b"], [NODE]),
+        "only a standby ends": ([DELIBERATE], "y", "intent", ["b"], [NODE]),
+        "only an outage": ([MOVES], "y y", "ssh outage", ["c"], [NODE, CLUSTER]),
         "it stays": ([A, DELIBERATE], "y n", "plan intent", ["a"], [NODE]),
         "a risk of fencing": ([A, repair("b", Disruption.FENCE_RISK)], "y", "plan", ["a"], [NODE]),
         "a job appears": ([A, Fault(B, after="a")], "y y", "plan plan", ["a", "b"], [NODE]),
@@ -433,3 +435,9 @@ def test_a_command_of_a_rollout_has_a_line_of_its_own(diagnose):
     job = RESTART._replace(work=RESTART.work._replace(actions=steps))
     said = diagnose(FakeCluster([job]), "--fix-cluster", "n\n").stdout
     assert "   run on all nodes: ip a\n   restart corosync on n1\n" in said
+
+
+def test_accepted_jobs_are_finished_before_the_next_question(diagnose):
+    cluster = FakeCluster([A, B, Fault(repair("c"), after="a")])
+    said = diagnose(cluster, "--fix", "y\ny\n").stdout
+    assert said.index("change 2: done") < said.index("Apply change 3?")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.diagnosis.health import Operation
 from hadoctor.engine import Cause
 from hadoctor.finding import Applicability, Fix, Severity, guided
 from hadoctor.phrase import INTENTIONAL
@@ -16,8 +17,10 @@ from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
+from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.remainder import (
     Referral,
     Remainder,
@@ -437,3 +440,33 @@ def test_the_next_step_under_sudo(ssh_denied, options):
 def test_a_rollout_shows_what_was_not_checked():
     job = rollout(prediction=Prediction(unchecked=(Unchecked("n2 was not searched"),)))
     assert text_of(job_lines(job, 1, with_node=True))[-1].endswith("note: n2 was not searched")
+
+
+def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnose, monkeypatch):
+    failed = finding("RUN006")
+    cause = Cause(failed._replace(finding=failed.finding._replace(fix=guided("copy the data"))))
+    diagnosis = diagnosed(CLUSTER, cause)
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    job = repair(code="RUN006")._replace(cures=symptoms_of((cause.finding,)))
+    job = job._replace(work=job.work._replace(steps=(Run(cleanup_command("db", "n1"), ()),)))
+    said = diagnose(FakeCluster([Fault(job, helps=False)]), "--all --fix", "y\n").stdout
+    before, _, after = said.partition("[y/N]")
+    assert "copy the data" in before
+    assert "copy the data" in after
+    assert "next: hadoctor" not in after
+
+
+@table("code, severity, ending", {
+    "a warning": ("QUO005", Severity.WARNING, "and only advice is left"),
+    "advice that is an error": ("FEN027", Severity.ERROR, "and only advice is left"),
+    "a fault": ("SEC003", Severity.ERROR, "but another error is left"),
+})  # fmt: skip
+def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, ending):
+    left = Cause(finding(code, severity))
+    before, after = diagnosed(NODE, "SEC003", left), diagnosed(NODE, left)
+    monkeypatch.setattr(
+        FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
+    )
+    monkeypatch.setattr("hadoctor.repair.remainder.judge_operation", lambda *_: Operation.WORKS)
+    done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
+    assert f"exit code 1: the repair has worked, {ending}" in done.stdout

@@ -130,7 +130,7 @@ class Scene:
         self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
 
-    def _plan_node(self, report, facts, world, targets, is_shown, lowest):
+    def _plan_node(self, report, facts, world, targets, is_shown, lowest, **_):
         assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULT_TARGETS)
         return self._plan(filter(is_shown, report.findings))
 

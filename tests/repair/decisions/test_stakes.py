@@ -6,6 +6,7 @@ from types import SimpleNamespace
 from hadoctor.repair.gate.prediction import Join, Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.work.refusal import Unmet
 from tests.repair.tables import table
 
 from .fakes import FakeCluster, repair
@@ -22,11 +23,11 @@ OUTAGE = Outage("db", "db is down", ("bring db back",))
 @table("job, options, typed, is_applied", {
     "unknown, --yes": (UNKNOWN, "--yes --allow restart", None, False),
     "unknown, a failover is allowed": (UNKNOWN, "--yes --allow failover", None, True),
-    "unknown, only the plan is accepted": (UNKNOWN, "", "y\nn\n", False),
-    "unknown, its question too": (UNKNOWN, "", "y\ny\n", True),
+    "unknown, a no": (UNKNOWN, "", "n\n", False),
+    "unknown, a yes": (UNKNOWN, "", "y\n", True),
     "fencing, all options": (MAY_FENCE, "--yes --allow failover --select SEC003", None, False),
-    "fencing, only the plan is accepted": (MAY_FENCE, "--allow failover", "y\nn\n", False),
-    "fencing, its question too": (MAY_FENCE, "", "y\ny\n", True),
+    "fencing, a no": (MAY_FENCE, "--allow failover", "n\n", False),
+    "fencing, a yes": (MAY_FENCE, "", "y\n", True),
 })  # fmt: skip
 def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
     cluster = FakeCluster([job])
@@ -120,3 +121,20 @@ def test_who_may_accept_the_outage_of_an_undo(undo, kind, options, typed, is_und
     cluster = FakeCluster(journals={"n1": [KEPT_OLD]}, prediction=prediction)
     undo(cluster, options, typed)
     assert bool(cluster.orders) is is_undone
+
+
+@table("options, typed", {"a script": ("--yes", None), "a person": ("", "n\n")})
+def test_a_risk_is_said_once(diagnose, options, typed):
+    job = MAY_FENCE._replace(work=MAY_FENCE.work._replace(risk=FENCING.risk))
+    said = " ".join(diagnose(FakeCluster([job]), f"--fix-cluster {options}", typed).stdout.split())
+    assert said.count(FENCING.risk) == 1
+    assert "not tried" not in said
+
+
+def test_a_no_to_a_doubt_gets_the_way_to_settle_it(diagnose):
+    doubt = Unmet("n2 was not read", ("Look there.",), question="Replace its resources?")
+    prediction = Prediction().with_doubts((doubt,))
+    cluster = FakeCluster([repair(prediction=prediction, intent=prediction.risk)])
+    said = " ".join(diagnose(cluster, "--fix-cluster", "n\n").stdout.split())
+    assert said.index("Replace its resources? [y/N]") < said.index("Look there.")
+    assert cluster.orders == []

@@ -16,7 +16,7 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
-from hadoctor.repair.permit.accepted_work import AcceptedEffects
+from hadoctor.repair.permit.accepted_work import AcceptedEffects, interrupted_by
 from hadoctor.repair.permit.consent import Consent, StopConsent
 from hadoctor.repair.permit.plan_consent import PlanConsent
 from hadoctor.repair.permit.saved_plan import (
@@ -29,8 +29,9 @@ from hadoctor.repair.permit.saved_plan import (
 from hadoctor.repair.work import actions, step
 from hadoctor.repair.work.actions import CONF, Rollout
 from hadoctor.repair.work.step import Disruption, Repair
+from hadoctor.report.short_plan import question_about
 
-PLAN, INTENT, OUTAGE, NAME = "plan", "intent", "outage", "name of the cluster"
+PLAN, STAKES, NAME = "plan", "stakes", "name of the cluster"
 ONE, BOTH, UNITS = ("n1",), ("n1", "n2"), ("corosync", "pacemaker")
 STEPS = (
     step.WriteFile("/etc/hosts", b"old\n", b"new\n"),
@@ -75,12 +76,12 @@ class Terminal:
         self.asked.append(PLAN)
         return True
 
-    def confirm_intent(self, _job):
-        self.asked.append(INTENT)
-        return True
-
-    def confirm_outage(self, _job, _services):
-        self.asked.append(OUTAGE)
+    def confirm_stakes(self, job):
+        question = question_about(job, 1)
+        assert job.intent in question
+        is_outage = interrupted_by(job) or job.prediction.unknown_effects
+        assert ("outage" in question) is bool(is_outage)
+        self.asked.append(STAKES)
         return True
 
     def ask_cluster_name(self, name):
@@ -175,11 +176,11 @@ def test_other_work_needs_every_answer_again(accepted, job):
         "intent": "a standby",
         "prediction": Prediction(losses=frozenset({LiveLoss(LossKind.MOVE, "web", "")})),
     }
-    last = NAME if job.stops_cluster else OUTAGE
-    assert_asks_again(accepted, job, [PLAN, NAME] if job.stops_cluster else [PLAN])
+    name = [NAME] if job.stops_cluster else []
+    assert_asks_again(accepted, job, [PLAN, *name])
     # A move makes both jobs a failover, which would hide a greater disruption.
     if accepted.disruption is job.disruption:
-        assert_asks_again(accepted._replace(**grave), job._replace(**grave), [PLAN, INTENT, last])
+        assert_asks_again(accepted._replace(**grave), job._replace(**grave), [STAKES, *name])
 
 
 def predicting(job, **fields):
@@ -207,7 +208,7 @@ def further_losses():
     for job in (REPAIR, ROLLOUT):
         for kind in LossKind:
             accepted = losing(job, kind, "web")
-            question = OUTAGE if kind.name in felt_by_clients else PLAN
+            question = STAKES if kind.name in felt_by_clients else PLAN
             yield accepted, losing(accepted, kind, "db"), [question]
         moving = losing(job, LossKind.MOVE, "web")
         yield moving, losing(moving, LossKind.OUTAGE, "web"), [PLAN]
@@ -228,20 +229,20 @@ def further_predicted_actions():
 
 def new_intents():
     for job in JOBS:
-        yield job, job._replace(intent="a standby"), [PLAN, INTENT]
+        yield job, job._replace(intent="a standby"), [STAKES]
 
 
 def new_risks():
     for job in JOBS:
         for accepted in (job, job._replace(intent="a standby"), risking(job, "one risk")):
-            yield accepted, risking(job, "another risk"), [PLAN, INTENT]
+            yield accepted, risking(job, "another risk"), [STAKES]
 
 
 def new_unknown_effects():
     for job in (REPAIR, ROLLOUT):
         unknown = job._replace(prediction=not_predicted("no scheduler"))
         for accepted in (job, job._replace(prediction=not_predicted("no CIB"))):
-            yield accepted, unknown, [PLAN, OUTAGE]
+            yield accepted, unknown, [STAKES]
 
 
 GREATER_EFFECTS = {

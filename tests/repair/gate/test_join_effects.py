@@ -327,3 +327,13 @@ def test_who_may_promote_a_replica(running, score, promoted, needs_person):
     assert predict_takeover(before, after, None).needs_person is needs_person
     kinds = {loss.kind for loss in resource_losses(before, after)}
     assert (LossKind.MOVE in kinds) is (promoted == "2")
+
+
+def test_the_outage_of_a_program_covers_the_id_that_it_has_after_the_join():
+    new_node = Gate(apart().on("2", also="nginx").access, ["n2"])
+    approval = new_node.repair("n2", OPEN_FIREWALL).final_approval(Disruption.FAILOVER)
+    joined = Cluster("12").running(WEB, APP)
+    affected = approval.with_ids_from(
+        resource_health(joined.access, joined.status).pacemaker
+    ).affected
+    assert ("web" in affected, "app" in affected) == (True, False)

@@ -275,3 +275,41 @@ def test_the_resources_are_counted_after_a_join(after, kinds):
     assert [loss.kind for loss in losses] == kinds
     assert all("/saved.xml" in loss.text for loss in losses)
     assert len(list(losses_after_waiting(cluster.access))) == len(kinds)
+
+
+def planned_alone(cluster, *, can_ask):
+    gate = Gate(cluster.access, ["n1"])
+    plans = {"n1": Plan((OPEN_FIREWALL,), ())}
+    return repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=can_ask)
+
+
+def test_a_person_may_keep_resources_that_were_made_while_cut_off():
+    cluster = with_cibs(Cluster("1|2"), [cib(4, "", quorum=0, by="crmd"), cib(5, quorum=0)])
+    assert planned_alone(cluster, can_ask=False).jobs == ()
+    (job,) = planned_alone(cluster, can_ask=True).jobs
+    question = "Keep the resources of n1 (app), and replace those of n2?"
+    assert job.prediction.needs_person
+    assert job.prediction.approval(job.disruption).questions == {question}
+    fresh = Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL)
+    assert not fresh.without_answered([question]).objections
+    assert fresh.without_answered(["Another question?"]).objections
+    assert fresh.with_objections(["two primaries"]).for_a_person().doubts == ()
+
+
+def test_a_loss_that_was_seen_stays_a_refusal():
+    prediction = split([cib(8)], [cib(11, "")]).gate.repair("n1", OPEN_FIREWALL)
+    assert prediction.for_a_person().objections
+
+
+@table("client, option, is_edited, is_for_scripts", {
+    "an old Pacemaker": ("crmd", "dc-version", False, True),
+    "a current one": ("hacluster", "dc-version", False, False),
+    "a web interface": ("hacluster", "stonith-enabled", True, False),
+})  # fmt: skip
+def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_scripts):
+    versions = [cib(1, "", quorum=0, by=""), cib(4, "", quorum=0, by=client, option=option)]
+    cluster = with_cibs(Cluster("1|2"), versions)
+    (job,) = planned_alone(cluster, can_ask=True).jobs
+    assert sets_cib_aside(job.work) is is_edited
+    assert ("edited" in job.intent) is is_edited
+    assert bool(for_scripts(planned_alone(cluster, can_ask=False)).jobs) is is_for_scripts

@@ -23,6 +23,8 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
 from hadoctor.repair.choose.copies import Certainty
+from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.plan.context import Context, symptoms_of
 from hadoctor.repair.plan.node_plan import Plan, plan_node
@@ -142,20 +144,20 @@ def waiting():
     "two_node beside a device": (stopped(f"{TWO_NODE}, {QDEVICE}"), (), "Install"),
     "a member's file has a typo": (with_file(members(), WRONG_ADDRESS), (), "Install"),
     "a member's file has a new transport": (with_file(members(), OTHER_TRANSPORT), (), ""),
-    "the last node's file has one": (with_file(serving_alone(), OTHER_TRANSPORT), (), ""),
-    "and packets are rejected":
+    "the last node's file has one, and packets are rejected":
         (with_file(serving_alone(), OTHER_TRANSPORT), (REJECTED_PACKETS,), "WhileStopped"),
     "a node without quorum has an old file": (with_file(waiting(), OTHER_TRANSPORT), (), "WhileStopped"),
     "it also has SBD": (with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT), (), ""),
     "it runs with a dead address": (Cluster("1|23"), (finding("RUN016"),), "WhileStopped"),
-    "and it serves": (serving_alone(), (finding("RUN016"),), ""),
     "the key is newer": (with_new_key(serving_alone()), (), ""),
     "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "Reload"),
     "a member's reload would read a new key": (with_new_key(members("")), (), "Install"),
     "the other node has the old key": (serving_alone(), (REJECTED_PACKETS,), ""),
 })  # fmt: skip
 def test_the_share_of_a_node(cluster, more, expected):
-    assert steps_of(planned(cluster, *more)) == expected.split()
+    plan = planned(cluster, *more)
+    assert steps_of(plan) == expected.split()
+    assert not any(procedure.doubts for procedure in plan.procedures)
 
 
 def written(plan):
@@ -242,16 +244,34 @@ def test_an_address_that_the_host_should_have_stays():
     assert planned(cluster, diagnosis=diagnosed(cluster, stored)) == NO_PLAN
 
 
-def test_the_refusal_to_restart_the_last_node_is_explained():
-    (refused,) = planned(with_file(serving_alone(), OTHER_TRANSPORT)).procedures
-    assert "would be down until n2 is back" in refused.why
+@table("cluster, more", {
+    "another transport": (with_file(serving_alone(), OTHER_TRANSPORT), ()),
+    "a dead address": (serving_alone(), (finding("RUN016"),)),
+})  # fmt: skip
+def test_only_a_person_restarts_the_last_node(cluster, more):
+    plans = {"n1": planned(cluster, *more)}
+    (job,) = repair_plan((), (), plans, {}, cluster.gate, lambda _: Prediction()).jobs
+    assert job.prediction.needs_person
+    assert "would be down until n2 is back" in job.intent
+
+
+def test_the_steps_of_a_refused_restart_end_with_it():
+    (refused,) = planned(with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT)).procedures
+    plans = {"n1": planned(with_file(waiting(), OTHER_TRANSPORT))}
+    objection = Prediction(objections=("no",))
+    plan = repair_plan((), (), plans, {}, waiting().gate, lambda _: objection)
+    for procedure in (refused, *plan.by_node["n1"].procedures):
+        assert "  systemctl stop corosync" in procedure.lines
+        assert procedure.lines[-1] == "  systemctl start pacemaker"
 
 
 def test_the_last_node_may_restart_if_its_services_are_down_anyway():
     cluster = with_file(serving_alone(), OTHER_TRANSPORT)
     diagnosis = diagnosed(cluster, more=[cluster.status.nodes["n1"].cluster])
     assert steps_of(planned(cluster, diagnosis=diagnosis, down={"app"})) == ["WhileStopped"]
-    assert steps_of(planned(cluster, diagnosis=diagnosis, down={"another"})) == []
+    for down, is_asked in (("app", False), ("another", True)):
+        (share,) = planned(cluster, diagnosis=diagnosis, down={down}).procedures
+        assert bool(share.doubts) is is_asked
 
 
 def test_the_package_s_sample_cluster_restarts_although_it_serves():

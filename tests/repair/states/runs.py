@@ -196,8 +196,8 @@ class Person:
     def _yes(self, *_):
         return True
 
-    can_be_asked = confirm_job = confirm_keeping = confirm_plan = confirm_outage = _yes
-    confirm_intent = say = tell = tell_step = _yes
+    can_be_asked = confirm_job = confirm_keeping = confirm_plan = confirm_stakes = _yes
+    say = tell = tell_step = _yes
 
     def ask_cluster_name(self, name):
         return name

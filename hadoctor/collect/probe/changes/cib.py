@@ -24,7 +24,7 @@ from hadoctor.facts.node.changes import Change, ChangeTopic, NodeChangeKind
 from hadoctor.facts.node.discarded_cibs import CIB_FOLDER
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.descriptions import describe_edit
-from hadoctor.model.versions.edits import Parts, split_into_edits
+from hadoctor.model.versions.edits import Parts, changed_parts, split_into_edits
 from hadoctor.model.versions.parts import (
     Objects,
     config_objects,
@@ -41,6 +41,8 @@ _AUTOMATIC_SETTING = re.compile(
 )
 """Settings that Pacemaker and its agents write."""
 DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
+_CLUSTER_USER = "hacluster"
+"""Since 2.1.7, the controller writes under this name. So may a web interface."""
 
 
 class CibVersion(NamedTuple):
@@ -60,7 +62,7 @@ def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> 
         if old_section is None or new_section is None:
             continue
         old, new = config_objects(old_section), config_objects(new_section)
-        by_daemon = after.get("update-client") in DAEMONS
+        by_daemon = is_written_by_pacemaker(after, before.cib)
         edits = [edit for edit in split_into_edits(old, new) if not is_automatic(edit, by_daemon)]
         if not edits:
             continue
@@ -161,6 +163,23 @@ def version_number(cib: Element) -> tuple[int, int]:
 
 def _parse_number(text: str | None) -> int:
     return int(text) if text and re.fullmatch(r"[0-9]{1,10}", text) else 0
+
+
+def is_written_by_pacemaker(cib: Element, previous: Element | None) -> bool:
+    """Returns whether a daemon is the last author of a version. The oldest one has no `previous`."""
+    client = cib.get("update-client")
+    return client in DAEMONS or (client == _CLUSTER_USER and not differ_by_hand(previous, cib))
+
+
+def differ_by_hand(first: Element | None, second: Element) -> bool:
+    """Returns whether more differs than what Pacemaker and its agents write."""
+    parts = changed_parts(objects_of(first), objects_of(second))
+    return not all(is_automatic((part,), by_daemon=not part.tag) for part in parts)
+
+
+def objects_of(cib: Element | None) -> Objects:
+    configuration = None if cib is None else cib.first("configuration")
+    return {} if configuration is None else config_objects(configuration)
 
 
 def is_automatic(edit: Parts, by_daemon: bool) -> bool:

@@ -15,7 +15,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import pairwise
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.probe.changes.cib import DAEMONS, CibVersion, version_number
+from hadoctor.collect.probe.changes.cib import CibVersion, is_written_by_pacemaker, version_number
 from hadoctor.collect.probe.changes.logged import unit_name
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts.logs.events import SAME_EVENT_SECONDS, Event
@@ -86,7 +86,7 @@ def _origin_in_version(
     Pacemaker stores changes in quick succession as one version, with the last author. So if versions are
     missing, the author is unknown, but the time is still exact if `older` is only seconds older."""
     exact = newer.time < now and (adjacent or newer.time - older.time < SAME_EVENT_SECONDS)
-    if adjacent and newer.cib.get("update-client") not in DAEMONS:
+    if adjacent and not is_written_by_pacemaker(newer.cib, older.cib):
         user, node = (newer.cib.get(name) or "" for name in ("update-user", "update-origin"))
         return Origin(key, newer.time, exact, user[:40], node[:40])
     return Origin(key, newer.time, exact)

@@ -19,7 +19,7 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.outline import outline
 from hadoctor.model.reload import Requires
-from hadoctor.phrase import SAME_FILE
+from hadoctor.phrase import FIX_COMMAND, SAME_FILE
 from hadoctor.repair.choose.correction import (
     CONF_CODES,
     Correction,
@@ -50,8 +50,9 @@ from hadoctor.repair.plan.activation import (
     needs_of,
 )
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import diff_lines, steps_on_each_node
 from hadoctor.repair.plan.planners.quorum_device import certificate_lines
-from hadoctor.repair.plan.script import diff_lines, script
+from hadoctor.repair.plan.script import script
 from hadoctor.repair.plan.sed import sed
 from hadoctor.repair.plan.shell_writer import SET_PATH, ShellWriter
 from hadoctor.repair.plan.sound_peers import SoundPeers
@@ -142,7 +143,8 @@ def correct_errors(context: Context, host: LiveHost, cluster: ClusterContext) ->
         return
     errors = _in_text(context, host, Severity.ERROR)
     if host.is_down and (fatal := tuple(error for error in errors if error.finding.blocks)):
-        cluster = cluster if cluster.peers else intended_cluster(host.facts)
+        if not cluster.peers:
+            cluster = intended_cluster(host.facts)._replace(has_ssh=cluster.has_ssh)
         yield context.procedure(
             f"restore a valid {CONF}",
             SAME_FILE,
@@ -187,9 +189,18 @@ def get_key(
             "If no other node has a usable key, create one for all:",
             create,
         ]
-    yield context.procedure(
+    procedure = context.procedure(
         "copy the key from another node", "the key must come from another node", *parts
     )
+    if not cluster.has_ssh:
+        lines = (
+            *steps_on_each_node([copy]),
+            sh("If no node has a key, first create it on one: corosync-keygen -k {}", copy.path),
+            "Then repair again:",
+            f"  {FIX_COMMAND}",
+        )
+        procedure = procedure._replace(lines=lines, lines_with_standby=())
+    yield procedure
 
 
 @repairs("SEC007")
