@@ -63,6 +63,10 @@ skip-name-resolve
 innodb_buffer_pool_size = 32M
 innodb_log_file_size = 4M
 EOT
+# The package creates no database if the machine has it already.
+rm -rf /var/lib/mysql
+install -d -o mysql -g mysql /var/lib/mysql
+mariadb-install-db --user=mysql --skip-test-db > /run/log 2>&1 || { cat /run/log; exit 1; }
 mariadbd --user=mysql --bootstrap > /run/log 2>&1 <<EOT || { cat /run/log; exit 1; }
 FLUSH PRIVILEGES;
 CREATE DATABASE app;
