@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 import gc
+import re
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 
 from hadoctor.cli import main
+
+_WORD = re.compile(rf"(?:{re.escape(str(Path(__file__).parents[2]))}|\S)+")
+
+
+def words_of(line: str) -> list[str]:
+    """Splits a command line at its blanks, except those in the path of the checkout."""
+    return _WORD.findall(line)
 
 
 class Done(NamedTuple):
@@ -24,7 +33,7 @@ def cli(tmp_path, monkeypatch, capsys):
 
     def run(line: str) -> Done:
         with pytest.raises(SystemExit) as ended:
-            main(line.split())
+            main(words_of(line))
         return Done(ended.value.code, *capsys.readouterr())
 
     yield run
