@@ -24,7 +24,7 @@ from tests.required import require
 from tests.scheduling import Scheduling
 from tests.stacks import selection
 from tests.stacks.stack import HOST, Stack
-from tests.tiers import sampled
+from tests.tiers import lost_cases, sampled
 
 # Failed assertions there are explained as in the tests themselves.
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
@@ -121,6 +121,11 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in filter(selection.is_exhaustive_on_its_stack, items):
         item.add_marker(pytest.mark.exhaustive)
     if config.getoption("sample"):
+        has_all_cases = not (
+            config.getoption("lf", False) or any("[" in arg for arg in config.args)
+        )
+        if has_all_cases and (lost := lost_cases(items)):
+            raise pytest.UsageError(f"sweep(always=...) names no case: {', '.join(lost)}")
         items[:] = sampled(items)
     if (seed := config.getoption("tenth")) is not None:
         cases = sorted(item.nodeid for item in items if item.get_closest_marker("exhaustive"))

@@ -59,3 +59,9 @@ def test_make_test_has_a_fixed_sample_of_each_sweep(cases_of):
 
 def test_ci_runs_every_case(cases_of):
     assert len(cases_of("test") | cases_of("test-real")) == 12 + 50 + 3 + 1 + 1
+
+
+def test_a_case_that_must_always_run_cannot_vanish(cases_of, pytester):
+    renamed = pytester.makepyfile(test_renamed=TESTS.replace('always=["7"]', 'always=["77"]'))
+    run = pytester.inline_run("--collect-only", "--sample", renamed)
+    assert run.ret == pytest.ExitCode.USAGE_ERROR

@@ -45,3 +45,13 @@ def sampled(items: list[pytest.Item]) -> list[pytest.Item]:
         cases.sort(key=lambda name: zlib.crc32(name.encode()))
         left_out.update(cases[math.ceil(len(cases) / 10) :])
     return [item for item in items if item.nodeid not in left_out]
+
+
+def lost_cases(items: list[pytest.Item]) -> list[str]:
+    """Returns the IDs in the `always` of a sweep that name no case, so that a guard has left the sample."""
+    wanted = set()
+    for item in items:
+        if mark := item.get_closest_marker("sweep"):
+            test = item.nodeid.partition("[")[0]
+            wanted.update(f"{test}[{case}]" for case in mark.kwargs.get("always", ()))
+    return sorted(wanted - {item.nodeid for item in items})

@@ -15,7 +15,7 @@ from tests.cli.conftest import cli
 
 from . import rule_list
 from .pages import PAGES, ROOT, inline, text_of
-from .words import options
+from .words import options, parser
 
 __all__ = ["cli"]
 MANUAL = "\n".join(map(text_of, PAGES))
@@ -30,14 +30,10 @@ def known(*commands: str) -> set[str]:
 
 
 @pytest.mark.parametrize("command", ["", *COMMANDS])
-def test_each_option_is_in_the_help_or_on_a_page_that_names_its_command(cli, command):
+def test_each_command_is_in_the_manual_and_each_option_has_a_help_text(command):
     assert f"hadoctor {command}" in MANUAL
-    text = "\n".join(
-        one for one in map(text_of, PAGES) if re.search(f"(`|hadoctor ){command}", one)
-    )
-    text += cli(f"{command} --help").out
-    written = set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", text))
-    assert [names for names in options(command) if not written.intersection(names)] == []
+    named = (one for one in parser(command).params if one.opts[0].startswith("-"))
+    assert [one.opts for one in named if not one.help] == []
 
 
 def test_formats_and_exit_codes_are_described():

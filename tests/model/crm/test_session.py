@@ -10,6 +10,7 @@ from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
 from hadoctor.syntax.derived import original_span
 from hadoctor.target import DEFAULT_TARGETS
+from tests.patience import ends
 
 
 def loaded(text: str) -> LoadedCrm:
@@ -122,8 +123,9 @@ def test_what_a_session_names_may_be_in_the_cluster() -> None:
     ],
     ids=range(8),
 )
-def test_hostile_text_is_read_in_linear_time(text: str) -> None:
-    loaded(text)
+def test_hostile_text_does_not_hang_the_reader(text: str) -> None:
+    with ends():
+        loaded(text)
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@ import pytest
 from hadoctor.model.pacemaker import values
 from hadoctor.target import PACEMAKER_TARGETS
 from tests.model.pacemaker.simulated import pacemaker, simulate
+from tests.patience import ends
 
 TIMES = (
     *"10 10s 10sec 10S 10seconds 10000ms PT10S 1.9 1m 1mn 1month 1.5m 1h 1hr 2mo 1MS 10x abc".split(),
@@ -58,13 +59,14 @@ def test_percentages(pacemaker: object) -> None:
     assert values.percentage("-1%") is None
 
 
-def test_hostile_values_take_no_time() -> None:
+def test_hostile_values_do_not_hang_the_readers() -> None:
     for text in ("9" * 1_000_000, " " * 1_000_000, "P" + "1D" * 100_000, "." * 1_000_000):
         for target in PACEMAKER_TARGETS.values():
-            values.score(text, target)
-            values.interval(text, target)
-            values.timeout(text, target)
-            values.percentage(text, target)
+            with ends():
+                values.score(text, target)
+                values.interval(text, target)
+                values.timeout(text, target)
+                values.percentage(text, target)
 
 
 @pytest.mark.real
