@@ -9,6 +9,9 @@ need `notify=true`. Those for SAP HANA need one instance on each node and one pr
 SAPHana also needs `clone-max=2`, which is not the default if there is a third node. RES026 checks the same
 for DRBD.
 
+The agent of Redis runs without `notify=true`, but a replica that starts before the promotion then never learns
+of its primary. That is a warning.
+
 ## When to ignore it
 
 If you have removed the check from your copy of the agent.
@@ -41,7 +44,7 @@ from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.thing import resources
 
 
-@rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
+@rule("RES160", severity=Severity.ERROR)
 def clone_refused_by_agent(pacemaker: PacemakerResources, understood: Understood) -> Findings:
     yield from understood.unchecked()
     for service in filter(understood.covers, pacemaker.services):
@@ -55,7 +58,9 @@ def clone_refused_by_agent(pacemaker: PacemakerResources, understood: Understood
             yield Finding(
                 f"'{clone.id}': {metadata.label} requires {name}={required.allowed_values[0]}, {actual}",
                 setting.at if setting else clone.id_at,
-                why="the agent refuses to run",
+                why=required.malfunction or "the agent refuses to run",
+                severity=Severity.WARNING if required.malfunction else None,
+                causes=Condition.NONE if required.malfunction else Condition.RESOURCE_DOWN,
                 fix=set_meta(clone, name, required.allowed_values[0]),
                 about=resources(clone.id, service.id),
                 reach=Reach.REPORTED_STATEMENTS if setting else Reach.FILE,

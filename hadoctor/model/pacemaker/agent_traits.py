@@ -9,12 +9,14 @@ from typing import Literal, NamedTuple
 
 class CloneRequirement(NamedTuple):
     """A meta attribute that the agent's clone must have, with the allowed values. Otherwise the agent
-    refuses to run."""
+    refuses to run, unless there is a `malfunction`."""
 
     name: str
     allowed_values: tuple[str, ...]
     waiver_parameter: str = ""
     """A parameter that turns the check off."""
+    malfunction: str = ""
+    """What goes wrong in a promotable clone, if the agent does not check the attribute."""
 
 
 class AgentTraits(NamedTuple):
@@ -75,6 +77,13 @@ TRAITS: Mapping[str, AgentTraits] = {
     "ocf:heartbeat:ovsmonitor": AgentTraits(node_attributes=("ovsmonitor-*",)),
     "ocf:heartbeat:pgsql": AgentTraits(node_attributes=("{id}-*",)),
     "ocf:heartbeat:pgsqlms": AgentTraits("promotable clone", (_NOTIFY, _ONE_PROMOTED)),
+    "ocf:heartbeat:redis": AgentTraits(
+        clone_requirements=(
+            _NOTIFY._replace(
+                malfunction="a replica is not told of a promotion, and follows no primary"
+            ),
+        )
+    ),
     "ocf:linbit:drbd": AgentTraits(
         "promotable clone",
         (

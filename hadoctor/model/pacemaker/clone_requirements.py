@@ -31,6 +31,8 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     if clone is None or clone.kind == "bundle":
         return
     for requirement in resource.agent_traits.clone_requirements:
+        if requirement.malfunction and not resource.promotable:
+            continue
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
         waived = values.boolean(setting_text(resource.param(requirement.waiver_parameter)))

@@ -99,7 +99,8 @@ def _requirements(agent_traits: AgentTraits) -> Iterator[str]:
         yield f"  must run as a {agent_traits.required_clone_kind}"
     for need in agent_traits.clone_requirements:
         waived = f", or {need.waiver_parameter} is set" if need.waiver_parameter else ""
-        yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.allowed_values)}{waived}"
+        effect = "does not work properly" if need.malfunction else "refuses to run"
+        yield f"  {effect} unless the clone's {need.name} is {' or '.join(need.allowed_values)}{waived}"
     if agent_traits.monitor == "forbidden":
         yield "  must not have a recurring monitor"
 
