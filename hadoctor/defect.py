@@ -184,6 +184,6 @@ class ShortStopTimeout(NamedTuple):
 
 
 class FailedWhileCutOff(NamedTuple):
-    """A daemon has failed, and its log says that its packets did not get through."""
+    """A daemon has failed or is stuck, and its log says that its packets did not get through."""
 
     daemon: str

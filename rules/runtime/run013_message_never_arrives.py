@@ -11,6 +11,9 @@ hangs while all nodes are online.
 
 `udp` and `udpu` do not notice it. knet measures the MTU, which takes up to some minutes.
 
+With `udpu`, a stateful firewall that was turned on later has the same effect. It takes the token for a reply,
+but drops the messages, which come from another port.
+
 ## When to ignore it
 
 Never.
@@ -39,6 +42,7 @@ Never.
 """
 
 from hadoctor.command import sh
+from hadoctor.defect import FailedWhileCutOff
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.log import Log
@@ -90,7 +94,7 @@ def message_never_arrives(
         # The payload of the ping is the MTU minus 28 bytes for the IPv4 and ICMP headers.
         max((interface.mtu for interface in by_link.values()), default=1500) - 28,
     )
-    yield Finding(
+    finding = Finding(
         f"corosync repeated message {stuck.message} {stuck.times} times{duration}, but a member still lacks it",
         at=evidence(stuck.origin, stuck.line),
         why="it is probably longer than the MTU on the way"
@@ -103,3 +107,16 @@ def message_never_arrives(
         ),
         guess=fragments if netmtu > mtu else "large packets are lost on the way",
     )
+    if isinstance(running, RunningMap) and running.transport == "udpu" and netmtu <= mtu:
+        finding = finding._replace(
+            why="a firewall can pass the token and drop the messages, and so can a small MTU"
+            + (f" ({mtus})" if mtus else "")
+            + "; all later messages wait",
+            fix=guided(
+                f"run hadoctor diagnose on the other nodes, to check their firewalls; then {test}",
+                with_all_nodes=test,
+            ),
+            guess="the firewall of another node drops it, or else that large packets are lost",
+            data=FailedWhileCutOff("corosync"),
+        )
+    yield finding
