@@ -81,8 +81,8 @@ class ServiceOverview(NamedTuple):
     is_stack_down: bool = False
     """Whether Pacemaker is known to run on no node, so that it runs no service either."""
     may_also_run_on: tuple[str, ...] = ()
-    """The missing nodes that were not examined, if fencing is off. Pacemaker only assumes that they are
-    idle."""
+    """The missing nodes whose Pacemaker has not answered, if fencing is off. The others only assume that
+    they are idle."""
 
     @property
     def outages(self) -> tuple[Service, ...]:
@@ -110,16 +110,17 @@ def service_overview(snapshots: Snapshots) -> ServiceOverview:
     merged = _with_other_partitions(view.state, (state for _, state in states))
     overview = overview_of_status(merged, view.facts, dead, examined)
     if any(service.nodes for service in overview.services):
-        overview = overview._replace(may_also_run_on=_assumed_idle(merged, examined))
+        answering = [pacemaker_name(member, view.state) for member, _ in states]
+        overview = overview._replace(may_also_run_on=_assumed_idle(merged, answering))
     steady = (member.facts.get(Requests) for member, state in states if not state.in_transition)
     return _with_refusals(overview, combined_requests(steady))
 
 
-def _assumed_idle(state: ClusterState, examined: Collection[str]) -> tuple[str, ...]:
+def _assumed_idle(state: ClusterState, answering: Collection[str]) -> tuple[str, ...]:
     if state.fencing_enabled:
         return ()
     missing = (node.name for node in state.nodes if node.type == "member" and not node.online)
-    return tuple(name for name in missing if name not in examined)
+    return tuple(name for name in missing if name not in answering)
 
 
 def _with_refusals(overview: ServiceOverview, requests: Requests) -> ServiceOverview:

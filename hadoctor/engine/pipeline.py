@@ -62,8 +62,10 @@ def run(
         from hadoctor.engine.running_keys import with_running_keys
         from hadoctor.engine.scheduler_reasons import with_reasons
         from hadoctor.engine.takeovers import with_takeovers
+        from hadoctor.facts.own_status import with_status_of_others
 
         subjects = with_running_keys(subjects)
+        subjects = with_status_of_others(subjects)
         subjects = with_reasons(subjects, routes or {}, why_arguments)
         subjects = with_takeovers(subjects, routes or {})
 

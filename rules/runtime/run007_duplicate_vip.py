@@ -5,7 +5,8 @@ This node has an IP address that the cluster runs on another node, or on none.
 ## Why
 
 Two hosts answer for the same address, so connections break at random. The usual causes are a stop that did not remove
-the address, somebody who has added it by hand, and a network configuration that sets it at boot.
+the address, somebody who has added it by hand, and a network configuration that sets it at boot. Without
+fencing, a crash of corosync or Pacemaker leaves it behind too; hadoctor sees that if it examines both nodes.
 
 ## When to ignore it
 
@@ -62,10 +63,9 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
-from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.own_status import OwnStatus
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -83,12 +83,10 @@ STEADY_ROLES = ("started", "stopped")
     layer="resources",
     when=When.NOW,
 )
-def duplicate_vip(
-    interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
-) -> Findings:
+def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemaker) -> Findings:
+    cluster, own_name = status.cluster, status.node
     if cluster.in_transition:
         return
-    own_name = cluster.name_of(running.local_nodeid)
     by_id = {instances.id: instances for instances in by_resource(cluster)}
     for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
@@ -110,7 +108,7 @@ def duplicate_vip(
         remove = sh(
             "ip addr del {}/{} dev {}", str(local.literal), local.prefix_length, local.interface
         )
-        yield Finding(
+        finding = Finding(
             f"this node has the address {local.literal}, but the cluster runs '{instances.id}' {where}",
             at=evidence("ip -j addr", str(local)),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
@@ -121,3 +119,13 @@ def duplicate_vip(
             fix=guided(f"if no service here uses it: {remove}"),
             about=resources(instances.id),
         )
+        if not status.witnesses:
+            yield finding
+        elif instances.nodes and any(other.find_address(vip.literal) for other in status.witnesses):
+            yield finding._replace(
+                message=f"{own_name} and {instances.nodes[0]} both have the address {local.literal},"
+                f" but the cluster runs '{instances.id}' only {where}",
+                fix=guided(
+                    f"stop the services that use it on {own_name}; then, on {own_name}: {remove}"
+                ),
+            )
