@@ -11,7 +11,8 @@ hadoctor reads the promotion scores and attributes of the agents for PostgreSQL,
 Redis on its socket. It asks MySQL and MariaDB only before planned work, as with `plan --stop`.
 Of any other agent it only knows whether it forbids the promotion of every replica.
 
-A replica that is catching up is only mentioned.
+A replica that is catching up is only mentioned, unless its log shows that its replication fails, or its agent
+forbids the promotion of every replica.
 
 The agent's information can be one monitor interval old. With a bundle or pasted text, `plan` has nothing else.
 After a start or a failover, hadoctor gives a replica 15 s to connect, plus one monitor interval if it relies on the
@@ -59,13 +60,16 @@ clone dbs db meta promotable=true
 
 import re
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.drbd_status import Drbd
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.replication import (
     CopyState,
     DataCopy,
+    ReplicaReport,
     ReplicaReports,
     Replication,
     Replications,
@@ -78,9 +82,12 @@ from hadoctor.thing import node, resources
 
 _LACKS_HISTORY = re.compile(
     r"has already been removed|system identifier differs|not a child of this server|forked off current"
+    r"|not in this server's history|is behind recovery timeline|ahead of the WAL flush position"
 )
 """Matches the errors of a replica that cannot catch up any more. A rebuild cures no other error, and discards
 a copy of the data."""
+_NO_PRIMARY_KNOWN = "no-such-master"
+"""The agent of Redis points a replica to this host until it is notified of a promotion."""
 
 
 @rule(
@@ -98,6 +105,7 @@ def replication_broken(
     reports: ReplicaReports | Unknown,
     drbd: Drbd | Unknown,
 ) -> Findings:
+    clones = {item.id: (*item.first.parents, item.id)[0] for item in by_resource(cluster)}
     for replication in replications.by_id.values():
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
         has_own_rule = {
@@ -109,7 +117,9 @@ def replication_broken(
                 # If the replica's node was examined too, the finding is left to that node, as only it has
                 # the log.
                 if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:
-                    yield from _judge_replica(replication, copy, reports)
+                    yield from _judge_replica(
+                        replication, copy, reports, clones[replication.resource]
+                    )
 
 
 def _has_only_bad_peer(
@@ -126,7 +136,7 @@ def _has_only_bad_peer(
 
 
 def _judge_replica(
-    replication: Replication, copy: DataCopy, reports: ReplicaReports | Unknown
+    replication: Replication, copy: DataCopy, reports: ReplicaReports | Unknown, clone: str
 ) -> Findings:
     report, name = copy.report, replication.resource
     at = evidence(report.source, report.line)
@@ -136,7 +146,11 @@ def _judge_replica(
     all_vetoed = not replication.kind and all(
         other.why_not_promotable for other in replication.replicas
     )
-    if report.state is CopyState.CATCHING_UP and not replication.roles_just_changed:
+    is_catching_up = report.state is CopyState.CATCHING_UP
+    if is_catching_up and all((other.score or 0) < 0 for other in replication.replicas):
+        # Only its own log shows whether it ever will, and until then a failover is an outage.
+        is_catching_up, all_vetoed = False, True
+    if is_catching_up and not replication.roles_just_changed:
         yield Finding(
             f"the replica of '{name}' on {copy.node} is catching up: {report.text}",
             at,
@@ -171,12 +185,27 @@ def _judge_replica(
             finding = finding._replace(
                 message=f"the replica of '{name}' on {copy.node} {problem}: {cause}",
                 at=evidence(error.source, error.line),
-                notes=(Note(at, "its state"),),
+                notes=() if report.line == error.line else (Note(at, "its state"),),
             )
-            if _LACKS_HISTORY.search(error.line):
-                rebuild = guided(f"{correct}, or rebuild that replica; {meanwhile}")
-                finding = finding._replace(fix=rebuild)
+            if cure := _cure(replication, error, clone):
+                finding = finding._replace(fix=guided(cure))
         yield finding
+
+
+def _cure(replication: Replication, error: ReplicaReport, clone: str) -> str:
+    """Returns the steps for an error that lasts even after its cause is gone; empty for any other."""
+    instance = sh("--resource={} --node={}", clone, error.node)
+    if _NO_PRIMARY_KNOWN in error.line:
+        restart = sh("crm_resource --restart {}", instance)
+        return f"make sure that '{clone}' has notify=true; then restart the replica: {restart}"
+    if _LACKS_HISTORY.search(error.line):
+        stop, start = sh("crm_resource --ban {}", instance), sh("crm_resource --clear {}", instance)
+        return (
+            f"rebuild the replica: {stop}; then, when it has stopped, move its data directory aside, as it"
+            f" may have writes of its own, and copy that of {listed(replication.primaries)} (pg_basebackup);"
+            f" then: {start}"
+        )
+    return ""
 
 
 def _consequence(replication: Replication, copy: DataCopy) -> str:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import fnmatch
-import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
@@ -12,6 +10,7 @@ from hadoctor.collect.probe.applications.drbd_replicas import drbd_replica_repor
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
+from hadoctor.collect.probe.log.failed_actions import service_logs
 from hadoctor.collect.probe.logins import (
     PSQL_VALUES,
     PostgresqlLogin,
@@ -20,13 +19,16 @@ from hadoctor.collect.probe.logins import (
     redis_paths,
 )
 from hadoctor.collect.probe.tasks.mysql import REPLICA_QUERY, SYNTAX_ERROR, mysql_replica_status
-from hadoctor.collect.probe.tasks.recent_logs import read_log_file
 from hadoctor.collect.probe.tasks.redis import (
     RedisReplication,
     redis_min_replicas,
     redis_replication,
 )
-from hadoctor.collect.probe.world import World, is_absent
+from hadoctor.collect.probe.tasks.replication_errors import (
+    is_replication_error,
+    read_replication_error,
+)
+from hadoctor.collect.probe.world import Mounts, World, is_absent
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -51,24 +53,6 @@ REPLICA_SILENCE_MAX = 2
 every second."""
 CATCH_UP_SECONDS = 1.0
 """Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
-
-
-REPLICATION_ERRORS = (
-    "unable to auth to master",
-    "master aborted replication",
-    "error reply to ping from master",
-    "unexpected reply to psync",
-    "error condition on socket for sync",
-    "timeout connecting to the master",
-    "could not receive data from wal stream",
-    "could not start wal streaming",
-    "could not connect to the primary server",
-    "database system identifier differs",
-    "is not a child of this server",
-    "forked off current database system",
-)
-"""Texts in the lines with which Redis and PostgreSQL explain a broken replication, the best first."""
-RECENT_ERROR_SECONDS = 120
 _PROMOTABLE = rb'"promotable"|<master '
 """Matches a CIB that may have a promotable resource."""
 _Verdict = tuple[CopyState, str]
@@ -93,43 +77,38 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
         *_ask_drbd_replicas(pacemaker, cluster, {node: world}),
         *_ask_redis_replicas(pacemaker, cluster, {node: world}),
     )
-    errors = (
-        _logged_error(world, pacemaker.resources[id_], copy.report)
+    lagging = (
+        copy.report
         for id_, replication in read_replications(cluster, pacemaker, None, reports).by_id.items()
         for copy in replication.replicas
-        if copy.node == node
-        and copy.report.state is CopyState.BROKEN
-        and id_ in pacemaker.resources
+        if copy.node == node and not copy.is_current and id_ in pacemaker.resources
     )
-    return ReplicaReports(reports, tuple(filter(None, errors)), node)
+    logged = (_logged_error(world, pacemaker.resources[item.resource], item) for item in lagging)
+    errors = tuple(filter(None, logged))
+    return ReplicaReports(with_logged_failures(reports, errors), errors, node)
+
+
+def with_logged_failures(
+    reports: Iterable[ReplicaReport], errors: Iterable[ReplicaReport]
+) -> tuple[ReplicaReport, ...]:
+    """Returns the reports with each replica as broken whose log shows that it only seems to catch up."""
+    by_copy = {(report.resource, report.node): report for report in reports}
+    for error in errors:
+        if error.state is not CopyState.BROKEN and is_replication_error(error.line):
+            broken = error._replace(state=CopyState.BROKEN, text="its replication fails")
+            by_copy[error.resource, error.node] = broken
+    return tuple(by_copy.values())
 
 
 def _logged_error(world: World, resource: Resource, report: ReplicaReport) -> ReplicaReport | None:
-    """Returns the report with the line in which the service has lately explained its broken replication."""
-    since = int(world.now()) - RECENT_ERROR_SECONDS
-    # Each search text is mapped to the number of lines to read before a match.
-    search_texts = dict.fromkeys(REPLICATION_ERRORS, 0)
-    for path in recent_logs(world, service_of(resource).logs, since):
-        excerpt = world.on_node(read_log_file, path, 0, search_texts)
-        # One attempt to connect logs up to four such lines, so the last four are taken, the latest first.
-        records = () if isinstance(excerpt, Unknown) else excerpt.records[:-5:-1]
-        latest = [record for record in records if record.time >= records[0].time - 2]
-        for error in REPLICATION_ERRORS:
-            if line := next((entry.line for entry in latest if error in entry.line.lower()), ""):
-                return report._replace(source=path, line=shorten_and_mask(line))
-    return None
-
-
-def recent_logs(world: World, patterns: Iterable[str], since: float) -> Iterator[str]:
-    """Yields the files that match a pattern in their last component, and were written since a time."""
-    for pattern in patterns:
-        folder, name = posixpath.split(pattern)
-        names = world.names(folder) if folder.startswith("/") else ()
-        matches = [] if isinstance(names, Unknown) else fnmatch.filter(names, name)[-100:]
-        paths = [f"{folder}/{match}" for match in matches]
-        for path, state in zip(paths, world.stats(paths), strict=True):
-            if not isinstance(state, Unknown) and state.kind == "file" and state.modified >= since:
-                yield path
+    """Returns the report with the current error in the log of its replica."""
+    if replication_kind(resource) not in ("redis", *POSTGRESQL_KINDS):
+        return None
+    places = service_logs(service_of(resource), world.measure(Mounts))
+    lines = world.on_node(read_replication_error, places._asdict())
+    if isinstance(lines, Unknown) or not lines:
+        return None
+    return report._replace(source=lines[0].origin, line=shorten_and_mask(lines[0].text))
 
 
 def ask_replicas(

@@ -38,7 +38,7 @@ POSTGRESQL_KINDS = ("pgsql", "paf")
 """The values of `Replication.kind` for PostgreSQL."""
 DRBD_FENCE_PREFIX = "drbd-fence-by-handler"
 """The start of the ID of the constraint with which DRBD keeps an outdated node from being promoted."""
-_PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1
+PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1
 """The promotion scores of pgsqlms, the agent of PostgreSQL Automatic Failover (PAF). Any other negative score
 means a lag above the parameter maxlag."""
 
@@ -92,7 +92,7 @@ class ReplicaReports(NamedTuple):
 
     reports: tuple[ReplicaReport, ...] = ()
     errors: tuple[ReplicaReport, ...] = ()
-    """For a broken replica on this node, the last error about replication in the service's log."""
+    """For a replica on this node that does not follow, the current error in the service's log."""
     node: str = ""
     """The node that was asked."""
     other_nodes: tuple[str, ...] = ()
@@ -405,7 +405,7 @@ def _read_paf(score: int) -> _Reading:
     # A demoted primary has the score 1 until the new primary has seen it.
     if score <= 1:
         return _UNKNOWN
-    return CopyState.LATEST if score == _PAF_PRIMARY else CopyState.FOLLOWS, "", ""
+    return CopyState.LATEST if score == PAF_PRIMARY else CopyState.FOLLOWS, "", ""
 
 
 def _drbd_fence(pacemaker: Pacemaker, resource: Resource) -> tuple[str, str] | None:

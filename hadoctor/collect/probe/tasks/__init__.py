@@ -3,7 +3,7 @@ must not leave the node or the network would distort their result. A remote node
 against the return type of the task. This package also runs under Python 3.6.
 
 * `recent_logs` and `old_logs` read logs, `action_logs` those about failed actions, and `refusals` those of
-  a service that refuses its clients.
+  a service that refuses its clients. `replication_errors` reads that of a replica.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
   line.
 * `web_ports` finds where a web server or proxy speaks HTTP, and `request_entries` which requests are set.
@@ -31,6 +31,7 @@ from hadoctor.collect.probe.tasks.processes import service_processes
 from hadoctor.collect.probe.tasks.recent_logs import read_audit_log, read_journal, read_log_file
 from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
+from hadoctor.collect.probe.tasks.replication_errors import read_replication_error
 from hadoctor.collect.probe.tasks.request_entries import request_entries
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
 from hadoctor.collect.probe.tasks.service_needs import check_footprints, inspect_services
@@ -81,6 +82,7 @@ TAKEOVER_TASKS = (
 SERVICE_TASKS = (
     read_failed_actions,
     read_refusal,
+    read_replication_error,
     redis_refusal,
     service_processes,
     mysql_replica_status,

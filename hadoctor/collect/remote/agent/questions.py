@@ -25,6 +25,7 @@ from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.tasks.old_logs import OldLogs
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
 from hadoctor.collect.probe.tasks.refusals import read_refusal
+from hadoctor.collect.probe.tasks.replication_errors import read_replication_error
 from hadoctor.collect.probe.tasks.sandbox import ConfigTest
 from hadoctor.collect.probe.world import ProcessInfo, Reply
 from hadoctor.facts import Missing, Unknown
@@ -147,7 +148,7 @@ class Node:
                 )
                 for log in result
             ]
-        if tasks[name] is read_refusal:
+        if tasks[name] in (read_refusal, read_replication_error):
             return [line._replace(text=self._masks.line(line.text)) for line in result]
         if isinstance(result, ConfigTest):
             return result._replace(errors=tuple(map(self._masks.line, result.errors)))
