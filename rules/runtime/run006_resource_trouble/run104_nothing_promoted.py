@@ -46,8 +46,10 @@ from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.facts.node.manual_promotion import how_to_find_newest, promotion_command
+from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES
 from hadoctor.rule import Condition, Findings, When, rule
@@ -68,7 +70,9 @@ from ._standing_still import rate_stopped, why_command_fix
     causes=Condition.RESOURCE_STOPPED,
     advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",
 )
-def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> Findings:
+def nothing_promoted(
+    cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, replications: Replications
+) -> Findings:
     all_instances = by_resource(cluster)
     demoted = [
         instances
@@ -87,11 +91,22 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
             f"no instance of '{instances.id}' is promoted",
             at=crm_mon_evidence(f'id="{instances.id}" role="{instances.first.role}"'),
             why=why_intended if why_intended and not explained else explanation.why(query),
-            fix=why_command_fix(reasons, instances.id),
+            fix=_choice_of_copy(replications, instances.id, cluster)
+            or why_command_fix(reasons, instances.id),
             severity=None if severity is Severity.ERROR else severity,
             about=resources(instances.id, *instances.first.parents, *waiting),
             data=KeptFromRunning(explained),
         )
+
+
+def _choice_of_copy(replications: Replications, name: str, cluster: ClusterState) -> Fix | None:
+    replication = replications.by_id.get(name)
+    if not (replication and (compare := how_to_find_newest(replication, cluster))):
+        return None
+    return guided(
+        f"{compare}; then promote the NODE with the highest, as any other loses writes:"
+        f" {promotion_command(replication, 'NODE')}"
+    )
 
 
 def _should_be_promoted(instances: Instances, pacemaker: Pacemaker) -> bool:

@@ -7,8 +7,10 @@ from collections.abc import Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from hadoctor.command import sh
+from hadoctor.facts.logs.headline import choose_headline
 from hadoctor.facts.node.action_failures import EXIT_CODE_NAMES
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.manual_promotion import how_to_find_newest, promotion_command
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -207,7 +209,18 @@ class ResourceFailure(Obstacle):
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name = self.id if self.resource.kind == "primitive" else self.resource.id
         text = f"correct the cause of the failure on {self.node}, then clean it up"
+        if advice := self._advice_for_exit_reason():
+            text = f"{advice}; then clean up the failure"
         yield self._lifting_option(text, self.cluster.shell.cleanup(name, self.node))
+
+    def _advice_for_exit_reason(self) -> str:
+        entries = self._resource_entries(self.cluster.cib)
+        reasons = (op.get("exit-reason") for entry in entries for op in entry if _has_failed(op))
+        for reason in filter(None, reasons):
+            headline = choose_headline((), self.cluster.mask_message(reason), self.id, self.node)
+            if headline and headline.advice:
+                return headline.advice
+        return ""
 
 
 class ShutdownLock(Obstacle):
@@ -376,6 +389,12 @@ class LowPromotionScore(Obstacle):
                 yield self._lifting_option(
                     f"repair the replication from {primaries} to {self.node}; do not force the promotion"
                 )
+            return
+        if replication and (compare := how_to_find_newest(replication, self.cluster.outcome.state)):
+            yield self._lifting_option(
+                f"{compare}; promote {self.node} only if none is higher, or you lose writes",
+                promotion_command(replication, self.node),
+            )
             return
         yield self._lifting_option(
             f"find out why the agent of '{self.resource.id}' does not offer {self.node} for promotion;"
