@@ -59,7 +59,8 @@ from hadoctor.thing import daemon, option
     "FEN006",
     severity=Severity.ERROR,
     causes=Condition.COROSYNC_DOWN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
-    advice="set up SBD on all nodes with a matching timeout, or delete the property",
+    advice="set up SBD on all nodes with a matching timeout, or delete the property; for steps that"
+    " work while Pacemaker is down: hadoctor diagnose --fix",
 )
 def watchdog_timeout_mismatch(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, sbd: SbdFile | Unknown

@@ -37,7 +37,7 @@ While you test something.
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import PLAN_FIRST
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
@@ -61,6 +61,10 @@ def started_by_hand(stack: Stack, services: Services) -> Findings:
                 unit.origin or "systemctl show corosync", f"ActiveState={unit.active_state}"
             ),
             why="it was started by hand: systemd neither stops it nor starts pacemaker with it",
+            # A standby needs Pacemaker.
+            fix=None
+            if stack.pacemaker
+            else guided(f"stop the daemon, and start it with systemctl {PLAN_FIRST}"),
             about=(daemon("corosync"), daemon("pacemaker")),
             # Pacemaker's unit requires that of corosync. That unit fails while the daemon that was started
             # by hand runs, so Pacemaker cannot start.
