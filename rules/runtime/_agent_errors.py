@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.facts import Unknown
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import STOPPED
 from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import headline_of, leading_failure
-from hadoctor.facts.node.cluster import Failure, without_instance_number
-from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note
 
 
 def with_agent_error(
-    finding: Finding, failures: Sequence[Failure], log: Log | Unknown, mentioned_nodes: str = ""
+    finding: Finding, failures: Sequence[Failure], mentioned_nodes: str = ""
 ) -> Finding:
     """Returns the finding with what the agent or its service logged, in a note and, for the log of a failed
     action, also in the message. `mentioned_nodes` is as for `describe_failure`.
@@ -42,15 +40,4 @@ def with_agent_error(
             common = finding.common or finding.message
             finding = finding.quoting(source, quote_line(headline.line))._replace(common=common)
         return finding._replace(notes=(note, *finding.notes))
-    unexplained = {
-        (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))
-        for failure in failures
-        if not failure.reason
-    }
-    if isinstance(log, Unknown):
-        return finding
-    for error in log.agent_errors:
-        if (error.resource, error.action) in unexplained:
-            note = Note(evidence(error.origin, error.line), "the message of its agent on this node")
-            return finding._replace(notes=(note, *finding.notes))
     return finding

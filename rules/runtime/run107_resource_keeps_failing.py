@@ -40,9 +40,7 @@ If you have just corrected the cause, or the earlier failures were long ago: the
 
 from functools import partial
 
-from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -57,7 +55,7 @@ RECENT_SECONDS = 300
 
 
 @rule("RUN107", severity=Severity.WARNING, layer="resources", when=When.NOW)
-def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Findings:
+def resource_keeps_failing(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
         for count in trouble.instances.fail_counts:
             if (
@@ -76,4 +74,4 @@ def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Finding
                     "the cluster restarts it each time, which interrupts the service",
                     describe=partial(describe_failure, mentioned_nodes=count.node),
                 )
-                yield with_agent_error(finding, failures, log, count.node)
+                yield with_agent_error(finding, failures, count.node)

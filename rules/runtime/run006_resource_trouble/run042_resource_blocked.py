@@ -36,10 +36,8 @@ Never.
 * crm_mon of 2.1.5, with an agent that cannot stop
 """
 
-from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import explain_exit_code
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -55,7 +53,7 @@ from .._trouble_wording import trouble_finding
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
 )
-def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
+def resource_blocked(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
         cause = explain_exit_code(trouble.failures[0]) if trouble.failures else ""
         why = "the cluster does not touch it until its node is fenced or the failure is cleaned up"
@@ -64,4 +62,4 @@ def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
             f"resource '{trouble.instances.id}' is blocked",
             f"{cause}; {why}" if cause else why,
         )
-        yield with_agent_error(finding, trouble.failures, log)
+        yield with_agent_error(finding, trouble.failures)

@@ -41,7 +41,6 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import stopped_resources
-from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -67,7 +66,7 @@ STORAGE_AGENTS = ("iscsi", "drbd", "Raid1", "LVM", "LVM-activate", "Filesystem")
     shows=Condition.RESOURCE_FAULTY,
 )
 def resource_failed(
-    cluster: ClusterState, pacemaker: Pacemaker | Unknown, reasons: Reasons, log: Log | Unknown
+    cluster: ClusterState, pacemaker: Pacemaker | Unknown, reasons: Reasons
 ) -> Findings:
     primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
     agents = {primitive.id: primitive.agent.name for primitive in primitives if primitive.agent}
@@ -102,7 +101,7 @@ def resource_failed(
             retry = f"the cluster does not try it on {where} again until you clean up the failure"
             finding = finding._replace(why="; ".join(filter(None, (finding.why, retry))))
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
-        yield with_agent_error(finding, trouble.failures, log)
+        yield with_agent_error(finding, trouble.failures)
 
 
 def _storage_first(trouble: ResourceTrouble) -> int:

@@ -36,10 +36,8 @@ Until the cause on that node is corrected.
 
 from functools import partial
 
-from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import INFINITY
-from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -56,7 +54,7 @@ from .._trouble_wording import describe_failure, trouble_finding
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
 )
-def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings:
+def banned_after_failures(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BANNED):
         banned = trouble.instances.fail_counts_at_threshold
         times = max(count.failures for count in banned)
@@ -68,4 +66,4 @@ def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings
             "a failover to that node does not work",
             describe=partial(describe_failure, mentioned_nodes=nodes),
         )
-        yield with_agent_error(finding, trouble.failures, log, nodes)
+        yield with_agent_error(finding, trouble.failures, nodes)

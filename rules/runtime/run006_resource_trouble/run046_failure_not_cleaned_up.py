@@ -37,7 +37,6 @@ If the failure expires by itself (`failure-timeout`).
 
 from hadoctor.facts.node.action_failures import effective_exit_code
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -74,4 +73,4 @@ def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
                 "the cluster has recovered it" if resource.nodes else "",
             )
         finding = trouble_finding(trouble, f"resource '{resource.id}' {message}", why, severity)
-        yield with_agent_error(finding, trouble.failures, Log())
+        yield with_agent_error(finding, trouble.failures)

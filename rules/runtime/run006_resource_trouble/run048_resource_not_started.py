@@ -46,11 +46,9 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
-from hadoctor.facts import Unknown
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.action_failures import explain_exit_code, summarize_failure
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -73,9 +71,7 @@ INTENDED = "this may be on purpose"
     shows=Condition.RESOURCE_STOPPED,
     advice="see what keeps it from running: crm_simulate --live-check --show-scores",
 )
-def resource_not_started(
-    cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, log: Log | Unknown
-) -> Findings:
+def resource_not_started(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> Findings:
     # Resources that wait for the same resource share one finding.
     stopped = {
         resource.instances.id: resource
@@ -87,7 +83,7 @@ def resource_not_started(
         by_root.setdefault(root, []).append(stopped[name])
     for root, waiting in by_root.items():
         others = [resource for resource in waiting if resource.instances.id != root]
-        yield _stopped_finding(cluster, explanation, reasons, stopped[root], others, log)
+        yield _stopped_finding(cluster, explanation, reasons, stopped[root], others)
 
 
 def _stopped_finding(
@@ -96,7 +92,6 @@ def _stopped_finding(
     reasons: Reasons,
     stopped: StoppedResource,
     others: list[StoppedResource],
-    log: Log | Unknown,
 ) -> Finding:
     instances = stopped.instances
     failed_probes = [
@@ -145,4 +140,4 @@ def _stopped_finding(
         if failed_probes
         else KeptFromRunning(bool(confirmed), confirmed[0].summary if confirmed else ""),
     )
-    return with_agent_error(finding, failed_probes, log)
+    return with_agent_error(finding, failed_probes)

@@ -50,11 +50,9 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import explain_exit_code, headline_of
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import by_resource
-from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -74,7 +72,7 @@ from .._trouble_wording import describe_failure
     shows=Condition.RESOURCE_FAULTY,
     advice="fix the cause on that node, then: crm_resource --cleanup",
 )
-def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
+def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     by_id = (
         {instances.id: instances for instances in by_resource(cluster)}
         if cluster.failed_probes
@@ -105,4 +103,4 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             if (headline := headline_of(failure)) and (correction := headline.advice):
                 cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
                 finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
-            yield with_agent_error(finding, (failure,), log, failure.node)
+            yield with_agent_error(finding, (failure,), failure.node)
