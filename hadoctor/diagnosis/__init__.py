@@ -8,6 +8,7 @@ which has the steps of `hadoctor check`.
   no reader knows, `pasted_comparison` compares the nodes, and `pasted_lines` chooses lines to quote.
 * `cluster_members` says which nodes belong to one cluster.
 * `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
+* `troubled_resources` finds the warnings about a resource that is in trouble.
 * `services` gives the first part of a report, and `next_command` the last.
 * `without_ssh` says how the repair of one node continues on the others.
 * `root_causes/` arranges the findings as root causes with their consequences.

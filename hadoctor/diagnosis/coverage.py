@@ -12,6 +12,7 @@ from hadoctor.diagnosis.member_view import best_member_view, matching_node, pace
 from hadoctor.engine import Cause, Coverage, UnexaminedNode
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.replication import CopyState, Replications
 from hadoctor.model.pacemaker.agent_info import ADDRESS_AGENTS
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, catalogue_entry
 from hadoctor.phrase import listed
@@ -21,12 +22,26 @@ if TYPE_CHECKING:
 
 FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
 """The symptoms that a firewall can cause."""
+_UNFIT = {CopyState.BROKEN, CopyState.CATCHING_UP}
 HELPER_AGENTS = ADDRESS_AGENTS | {"remote", "ping", "ethmonitor", "attribute", "azure-lb"}
 """The types of agents whose resources only help clients or the cluster to reach a service."""
 
 
 def coverage_of(snapshots: Snapshots, causes: Sequence[Cause]) -> Coverage:
-    return Coverage(tuple(unexamined_nodes(snapshots)), tuple(_caveats(snapshots, causes)))
+    return Coverage(
+        tuple(unexamined_nodes(snapshots)),
+        tuple(_caveats(snapshots, causes)),
+        without_replica=tuple(_without_fit_replica(snapshots)),
+    )
+
+
+def _without_fit_replica(snapshots: Snapshots) -> Iterator[str]:
+    view = best_member_view(snapshots)
+    if view and isinstance(replications := view.facts.get(Replications), Replications):
+        for name, replication in replications.by_id.items():
+            states = {copy.report.state for copy in replication.replicas}
+            if replication.primaries and states and states <= _UNFIT:
+                yield name
 
 
 def unexamined_nodes(snapshots: Snapshots, *, with_idle: bool = False) -> Iterator[UnexaminedNode]:

@@ -36,7 +36,7 @@ class HealthVerdict(NamedTuple):
     errors: int
     warnings: int
     faults: tuple[str, ...]
-    """The broken invariants and lost nodes. They count even if the rule that reports them is ignored."""
+    """The broken invariants, lost nodes and unfit replicas. They count even if their rules are ignored."""
     has_gaps: bool
     """Whether an input could not be read, a rule did not finish, or a part of a node is unknown."""
     unobserved: tuple[str, ...]
@@ -80,6 +80,7 @@ def judge_health(report: Report) -> HealthVerdict:
         if report.account.lost:
             faults.append(f"it has just lost {listed(report.account.lost)}")
         faults += (item.text for item in report.health.broken)
+        faults += (f"no replica of '{name}' can take over" for name in coverage.without_replica)
         if coverage.is_excerpt:
             limits.append(ONLY_AN_EXCERPT)
         else:

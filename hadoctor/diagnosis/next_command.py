@@ -1,8 +1,8 @@
 """Chooses the one command with which a report ends.
 
-On live nodes, that is `diagnose --fix`. Where that cannot help, it is a command that shows more. During a
-planned standby, it is `plan --stop`. A command that is only safe under a condition stays in the advice that
-states the condition."""
+On live nodes, that is `diagnose --fix`, if it may have something to offer. Otherwise it is a command that
+shows more, or that checks a correction by hand. During a planned standby, it is `plan --stop`. A command
+that is only safe under a condition stays in the advice that states the condition."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
-from hadoctor.diagnosis.member_view import best_member_view
+from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
 from hadoctor.diagnosis.recent_incidents import bundle_paths
-from hadoctor.diagnosis.run import Diagnosis, source_arguments
+from hadoctor.diagnosis.run import Diagnosis, KnownRemedy, source_arguments
 from hadoctor.diagnosis.services import ServiceState, service_overview
-from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.diagnosis.urgency import count_urgent, is_current_problem, may_be_deliberate
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.breaches.breach import Breach
@@ -33,6 +34,7 @@ from hadoctor.thing import ThingKind
 
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
 """The unit whose log says why each condition has come about."""
+_AFTER_CORRECTION = "after the correction"
 _OUTPUTS_TO_PASTE = (
     sh("crm_mon -1 -r"),
     sh("corosync-quorumtool -s"),
@@ -64,9 +66,9 @@ def next_command(
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
-        return NextCommand(
-            test if _is_live(diagnosis) else FENCE_TEST, purpose="after the correction"
-        )
+        return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
+    if step := _step_for_faulty_resource(diagnosis, after_fix=after_fix, ssh_denied=ssh_denied):
+        return step
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         if beyond := _repair_beyond_this_node(causes[0], diagnosis):
@@ -91,6 +93,54 @@ def next_command(
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
+
+
+def _step_for_faulty_resource(
+    diagnosis: Diagnosis, *, after_fix: bool, ssh_denied: bool
+) -> NextCommand | None:
+    """Returns the next step if the first cause is a fault of a resource that only a person can correct."""
+    root, remedies = diagnosis.report.causes[0].finding, _urgent_remedies(diagnosis)
+    knows_remedies = after_fix or diagnosis.has_looked_for_remedies
+    if not (_is_live(diagnosis) and knows_remedies and is_resource_trouble(root)):
+        return None
+    if isinstance(root.finding.data, KeptFromRunning) or not root.finding.fix:
+        return None
+    if not after_fix and not all(remedy.is_cleanup for remedy in remedies):
+        return None
+    if node := _unexamined_node_with_log(root, diagnosis):
+        return NextCommand(sh("hadoctor diagnose"), node, "which has the service's log")
+    options = diagnosis.node_options
+    if not after_fix and any(remedy.is_automatic for remedy in remedies):
+        options = ("--fix", *options)
+    elif not (options or ssh_denied) and causal_role(root).is_peer_symptom:
+        options = ("--all",)
+    return NextCommand(sh("hadoctor diagnose {}", options).strip(), purpose=_AFTER_CORRECTION)
+
+
+def _unexamined_node_with_log(root: Reported, diagnosis: Diagnosis) -> str:
+    """Returns a running node on which a resource is faulty, if none of those was examined."""
+    view, data = best_member_view(diagnosis.snapshots), root.finding.data
+    if view is None:
+        return ""
+    named = [thing.name for thing in root.finding.about if thing.kind is ThingKind.NODE]
+    faulty = data.nodes if isinstance(data, FailedOn) else named
+    if any(pacemaker_name(member, view.state) in faulty for member in diagnosis.snapshots.members):
+        return ""
+    running = (node.name for node in view.state.nodes if node.online and node.type == "member")
+    return next((name for name in running if name in faulty), "")
+
+
+def _urgent_remedies(diagnosis: Diagnosis) -> list[KnownRemedy]:
+    """Returns the remedies for the current problems, and for what may be behind them."""
+    causes = diagnosis.report.causes
+    urgent = causes[: count_urgent([cause.findings for cause in causes])]
+    findings = [reported for cause in urgent for reported in cause.findings]
+    suspects = [cause.finding for cause in causes if cause.is_suspect]
+    return [
+        remedy
+        for remedy in diagnosis.remedies
+        if remedy.cures_any(findings) or (remedy.is_automatic and remedy.cures_any(suspects))
+    ]
 
 
 def _repair_beyond_this_node(
@@ -200,14 +250,22 @@ def _stop_question(nodes: Sequence[str], diagnosis: Diagnosis) -> NextCommand | 
 
 
 def _may_be_repaired(diagnosis: Diagnosis) -> bool:
-    """A current problem needs no known repair, as `--fix` sees more than a diagnosis: it asks the other
-    nodes, and plans again after each step."""
     causes = diagnosis.report.causes
     current = [cause for cause in causes if is_current_problem(cause.findings)]
     if current and not any(map(nodes_to_confirm, current)):
-        return _is_live(diagnosis)
+        has_offer = _urgent_remedies(diagnosis) or _may_find_more_remedies(current, diagnosis)
+        return _is_live(diagnosis) and bool(has_offer)
     findings = [reported for cause in current or causes for reported in cause.findings]
     return any(remedy.is_automatic and remedy.cures_any(findings) for remedy in diagnosis.remedies)
+
+
+def _may_find_more_remedies(current: Sequence[Cause], diagnosis: Diagnosis) -> bool:
+    """Returns whether `--fix` sees more than this diagnosis. It also plans for deliberate states, and asks
+    the other nodes about a fault of the cluster."""
+    roots = [cause.finding for cause in current]
+    if not diagnosis.has_looked_for_remedies or all(map(may_be_deliberate, roots)):
+        return True
+    return diagnosis.snapshots.is_local_only and not all(map(is_resource_trouble, roots))
 
 
 def _hosts(root: Reported) -> Sequence[str]:

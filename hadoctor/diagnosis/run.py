@@ -31,6 +31,7 @@ from hadoctor.diagnosis.root_causes.grouping import group_by_cause
 from hadoctor.diagnosis.root_causes.located import finding_key
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.ssh_failures import with_ssh_hints
+from hadoctor.diagnosis.troubled_resources import with_suspects_marked
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of_code
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
@@ -199,6 +200,7 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
         causes = outages_first(causes, overview)
         if overview.outages and (view := best_member_view(snapshots)):
             causes = standby_first(causes, overview, view.state)
+    causes = with_suspects_marked(causes, snapshots)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     coverage = coverage_of(snapshots, causes)
     return report._replace(

@@ -23,6 +23,8 @@ class Cause(NamedTuple):
     """The incident in the logs whose effects the findings show."""
     earlier_stops: tuple[Incident, ...] = ()
     """The orderly stops before `incident` that explain why further nodes of the findings are down."""
+    is_suspect: bool = False
+    """Whether it is a defect in the setup of a resource that is in trouble now."""
 
     @property
     def orderly_stops(self) -> tuple[Incident, ...]:
@@ -89,6 +91,8 @@ class Coverage(NamedTuple):
     """What saved facts or support bundles lack, in sentences."""
     is_excerpt: bool = False
     """Whether the input is pasted text."""
+    without_replica: tuple[str, ...] = ()
+    """The promoted resources whose replicas are all known to be unfit to take over."""
 
 
 class Account(NamedTuple):

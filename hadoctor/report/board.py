@@ -313,7 +313,7 @@ def _counted_advice(causes: Sequence[FoldedCause]) -> list[FoldedCause]:
         cause
         for when in (When.SETUP, When.PAST)
         for cause in sections[when]
-        if not _has_error(cause)
+        if not (_has_error(cause) or cause.is_suspect)
         if has_outage or not any(map(_endangers_takeover, cause.findings))
     ]
     return advice[0 if current else MAX_ADVICE :]
@@ -335,7 +335,7 @@ def _problem_lines(
             if verbose or (cause is causes[0] and cause.shown.reported.severity is Severity.ERROR):
                 lines += [*cause_lines(cause, detail, columns), []]
             elif cause not in counted:
-                lines += short_cause_lines(cause, with_fix=not current)
+                lines += short_cause_lines(cause, with_fix=cause.is_suspect or not current)
         if lines:
             yield [("plain", SECTION_TITLES[when])]
             yield from (*lines, []) if lines[-1] else lines

@@ -55,6 +55,8 @@ class FoldedCause(NamedTuple):
     """The same finding for other peers or directions."""
     has_incident: bool = False
     """Whether the logs show the incident that belongs to it."""
+    is_suspect: bool = False
+    """See `Cause.is_suspect`."""
 
     @property
     def findings(self) -> tuple[Reported, ...]:
@@ -90,6 +92,7 @@ def _with_consequences(shown_finding: ShownFinding, by_finding: dict[int, Cause]
         uncovered,
         hints,
         has_incident=any(cause.incident for cause in causes),
+        is_suspect=any(cause.is_suspect for cause in causes),
     )
 
 

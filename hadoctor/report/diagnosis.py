@@ -79,11 +79,12 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
-    """Returns the message of each current problem. If there is none, one finding stands in: the first with a
-    code in `to_repair`, or else the first cause."""
+    """Returns the message of each current problem, and of its suspects. If there is none, one finding stands
+    in: the first with a code in `to_repair`, or else the first cause."""
     merged = merge_repeats(fold_causes(causes_with_nodes(diagnosis, repeats=False)))
     current = [cause.shown.reported for cause in merged if is_current_problem(cause.findings)]
     if current:
+        current += (cause.shown.reported for cause in merged if cause.is_suspect)
         return [
             _short_cause("also" if number else "cause", reported)
             for number, reported in enumerate(current)

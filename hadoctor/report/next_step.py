@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.condition import Condition
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Reported, Severity, guided
+from hadoctor.finding import Reported, guided
 from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
 from hadoctor.report.text import Piece, printable
 
@@ -15,9 +14,6 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.diagnosis.run import KnownRemedy
     from hadoctor.report.causes import FoldedCause
-
-
-BROKEN_DEVICE = Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY
 
 
 def next_line(step: NextCommand) -> list[Piece]:
@@ -43,9 +39,10 @@ def with_next_step(
     hand, but not advice that goes beyond it."""
     fix, rule = reported.finding.fix, rule_of(reported.code)
     remedy = next((remedy for remedy in remedies if remedy.cures_any([reported])), None)
-    # Clearing the failures of a broken fence device helps only after a person has repaired it.
-    is_broken_device = rule and BROKEN_DEVICE in rule.shows and reported.severity is Severity.ERROR
-    keeps_fix = fix and (fix.edits or fix.alternatives[1:] or is_broken_device)
+    if fix and remedy and remedy.is_cleanup:
+        # A cleanup only helps after a person has followed the advice.
+        remedy = None
+    keeps_fix = fix and (fix.edits or fix.alternatives[1:])
     if remedy and remedy.is_automatic and not (verbose or keeps_fix):
         needs_check = fix and FIX_COMMAND in fix.title
         title = f"{remedy.title} {WITH_FIX}" if needs_check else remedy.title

@@ -103,6 +103,10 @@ def test_the_repair_is_for_the_same_nodes_if_they_are_live(on, options: str) -> 
     live = saved.snapshots._replace(ssh_results=[node_result("n2", RIGHT_CONF)])
     made = Collector(Options(no_config=True), on).diagnose(live)
     assert next_command(made) == NextCommand(f"{FIX_COMMAND} {options}")
+    without_offer = made._replace(has_looked_for_remedies=True)
+    assert "--fix" not in next_command(without_offer).command
+    remedies = known_remedies(Plan((repair(made.report.causes[0].finding),), ()))
+    assert next_command(without_offer._replace(remedies=remedies)) == next_command(made)
 
 
 def test_a_finding_without_advice_names_the_procedure() -> None:
@@ -130,7 +134,8 @@ def test_a_repair_replaces_the_commands_to_do_it_by_hand() -> None:
 def test_a_cleanup_does_not_replace_what_a_person_must_do(code: str, own: Fix) -> None:
     cause = reported(code)._replace(severity=Severity.ERROR)
     advised = cause._replace(finding=cause.finding._replace(fix=own))
-    assert with_next_step(known_remedies(Plan((repair(cause),), ())), advised) == advised
+    (remedy,) = known_remedies(Plan((repair(cause),), ()))
+    assert with_next_step([remedy._replace(is_cleanup=code == "RUN054")], advised) == advised
 
 
 def test_without_a_plan_the_page_is_the_next_step() -> None:

@@ -1,0 +1,147 @@
+"""The report about a service has the evidence of the right node, the cure, and a next step that helps."""
+
+import json
+import shutil
+
+import pytest
+
+from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.run import KnownRemedy
+from hadoctor.facts.node.cluster import FailCount, Failure
+from hadoctor.facts.node.instances import INFINITY
+from hadoctor.phrase import FIX_COMMAND
+from hadoctor.report.short_report import short_report
+from tests.cli.test_one_verdict import STATE, Case, diagnosed, without_the_scheduler
+from tests.report.html.pages import FIXTURES
+
+__all__ = ["without_the_scheduler"]
+SERVICES = FIXTURES / "services"
+CIB = """<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration>
+<crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>
+<clone id="dbs"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
+<nvpair id="n" name="notify" value="true"/></meta_attributes>
+<primitive id="db" class="ocf" provider="heartbeat" type="pgsqlms">
+<meta_attributes id="d"><nvpair id="i" name="interleave" value="true"/></meta_attributes></primitive></clone>
+<primitive id="other" class="ocf" provider="heartbeat" type="Dummy">
+<meta_attributes id="o"><nvpair id="c" name="clone-max" value="2"/></meta_attributes></primitive>
+</resources><constraints/></configuration><status/></cib>"""
+
+
+@pytest.fixture
+def database(cli, tmp_path):
+    """Returns the report for the roles and promotion scores of n1 and n2."""
+
+    def report(roles, scores, *options):
+        names = ("n1", "n2")
+        state = {
+            "dc": "n1",
+            "nodes": [{"name": name, "id": name[1], "online": True} for name in names],
+            "resources": [
+                {"id": "db", "agent": "ocf:heartbeat:pgsqlms", "role": role, "nodes": [name]}
+                for name, role in zip(names, roles.split(), strict=False)
+            ],
+            "attributes": [
+                {"node": name, "name": "master-db", "value": score}
+                for name, score in zip(names, scores.split(), strict=False)
+            ],
+        }
+        saved = json.loads((SERVICES / "address-left-behind/n1.json").read_text())
+        saved["texts"]["cib.xml"]["text"], saved["facts"]["ClusterState"] = CIB, state
+        (path := tmp_path / "n1.json").write_text(json.dumps(saved))
+        return cli(f"diagnose {path} {' '.join(options)}").out
+
+    return report
+
+
+@pytest.mark.parametrize(
+    ("roles", "scores", "is_a_choice"),
+    [
+        ("Unpromoted Unpromoted", "", True),
+        ("Unpromoted Unpromoted", "-1 -1000", True),
+        ("Unpromoted Unpromoted", "1001 -1000", False),
+        ("Unpromoted", "-1000", False),
+    ],
+)
+def test_a_person_chooses_the_copy_unless_it_may_be_stale(database, roles, scores, is_a_choice):
+    report = database(roles, scores, "-v")
+    assert "RUN104" in report
+    assert ("--name=master-db --update=1001" in report) is is_a_choice
+
+
+def test_only_the_warnings_about_the_resource_in_trouble_are_unfolded(database):
+    report = database("Promoted Unpromoted", "1001 -1000")
+    assert "fix: move it to 'dbs'" in report
+    assert "clone-max" not in report
+
+
+@pytest.mark.parametrize(("score", "is_unfit"), [("-1", True), ("1000", False)])
+def test_a_database_without_a_fit_replica_is_not_healthy(database, score, is_unfit):
+    state = "Promoted Unpromoted", f"1001 {score}"
+    assert ("warning RUN440" in database(*state)) is is_unfit
+    verdict = database(*state, "--ignore RUN,RES,FEN,OPS,PCM", "--format json")
+    assert ("no replica of 'db' can take over" in verdict) is is_unfit
+
+
+@pytest.mark.parametrize(
+    ("meta", "is_reported"),
+    [("promotable=true", True), ("promotable=true notify=true", False), ("clone-max=2", False)],
+)
+def test_a_replicated_redis_needs_notifications(cli, tmp_path, meta, is_reported):
+    path = tmp_path / "cluster.crm"
+    path.write_text(f"primitive cache ocf:heartbeat:redis\nclone caches cache meta {meta}\n")
+    assert ("warning RES160" in cli(f"check {path}").out) is is_reported
+
+
+def test_the_quote_is_from_the_node_of_the_failure(cli):
+    folder = SERVICES / "log-of-the-wrong-node"
+    both, other = cli(f"diagnose {folder}").out, cli(f"diagnose {folder}/n1.json").out
+    assert "/var/log/nginx/error.log" in both
+    assert "cannot access" not in both + other
+
+
+def test_an_address_on_a_node_without_pacemaker(cli):
+    report = cli(f"diagnose {SERVICES}/address-left-behind").out
+    assert "error RUN007 on n1: n1 and n2 both have the address 10.0.0.101" in report
+    assert "on n1: ip addr del 10.0.0.101/24 dev eth0" in report
+    assert "services may also run on n1" in report
+
+
+@pytest.mark.parametrize(
+    ("old", "new"), [('10.0.0.101\\", ', '10.0.0.7\\", '), ("1798889000", "1798889100")]
+)
+def test_an_address_is_only_removed_if_the_other_node_has_it_then(cli, tmp_path, old, new):
+    folder = shutil.copytree(SERVICES / "address-left-behind", tmp_path / "facts")
+    (folder / "n2.json").write_text((folder / "n2.json").read_text().replace(old, new))
+    assert "ip addr del" not in cli(f"diagnose {folder}").out
+
+
+def failed_on_n2(view, **remedy):
+    state = STATE._replace(
+        failures=(Failure("nginx", "start", "n2", 1, "error"),),
+        fail_counts=(FailCount("nginx", "n2", INFINITY),),
+    )
+    diagnosis = diagnosed(Case(view=view), state)
+    root = diagnosis.report.causes[0].finding
+    cures = frozenset({(root.code, root.finding.about)})
+    remedies = (KnownRemedy("repair it", cures, True, **remedy),) if remedy else ()
+    return diagnosis._replace(remedies=remedies, has_looked_for_remedies=True)
+
+
+def test_a_live_node_gives_the_advice_of_its_saved_facts():
+    live, saved = failed_on_n2("on n2", is_cleanup=True), failed_on_n2("all")
+    fixes = [short_report(one).causes[0].shown.reported.finding.fix for one in (live, saved)]
+    assert fixes[0] == fixes[1]
+
+
+@pytest.mark.parametrize(
+    ("view", "remedy", "after_fix", "step"),
+    [
+        ("on n2", {"is_cleanup": False}, False, (FIX_COMMAND, "", "")),
+        ("on n2", {"is_cleanup": True}, False, (FIX_COMMAND, "", "after the correction")),
+        ("on n2", {"is_cleanup": True}, True, ("hadoctor diagnose", "", "after the correction")),
+        ("on n2", {}, False, ("hadoctor diagnose", "", "after the correction")),
+        ("on n1", {}, False, ("hadoctor diagnose", "n2", "which has the service's log")),
+    ],
+)
+def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, step):
+    assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix) == step
