@@ -15,8 +15,18 @@ from hadoctor.cli.help_guides import GUIDES, VARIANTS
 _INSTEAD = {
     "status": "For the state of the cluster, run 'hadoctor diagnose'.",
     "help": "Run 'hadoctor --help' or 'hadoctor COMMAND --help'.",
+    **dict.fromkeys(("lint", "validate", "verify"), "To check files, run 'hadoctor check'."),
+    **dict.fromkeys(("fix", "repair"), "To repair a cluster, run 'hadoctor diagnose --fix'."),
+    "version": "Run 'hadoctor --version'.",
 }
 """What to type instead of the commands that other tools have."""
+_INSTEAD_OF_OPTION = {
+    "--json": "--format json",
+    "--output-format": "--format",
+    "--dry-run": "--diff",
+    "--host": "--on",
+    "--node": "--on",
+}
 UNGROUPED = "Help"
 """The heading of the options that are in no group of `GUIDES`. That should only be --help."""
 _HELP_COLUMN = 26
@@ -119,6 +129,19 @@ def _wrap(text: str, indent: int, width: int) -> list[str]:
 
 
 class GuidedCommand(TyperCommand):
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        """Names our own option for one that other tools have."""
+        try:
+            return super().parse_args(ctx, args)
+        except Exception as error:
+            # The class of this error is private to typer.
+            given = getattr(error, "option_name", "")
+            instead = _INSTEAD_OF_OPTION.get(given, "")
+            known = {name for parameter in self.params for name in parameter.opts}
+            if given not in known and instead.partition(" ")[0] in known:
+                ctx.fail(f"No such option: {given}. Use {instead}.")
+            raise
+
     def invoke(self, ctx: Any) -> Any:
         """Runs the command. One that may use ssh can offer logins, which end with it."""
         asks_for_ssh = any(map(ctx.params.get, ("on", "all_", "fix", "fix_cluster")))

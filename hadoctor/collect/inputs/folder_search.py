@@ -114,7 +114,7 @@ def search_path(
         has_configuration = has_configuration or _is_configuration(subject)
         yield subject
     if not has_configuration and not search.is_pre_commit_hook:
-        which = " that can be checked" if unread[before:] else ""
+        which = " that can be checked" if unread[before:] else "; for logs, use 'hadoctor history'"
         yield Input(path, "folder", f"no cluster configuration in this folder{which}")
 
 
