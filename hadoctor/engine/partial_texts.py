@@ -4,7 +4,7 @@ part of a configuration. Other files, other branches or the existing cluster may
 A mistake is only advice if:
 
 * another file may provide what is missing. An unknown name is still a mistake if it misspells a name that
-  this or another script defines, or if the script or playbook sets up the whole cluster.
+  this or another script defines, or if the text sets up the cluster and no other script may create it.
 * the conflicting commands are alternatives: branches of one condition, plays for different hosts, or
   separate commands of a guide. So is a command whose ID another command defines too.
 * a guide shortens the command, or has a sample value.
@@ -22,8 +22,8 @@ from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.embedded.samples import has_real_values
 from hadoctor.engine.registry import has_trait
 from hadoctor.facts.groups import Group
-from hadoctor.facts.pacemaker_file import UndefinedName
-from hadoctor.facts.script_commands import CommandList, exclude_each_other
+from hadoctor.facts.pacemaker_file import PacemakerFile, UndefinedName
+from hadoctor.facts.script_commands import CommandList, exclude_each_other, without_clone_suffix
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Reach, Reported, Severity
@@ -125,14 +125,32 @@ class PartialTexts:
     ) -> bool:
         if not is_example and _is_whole(subject) and not self._has_additions(subject):
             return True
-        # pcs makes up the name of a clone from that of its resource.
-        stem = re.sub(r"-(?:clone|master)$", "", name.text)
+        if not is_example and _sets_up_cluster(subject) and not self._may_be_created(name, subject):
+            return True
+        stem = without_clone_suffix(name.text)
         index, own_path = self.index, subject.input.path
         return (
             name.is_misspelt
             and own_path not in index.paths_declaring(name.text)
             and index.paths_declaring(stem) <= {own_path}
         )
+
+    def _may_be_created(self, name: UndefinedName, subject: Subject) -> bool:
+        """Returns whether a script that adds to this cluster may define the name."""
+        index = self.index
+        declaring = index.paths_declaring(name.text)
+        if subject.input.path in declaring:
+            return True
+        declaring |= index.paths_declaring(without_clone_suffix(name.text))
+        others = self._additions - self._setups - _own_paths(subject)
+        return any(
+            path in declaring or index.possible_commands[path].may_create_any_name
+            for path in others
+        )
+
+    @cached_property
+    def _setups(self) -> set[str]:
+        return {part.input.path for part in self.index.subjects if _sets_up_cluster(part)}
 
     def _may_be_completed(self, finding: Finding, subject: Subject) -> bool:
         """Returns whether another file may provide what a finding misses. If the finding is about resources,
@@ -179,6 +197,8 @@ def _resource_names(finding: Finding) -> list[str]:
 
 def _is_about_placeholder(reported: Reported) -> bool:
     """Returns whether a finding says that a placeholder is not filled in. Some tool probably does that."""
+    if has_trait(reported, Trait.REPEATED_VALUE):
+        return False  # Whatever fills it in gives both nodes the same value.
     source, start, _ = reported.finding.at
     is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
     return is_tag or has_trait(reported, Trait.PLACEHOLDER)
@@ -188,11 +208,21 @@ def _is_whole(subject: Subject) -> bool:
     """Returns whether a text is the complete Pacemaker configuration of a cluster."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
+    pacemaker = _as_read(subject).facts.get(Pacemaker)
+    return isinstance(pacemaker, Pacemaker) and not pacemaker.is_partial
+
+
+def _sets_up_cluster(subject: Subject) -> bool:
+    """Returns whether commands make one new cluster, even if its nodes are variables."""
+    file = _as_read(subject).facts.get(PacemakerFile)
+    return isinstance(file, PacemakerFile) and len(file.written_confs) == 1
+
+
+def _as_read(subject: Subject) -> Subject:
     template = subject.facts.get(Template)
     if isinstance(template, Template) and template.readings:
-        subject = template.readings[0].subject
-    pacemaker = subject.facts.get(Pacemaker)
-    return isinstance(pacemaker, Pacemaker) and not pacemaker.is_partial
+        return template.readings[0].subject
+    return subject
 
 
 def _is_whole_conf(subject: Subject) -> bool:

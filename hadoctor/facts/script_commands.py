@@ -27,6 +27,10 @@ _DECLARED_NAME = (
     r"""|\b(?:id|name)(?:=|: ))["']?(\w[\w.-]*))"""
 )
 """A word that may be the name of a new resource, in any notation."""
+_VARIABLE_ID = (
+    r"""\b(?:create|primitive|group(?: add)?|clone|ms|master|tag)[ =]+["']?[\w.-]*[${<`]"""
+)
+_LOADS_FILE = r"\bcib-push\b|\bcibadmin\b|\bload (?:update|replace|push)\b"
 _CONFIGURING_WORDS = frozenset(
     "create primitive constraint colocation order location property defaults update meta level clone"
     " promotable group fencing_topology".split()
@@ -44,6 +48,16 @@ class Guard(NamedTuple):
 
 
 Guards = tuple[Guard, ...]
+
+
+def may_create_any_name(text: str) -> bool:
+    """Returns whether commands may create resources whose names their text does not show."""
+    return re.search(f"{_VARIABLE_ID}|{_LOADS_FILE}", text) is not None
+
+
+def without_clone_suffix(name: str) -> str:
+    """pcs makes up the name of a clone from that of its resource."""
+    return re.sub(r"-(?:clone|master)$", "", name)
 
 
 def separate_step(at: Span) -> Guard:
@@ -117,6 +131,10 @@ class CommandList:
     def names(self) -> set[str]:
         """All words that may be names."""
         return set(re.findall(r"\w[\w.-]*", self._text))
+
+    @cached_property
+    def may_create_any_name(self) -> bool:
+        return may_create_any_name(self._text)
 
     def may_promote(self, resource: str) -> bool:
         name = rf"{re.escape(resource)}(?![\w.-])"

@@ -17,6 +17,7 @@ from hadoctor.collect.inputs.notations import NOTATIONS
 from hadoctor.collect.inputs.other_scripts import other_scripts
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.script_commands import may_create_any_name, without_clone_suffix
 from hadoctor.facts.subject import Subject
 from hadoctor.facts.templates import Template
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
@@ -92,12 +93,22 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
         return subject
     suffixes = (*_SCRIPTS, *YAML) if file.source.name.endswith(YAML) else _SCRIPTS
     others = other_scripts(os.path.join(escape(folder), "*"), file.source, suffixes, _MAX_SCRIPTS)
-    if not any(_adds_to_cluster(code, has_own_setup=bool(file.written_confs)) for code in others):
+    has_own_setup = bool(file.written_confs)
+    additions = [code for code in others if _adds_to_cluster(code, has_own_setup=has_own_setup)]
+    if not additions:
         return subject
     part = as_fragment(file, pacemaker.configuration)
+    names = [without_clone_suffix(at.text) for at in part.undefined_names]
+    if has_own_setup and not any(_may_create(code, names) for code in additions):
+        part = file
     return as_partial(
         subject._replace(facts=subject.facts.with_({PacemakerFile: part})), hides_statements=True
     )
+
+
+def _may_create(code: str, names: list[str]) -> bool:
+    has_module = re.search(_DEFINING_MODULE, code) is not None
+    return has_module or may_create_any_name(code) or any(name in code for name in names)
 
 
 def _adds_to_cluster(code: str, *, has_own_setup: bool) -> bool:
