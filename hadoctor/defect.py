@@ -187,3 +187,10 @@ class FailedWhileCutOff(NamedTuple):
     """A daemon has failed or is stuck, and its log says that its packets did not get through."""
 
     daemon: str
+
+
+class MisplacedMeta(NamedTuple):
+    """A meta attribute of a clone that was given to the resource inside it."""
+
+    name: str
+    resources: tuple[str, ...]

@@ -6,9 +6,10 @@ import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.defect import MisplacedMeta
 from hadoctor.edit import apply
 from hadoctor.engine.registry import has_trait
-from hadoctor.finding import Applicability, Severity
+from hadoctor.finding import Applicability, FindingKind, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.frame import FrameMark, frame, gutter, line_text
@@ -100,12 +101,23 @@ def format_covered(covered: Iterable[Reported], cover: Finding) -> str:
     for reported in covered:
         by_code.setdefault(reported.code, []).append(reported.finding)
     phrases = []
+    marked = {cover.at, *(note.at for note in cover.notes)}
     for code, findings in by_code.items():
+        if cover.kind is FindingKind.ADVICE and all(_is_part_of(item, marked) for item in findings):
+            phrases.append(code)
+            continue
         message = findings[0].message
         clause = "the same" if message == cover.message else re.split(r"; |, so ", message)[0]
+        if names := [item.data.name for item in findings if isinstance(item.data, MisplacedMeta)]:
+            clause = f"the same for {listed(names, len(names))}"
         lines = line_numbers(finding.at.line for finding in findings)
         phrases.append(f"{printable(clause)} ({code}, {lines})")
     return "; ".join(phrases)
+
+
+def _is_part_of(finding: Finding, marked: set[Span]) -> bool:
+    """Returns whether advice is about one of several settings that another finding names together."""
+    return len(marked) > 1 and finding.kind is FindingKind.ADVICE and finding.at in marked
 
 
 def format_repeats(entries: Iterable[ShownFinding], limit: int) -> str:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.defect import Obsolete
+from hadoctor.defect import MisplacedMeta, Obsolete
 from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.finding import (
     Applicability,
@@ -273,6 +273,9 @@ def _repetition_key(reported: Reported) -> tuple[object, ...]:
     """Returns a key that is equal for the findings of a file that differ only in their places. The message
     about a decision may vary with the resources, but the setting is the same."""
     finding = reported.finding
+    if isinstance(finding.data, MisplacedMeta):
+        # One `meta` in the wrong place has misplaced all of them.
+        return reported.code, reported.kind, finding.at.source.name, finding.data.resources
     if _is_decision(reported):
         return reported.code, finding.at.source.name, finding.about, finding.why
     fix_title = finding.fix and finding.fix.title

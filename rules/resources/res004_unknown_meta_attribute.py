@@ -33,6 +33,7 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 
 from collections.abc import Iterator
 
+from hadoctor.defect import MisplacedMeta
 from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options, values
@@ -125,6 +126,7 @@ def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting])
             why=NOT_USED,
             fix=fix(f"move it to {quoted([*dict.fromkeys(clones)])}") if clones else None,
             kind=FindingKind.ADVICE if is_redundant else None,
+            data=MisplacedMeta(name, tuple(ids)) if clones else None,
         )
     already_set = any(
         pair.get("name") == meant for _, setting in owners for pair in setting.set.all("nvpair")

@@ -89,6 +89,7 @@ _LONG_OPTIONS = tuple(
 """The options of any release. pcs 0.9 accepts all of its options with every command."""
 _NOT_LITERAL = r"[$`<>\[\]{}|…]|\.\.\."
 """The signs of a variable, or of a synopsis such as `create <id> [options]...`."""
+_MAX_LISTED_COMMANDS = 12
 _UNCLEAR_END = (
     r"\\[ \t]+\r?\n|\\\r?\n[ \t]*(?:sudo )?pcs (?:-f|resource|stonith|constraint|property) "
 )
@@ -152,6 +153,8 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
         if is_plain and not error.suggestion and not meant:
             raise NotUnderstoodError(error.why, error.at)
         error.expected = f"pcs {' '.join(meant or (*name, '|'.join(sorted(known))))} ..."
+        if not meant and len(known) > _MAX_LISTED_COMMANDS:
+            error.expected = f"one that '{' '.join(('pcs', *name))} --help' lists"
         raise error
     return None
 
