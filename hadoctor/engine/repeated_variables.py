@@ -47,5 +47,14 @@ def about_repeated_variable(finding: Finding, reading: Reading) -> Finding | Non
     )
 
 
+def about_repeated_line(finding: Finding) -> Finding:
+    """Returns the finding for a line that has the same value in each round of a loop."""
+    return finding._replace(
+        message="the loop gives every node this same value",
+        notes=(finding.notes[0]._replace(text="in each round"),),
+        fix=guided("take the value from the loop's variable"),
+    )
+
+
 def _variable(option: re.Match[str]) -> str:
     return option["jinja"] or option["erb"] or option["shell"]

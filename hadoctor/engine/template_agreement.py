@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
 from hadoctor.engine.registry import has_trait
-from hadoctor.engine.repeated_variables import about_repeated_variable
+from hadoctor.engine.repeated_variables import about_repeated_line, about_repeated_variable
 from hadoctor.engine.results import Skipped
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
@@ -94,11 +94,16 @@ class Agreement:
                     by_key.setdefault(key, {}).setdefault(number, named)
         for versions in by_key.values():
             number, first = next(iter(versions.items()))
-            if self._is_agreed(first.finding.at, number, set(versions)):
+            # A reading in which the loop has only one round cannot show a repeated value.
+            is_repeated = self._is_in_every_round(first, self._template.readings[number])
+            is_agreed = self._is_agreed(first.finding.at, number, set(versions))
+            if is_agreed or (is_repeated and len(versions) > 1):
                 finding = _common_finding([reported.finding for reported in versions.values()])
                 # If only the rendered text is ever loaded, nothing in the template itself blocks a program.
                 blocks = None if self._template.is_only_loaded_rendered else finding.blocks
-                yield first._replace(finding=finding._replace(blocks=blocks))
+                # One reading that fits an older release decides the target of the whole template.
+                upgrade = any(reported.upgrade for reported in versions.values())
+                yield first._replace(finding=finding._replace(blocks=blocks), upgrade=upgrade)
 
     def placeholder_finding(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
         """Returns the finding about the placeholders, marked with what they block if the text is used as it
@@ -137,9 +142,24 @@ class Agreement:
         """Returns the finding if it holds for any values of the placeholders."""
         if self._is_independent(reported, reading):
             return reported.finding
+        if self._is_in_every_round(reported, reading):
+            return about_repeated_line(reported.finding)
         if has_trait(reported, Trait.REPEATED_VALUE):
             return about_repeated_variable(reported.finding, reading)
         return None
+
+    def _is_in_every_round(self, reported: Reported, reading: Reading) -> bool:
+        """Returns whether a finding is about a value that one line of a loop gives to all nodes."""
+        finding = reported.finding
+        if not (finding.notes and has_trait(reported, Trait.REPEATED_VALUE)):
+            return False
+        at, earlier = reading.place(finding.at), reading.place(finding.notes[0].at)
+        if at is None or earlier is None or at.line != earlier.line:
+            return False
+        line_start = at.source.line_starts[at.line - 1]
+        line_end = line_start + len(at.source.line_bytes(at.line))
+        ranges = self._template.repeated_ranges
+        return any(start <= at.start and line_end <= end for start, end in ranges)
 
     def _is_independent(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a finding is independent of the placeholders."""

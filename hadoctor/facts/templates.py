@@ -82,3 +82,5 @@ class Template(NamedTuple):
     """What may be different from the readings, if it is `incomplete`."""
     setting_ranges: Ranges = []  # noqa: RUF012 never changed
     """Those `dependent_ranges` that are one option, of which only the value is unknown."""
+    repeated_ranges: Ranges = []  # noqa: RUF012 never changed
+    """The text that a loop prints in each of its rounds."""

@@ -40,21 +40,24 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM022", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def schema_violation(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> Findings:
-    skipped_offsets = (
-        _seemingly_empty_containers(pacemaker) if isinstance(pacemaker, Pacemaker) else frozenset()
-    )
+    empty_offsets = skipped_offsets = frozenset[int]()
+    if isinstance(pacemaker, Pacemaker):
+        empty_offsets = _empty_containers(pacemaker)
+        if not pacemaker.is_fully_parsed:
+            # Their members may be in the statements that were not understood.
+            skipped_offsets = empty_offsets
     for finding in file.findings(RefusalTopic.SCHEMA):
-        if finding.at.start not in skipped_offsets:
-            yield finding
+        if finding.at.start in skipped_offsets:
+            continue
+        # Another statement may give a group its members.
+        is_local = not finding.notes and finding.at.start not in empty_offsets
+        yield finding._replace(reach=Reach.STATEMENT) if is_local else finding
 
 
-def _seemingly_empty_containers(pacemaker: Pacemaker) -> frozenset[int]:
-    """Returns the start offsets of empty groups and clones whose members may be in statements that were not
-    understood."""
+def _empty_containers(pacemaker: Pacemaker) -> frozenset[int]:
+    """Returns the start offsets of empty groups and clones."""
     return frozenset(
         element.start
         for element in pacemaker.elements
-        if not pacemaker.is_fully_parsed
-        and element.tag in CONTAINERS
-        and not any(child.tag in MEMBERS for child in element.children)
+        if element.tag in CONTAINERS and not any(child.tag in MEMBERS for child in element.children)
     )

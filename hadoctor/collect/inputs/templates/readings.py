@@ -17,6 +17,7 @@ from hadoctor.collect.inputs.templates.branches import (
     selected_blocks,
 )
 from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about, is_loss_limited
+from hadoctor.collect.inputs.templates.loops import ranges_of_every_round
 from hadoctor.collect.inputs.templates.placeholders import (
     CONTROL_MARK,
     PLACEHOLDER_MARK,
@@ -153,6 +154,7 @@ def _template_subject(
         setting_ranges=[
             word.enclosing_range for word in text.placeholder_words if word.role is Role.VALUE
         ],
+        repeated_ranges=list(ranges_of_every_round(source.text, text.tags, blocks)),
         incomplete=bool(doubts),
         doubts=doubts,
         is_only_loaded_rendered=not text.is_ready_to_load

@@ -10,6 +10,7 @@ from functools import cached_property
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, PCS_CONFIG, is_template
 from hadoctor.collect.inputs.templates.branches import TemplateBlock
 from hadoctor.collect.inputs.templates.doubts import only_operates
+from hadoctor.collect.inputs.templates.loops import assigned_names, is_constant
 from hadoctor.collect.inputs.templates.placeholders import (
     BLANKED,
     CONTROL_MARK,
@@ -187,18 +188,23 @@ class TemplateText:
             if not iterations
             for start, end in self.within(block.start, block.end)
         }
+        assigned = assigned_names(self.source.text, self.tags)
         for block, iterations in chosen:
             pattern = re.compile(f"[^{CONTROL_MARK}]+")
             for run in pattern.finditer(self.masked_text, block.start, block.end):
                 at, end = run.span()
                 for start, stop, word in self._ranges_to_replace(at, end):
                     text = self.source.text[start:stop]
-                    value = self._stand_in(
-                        word, text, () if text in outside else iterations, stand_ins
-                    )
+                    is_fixed = text in outside
+                    if self._identifies_node(word):
+                        is_fixed = is_constant(text, assigned)
+                    value = self._stand_in(word, text, () if is_fixed else iterations, stand_ins)
                     yield from (copied_piece(self.source, at, start), Piece(value, start, stop))
                     at = stop
                 yield copied_piece(self.source, at, end)
+
+    def _identifies_node(self, word: PlaceholderWord) -> bool:
+        return self.kind == CONF and word.key in ("name", "nodeid", "ringX_addr")
 
     def _ranges_to_replace(
         self, start: int, end: int
