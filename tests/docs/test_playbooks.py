@@ -35,20 +35,31 @@ def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, settings, 
     options |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
     options |= {"hadoctor_options": settings} if settings else {}
     hosts = tmp_path / "inventory"
-    hosts.write_text("n1 ansible_host=127.0.0.2 ansible_user=admin\n")
+    hosts.write_text("n1 ansible_host=127.0.0.2 ansible_user=admin\nn2 ansible_host=127.0.0.3\n")
     playbook = PLAYBOOKS / "rolling-update.yml"
     folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
     path = f"{tmp_path}:{os.environ['PATH']}"
     ran = subprocess.run(
-        ["ansible-playbook", "-i", hosts, "-c", "local", "-e", json.dumps(options), playbook],
+        [
+            "ansible-playbook",
+            "-i",
+            hosts,
+            "-clocal",
+            "--limit=n1",
+            "-e",
+            json.dumps(options),
+            playbook,
+        ],
         env={"PATH": path, "LC_ALL": "C.UTF-8", "STATUS": str(status), **folders},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         check=False,
     )
-    drill = " ".join(["hadoctor drill --on admin@127.0.0.2", *settings, "--keep-standby --yes"])
+    on = "--on admin@127.0.0.2,127.0.0.3"
+    drill = " ".join(["hadoctor drill n1", on, *settings, "--keep-standby --yes"])
     assert log.read_text().splitlines()[2:] == [drill, *last], ran
     assert ran.returncode == 2
+    assert f"changed={len(last)} ".encode() in ran.stdout
 
 
 @pytest.mark.real
