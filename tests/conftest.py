@@ -46,6 +46,9 @@ if not EXPLORE:
 # Tests search reports for phrases, which must not be wrapped. tests/report/test_width.py is about that.
 os.environ["HADOCTOR_WIDTH"] = "0"
 
+# Under sudo, printed commands would begin with it.
+os.environ.pop("SUDO_USER", None)
+
 # The cluster's programs are there, and ordinary users do not have these folders in their PATH.
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 

@@ -103,7 +103,7 @@ class RepairDialogue(Dialogue):
         )
         return sh("hadoctor diagnose {}", [*same, "--fix", *words])
 
-    def undo_command(self, identities: Sequence[str]) -> Command:
+    def undo_command(self, identities: Sequence[str]) -> str:
         command = sh("hadoctor undo {}", [*self.node_options, *identities])
         return as_typed(command) if self.human else command
 

@@ -9,8 +9,9 @@ from collections.abc import Sequence
 from hadoctor.cli.exit import Exit
 from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
@@ -51,7 +52,7 @@ from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.rule import When
 
 NEEDS_A_PERSON = "it needs a terminal or an approved plan"
-_FIX_WITH_SSH = f"{FIX_COMMAND} --all"
+_FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
 
 
 def print_ending(
@@ -103,7 +104,7 @@ def print_ending(
         )
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
-        dialogue.show(iter([next_line(step)]))
+        dialogue.show(iter([next_line(_as_typed_step(step, diagnosis))]))
     elif outcome.is_worse:
         pass  # The verdict has the next step.
     elif needs_cure_first(outcome, remainder):
@@ -131,11 +132,17 @@ def _print_next_command(
 ) -> None:
     step = next_command(planner.diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
     if step and not outcome.failed:
-        dialogue.show(iter([next_line(step)]))
+        dialogue.show(iter([next_line(_as_typed_step(step, planner.diagnosis))]))
         if step.node and planner.scope.is_local:
             _print_pcs_command(outcome, planner.diagnosis, dialogue)
     elif outcome.results or outcome.failed:
         dialogue.say(f"next: {_diagnose_command(dialogue)}")
+
+
+def _as_typed_step(step: NextCommand, diagnosis: Diagnosis) -> NextCommand:
+    if diagnosis.sudo_user and step == repair_without_sudo(diagnosis):
+        return step
+    return step._replace(command=as_typed(step.command))
 
 
 def _why_not_clean(
@@ -223,7 +230,7 @@ def _print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: Repai
 
 
 def _diagnose_command(dialogue: RepairDialogue, *words: str) -> str:
-    return sh("hadoctor {}", ["diagnose", *dialogue.node_options, *words])
+    return as_typed(sh("hadoctor {}", ["diagnose", *dialogue.node_options, *words]))
 
 
 def _print_changes(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
@@ -307,14 +314,14 @@ def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: Repair
     if referral.manual_fix and outcome.ssh_denied:
         dialogue.say(f"next, by hand: {referral.manual_fix}")
     elif referral.manual_fix:
-        dialogue.say(f"next, with ssh: {_FIX_WITH_SSH}")
+        dialogue.say(f"next, with ssh: {as_typed(_FIX_WITH_SSH)}")
         dialogue.say(f"or by hand: {referral.manual_fix}")
     elif referral.is_certain:
-        dialogue.say(f"next, on {nodes}: {FIX_COMMAND}")
+        dialogue.say(f"next, on {nodes}: {as_typed(FIX_COMMAND)}")
     else:
-        dialogue.say(f"next, on {nodes}, unless you have done so already: {FIX_COMMAND}")
+        dialogue.say(f"next, on {nodes}, unless you have done so already: {as_typed(FIX_COMMAND)}")
     if referral.may_need_ssh and not outcome.ssh_denied:
-        dialogue.say(f"if that does not help, with ssh: {_FIX_WITH_SSH}")
+        dialogue.say(f"if that does not help, with ssh: {as_typed(_FIX_WITH_SSH)}")
 
 
 def _print_pcs_command(

@@ -7,7 +7,7 @@ import pwd
 from pathlib import Path
 from typing import Any
 
-from hadoctor.command import Command, sh
+from hadoctor.command import sh
 
 
 def sudo_account() -> pwd.struct_passwd | None:
@@ -19,9 +19,12 @@ def sudo_account() -> pwd.struct_passwd | None:
     return account if os.geteuid() == 0 and account.pw_uid != 0 else None
 
 
-def as_typed(command: Command) -> Command:
+def as_typed(command: str) -> str:
     """Returns a command with sudo before it, if the user has started hadoctor that way."""
-    return sh("sudo {}", command) if sudo_account() else command
+    if sudo_account() is None:
+        return command
+    is_compound = any(operator in command for operator in "&;|<>")
+    return sh("sudo sh -c {}", str(command)) if is_compound else "sudo " + command
 
 
 def without_sudo() -> dict[str, Any]:

@@ -115,3 +115,5 @@ def test_a_printed_command_has_the_users_sudo(monkeypatch, user, prefix):
     monkeypatch.setenv("SUDO_USER", user)
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     assert as_typed(sh("hadoctor undo")) == f"{prefix}hadoctor undo"
+    compound = as_typed(sh("true && false"))
+    assert compound == ("sudo sh -c 'true && false'" if prefix else "true && false")

@@ -243,7 +243,7 @@ class FakeCluster:
         nodes = [node for node in confs.items() if node[0] not in self.silent]
         members = tuple(member(*node) for node in nodes)
         results = [node_result(*node) for node in nodes]
-        off = tuple(Unreachable(name, ConnectionFailure.OFF, "no answer") for name in self.silent)
+        off = tuple(Unreachable(name, self.ssh_failure, "no answer") for name in self.silent)
         return Diagnosis(report, Snapshots(members, off, "n1", ssh_results=results))
 
     def order(self, verb, fault, usual):
@@ -336,6 +336,7 @@ class FakeCluster:
 
     logouts = 0
     lock_out = ""
+    ssh_failure = ConnectionFailure.OFF
 
     def force_new_connection(self, route):
         self.logouts += 1

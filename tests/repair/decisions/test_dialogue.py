@@ -141,6 +141,24 @@ def test_if_ssh_reaches_nobody_this_node_does_its_share(diagnose):
     assert "no ssh to n2: no answer" in done.stdout
 
 
+@pytest.mark.parametrize(
+    ("failure", "is_denied"),
+    [
+        (ConnectionFailure.UNKNOWN_HOST_KEY, True),
+        (ConnectionFailure.LOGIN, True),
+        (ConnectionFailure.OFF, False),
+    ],
+)
+def test_the_ending_knows_that_ssh_was_denied(diagnose, monkeypatch, failure, is_denied):
+    cluster, outcomes = FakeCluster([A, RESTART], silent=("n2",)), []
+    cluster.ssh_failure = failure
+    monkeypatch.setattr(
+        "hadoctor.cli.repair.print_ending", lambda outcome, *_: outcomes.append(outcome)
+    )
+    diagnose(cluster, "--fix", "y\ny\n")
+    assert [outcome.ssh_denied for outcome in outcomes] == [is_denied]
+
+
 def test_an_interrupted_rollout_needs_the_other_nodes(diagnose):
     cluster = FakeCluster(runs=(stored_run(identity="old"),))
     assert questions(diagnose(cluster, "--fix", "y\ny\n")) == "ssh plan"
