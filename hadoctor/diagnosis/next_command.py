@@ -13,6 +13,7 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
@@ -105,7 +106,9 @@ def _step_for_faulty_resource(
         return None
     if isinstance(root.finding.data, KeptFromRunning) or not root.finding.fix:
         return None
-    if not after_fix and not all(remedy.is_cleanup for remedy in remedies):
+    behind = [root, *(cause.finding for cause in diagnosis.report.causes if cause.is_suspect)]
+    has_cure = any(remedy.cures_any(behind) and not remedy.is_cleanup for remedy in remedies)
+    if has_cure and not after_fix:
         return None
     if node := _unexamined_node_with_log(root, diagnosis):
         return NextCommand(sh("hadoctor diagnose"), node, "which has the service's log")
@@ -162,8 +165,14 @@ def _repair_beyond_this_node(
     if diagnosis.sudo_user:
         return repair_without_sudo(diagnosis)
     if ssh_denied:
+        peer = peer or _only_peer(diagnosis)
         return NextCommand(FIX_COMMAND, peer, "" if peer else "on the other nodes")
     return None
+
+
+def _only_peer(diagnosis: Diagnosis) -> str:
+    others = [node.name for node in unexamined_nodes(diagnosis.snapshots, with_idle=True)]
+    return others[0] if len(others) == 1 else ""
 
 
 def repair_without_sudo(diagnosis: Diagnosis) -> NextCommand:
@@ -284,6 +293,8 @@ def _command_that_shows_more(
     unexamined = {*snapshots.absent, *(host.name for host in snapshots.unreachable)}
     if node := next((name for name in _hosts(root) if name in unexamined), ""):
         return NextCommand(sh("hadoctor diagnose"), node)
+    if role.is_peer_symptom and snapshots.unreachable:
+        return NextCommand(sh("hadoctor diagnose"), snapshots.unreachable[0].name)
     for condition, unit in _UNITS.items():
         if role.shows & condition and not (role.causes or cause.incident or is_deliberate(cause)):
             return NextCommand(sh("journalctl -u {} -n 50", unit), elsewhere)

@@ -27,6 +27,16 @@ Never.
 }}
 ```
 
+With `udpu`:
+
+```facts
+{"RunningMap": {"keys": {"totem.transport": "udpu"}},
+ "Log": {"now": 10000.0, "stuck":
+  {"message": "75", "times": 108, "first": 9991.6, "last": 9999.9, "origin": "journalctl",
+   "line": "corosync: [TOTEM ] Retransmit List: 75 76"}
+}}
+```
+
 ## Good
 
 ```facts
@@ -112,10 +122,7 @@ def message_never_arrives(
             why="a firewall can pass the token and drop the messages, and so can a small MTU"
             + (f" ({mtus})" if mtus else "")
             + "; all later messages wait",
-            fix=guided(
-                f"run hadoctor diagnose on the other nodes, to check their firewalls; then {test}",
-                with_all_nodes=test,
-            ),
+            fix=guided(f"check the firewalls of the other nodes; then {test}"),
             guess="the firewall of another node drops it, or else that large packets are lost",
             data=FailedWhileCutOff("corosync"),
         )

@@ -63,7 +63,7 @@ import re
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.service_errors import first_errors
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.replication import (
@@ -106,6 +106,12 @@ def replication_broken(
     drbd: Drbd | Unknown,
 ) -> Findings:
     clones = {item.id: (*item.first.parents, item.id)[0] for item in by_resource(cluster)}
+    failed = {
+        (without_instance_number(instance.id), name)
+        for instance in cluster.resources
+        if instance.failed and not instance.ignored
+        for name in instance.nodes
+    }
     for replication in replications.by_id.values():
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
         has_own_rule = {
@@ -114,6 +120,8 @@ def replication_broken(
         }
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:
+                if (replication.resource, copy.node) in failed:
+                    continue  # RUN006 reports the failure, and the log may be that of a dead process.
                 # If the replica's node was examined too, the finding is left to that node, as only it has
                 # the log.
                 if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:

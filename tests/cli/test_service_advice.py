@@ -7,11 +7,13 @@ import pytest
 
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import KnownRemedy
+from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import FailCount, Failure
 from hadoctor.facts.node.instances import INFINITY
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.report.short_report import short_report
 from tests.cli.test_one_verdict import STATE, Case, diagnosed, without_the_scheduler
+from tests.diagnosis.test_cause import found
 from tests.report.html.pages import FIXTURES
 
 __all__ = ["without_the_scheduler"]
@@ -145,3 +147,9 @@ def test_a_live_node_gives_the_advice_of_its_saved_facts():
 )
 def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, step):
     assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix) == step
+
+
+def test_a_symptom_leads_to_the_node_that_ssh_does_not_reach():
+    diagnosis = diagnosed(Case(view="n2 unreachable"))
+    report = diagnosis.report._replace(causes=(Cause(found("RUN013")),))
+    assert next_command(diagnosis._replace(report=report)) == ("hadoctor diagnose", "n2", "")

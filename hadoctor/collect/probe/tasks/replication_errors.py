@@ -37,7 +37,7 @@ RETRY_SECONDS = 10
 ATTEMPT_SECONDS = 2
 """The errors of one attempt to connect are this close together."""
 _FRESH_START = re.compile(
-    r"Ready to accept connections|Full resync from master|accepted a Partial Resynchronization"
+    r"[Rr]eady to accept connections|Full resync from master|accepted a Partial Resynchronization"
     r"|starting PostgreSQL|entering standby mode|\bstarted streaming WAL"
 )
 """Matches the start of a process or of its replication, which makes all earlier errors obsolete."""

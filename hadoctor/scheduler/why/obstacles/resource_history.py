@@ -208,7 +208,7 @@ class ResourceFailure(Obstacle):
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name = self.id if self.resource.kind == "primitive" else self.resource.id
-        text = f"correct the cause of the failure on {self.node}, then clean it up"
+        text = f"correct the cause (on {self.node}: hadoctor diagnose), then clean up the failure"
         if advice := self._advice_for_exit_reason():
             text = f"{advice}; then clean up the failure"
         yield self._lifting_option(text, self.cluster.shell.cleanup(name, self.node))
