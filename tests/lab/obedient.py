@@ -110,6 +110,8 @@ def _type_steps(cluster: Cluster, node: Node, screen: Session) -> bool:
     """Types the steps by hand. Commands above a question belong to a change that hadoctor has offered."""
     below_questions = re.split(r"(?i)\[y/n\]", screen.screen)[-1]
     steps = re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.+)", below_questions)
+    if place := re.search(r"(?m)^next on (n\d+), as root:", below_questions):
+        node = cluster[place[1]]
     for typed in by_hand.type_in(cluster, node, steps) if steps else ():
         print(f"{typed.node}$ {typed.command}\n{typed.result}", flush=True)
     return bool(steps)

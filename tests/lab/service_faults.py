@@ -226,7 +226,7 @@ _PORT_TAKEN = (
 )
 
 FAULTS = (
-    typical(Fault("nginx-typo", Kind.TYPO, NGINX, 'unknown directive "sendfiles"', *_NGINX_TYPO)),
+    Fault("nginx-typo", Kind.TYPO, NGINX, 'unknown directive "sendfiles"', *_NGINX_TYPO),
     Fault("haproxy-typo", Kind.TYPO, HAPROXY, "unknown keyword 'balanse'", *_HAPROXY_TYPO),
     Fault("apache-typo", Kind.TYPO, APACHE, "Invalid command 'KeepAlife'", *_APACHE_TYPO),
     Fault("mariadb-typo", Kind.TYPO, MARIADB, "unknown variable 'max_conections", *_MARIADB_TYPO),
@@ -257,10 +257,6 @@ FAULTS = (
     *_postgresql_replication(PGSQL),
     Fault("haproxy-port-closed", Kind.PORT, HAPROXY, rf"\b{HAPROXY.port}\b", *_close(HAPROXY.port)),
     Fault("nginx-port-closed", Kind.PORT, NGINX, rf"\b{NGINX.port}\b", *_close(NGINX.port)),
-    typical(
-        Fault(
-            "mariadb-port-closed", Kind.PORT, MARIADB, rf"\b{MARIADB.port}\b", *_close(MARIADB.port)
-        )
-    ),
+    Fault("mariadb-port-closed", Kind.PORT, MARIADB, rf"\b{MARIADB.port}\b", *_close(MARIADB.port)),
 )
 BY_NAME = {fault.name: fault for fault in FAULTS}
