@@ -9,8 +9,9 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.sound_peers import SoundPeers, peers_of
+from hadoctor.repair.plan.sound_peers import peers_of
 from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle
@@ -145,7 +146,7 @@ def test_only_a_person_starts_a_fence_device_for_a_lost_node(is_lost: bool) -> N
     assert not any("idle" in line for line in lines)
 
 
-def plan_in_maintenance(address: str, holder: str, peers: SoundPeers | None = None) -> Plan:
+def plan_in_maintenance(address: str, holder: str, **options) -> Plan:
     """Returns the plan of n1, while the cluster believes that the holder has the floating address."""
     vip = (
         '<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="i">'
@@ -168,7 +169,7 @@ def plan_in_maintenance(address: str, holder: str, peers: SoundPeers | None = No
         conf=CONF.replace("alpha", "n1"),
         addresses=ADDRESSES,
         cib=cib.replace("</cluster_property_set>", maintenance).encode(),
-        peers=peers,
+        **options,
     )
 
 
@@ -179,6 +180,13 @@ def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not
     plan = plan_in_maintenance(address, holder="n1")
     assert ("end maintenance mode" in [repair.title for repair in plan.repairs]) != is_gone
     assert any("may then restart vip" in work.why for work in plan.procedures) == is_gone
+
+
+def test_that_person_hears_of_the_restart() -> None:
+    plan = plan_in_maintenance("10.0.0.100", holder="n1", lowest=Certainty.PROPOSED)
+    (repair,) = (repair for repair in plan.repairs if repair.title == "end maintenance mode")
+    assert repair.is_proposed
+    assert "may then restart vip" in repair.later_effect
 
 
 @pytest.mark.parametrize(("failed", "blocks"), [("vip", True), ("other", False)])

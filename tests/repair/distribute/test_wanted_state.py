@@ -375,6 +375,16 @@ def test_a_new_file_keeps_the_name_and_the_nodes_of_the_cib(nodes, is_written):
         assert b"/var/log" not in written[0]
 
 
+@pytest.mark.parametrize(
+    ("nodes", "keeps_it"), [("node 1: n1", False), ("node 1: n1\nnode 2: n2", True)]
+)
+def test_only_a_real_cluster_keeps_the_name_of_the_sample(nodes, keeps_it):
+    text = f"{nodes}\nproperty cluster-name=debian\n".encode()
+    cib = from_bytes("cluster.crm", text, DEFAULT_TARGETS).facts.get(Pacemaker)
+    written = new_file([node(number, None, runs=None, also=[cib]) for number in (1, 2)])
+    assert (b"cluster_name: debian" in written[0]) is keeps_it
+
+
 def test_the_member_with_the_old_cipher_reloads():
     new = PAIR.replace(b"secauth: on", b"crypto_cipher: aes128\ncrypto_hash: sha256")
     old = new.replace(b"aes128", b"aes256")
