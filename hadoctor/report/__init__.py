@@ -6,7 +6,7 @@
   `grid` draws the table of nodes.
 * `bundles`, `comparison`, `old_advice`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the
   sections of these names, and `summary` ends the report.
-* `repairs`, `rollout`, `distribution`, `jobs`, `job_result` and `short_plan` show repairs.
+* `repairs`, `rollout`, `distribution`, `jobs`, `joins`, `job_result` and `short_plan` show repairs.
 * `drill`, `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
   what was not checked, and `health` puts the verdict on health into words.

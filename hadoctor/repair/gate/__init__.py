@@ -2,6 +2,8 @@
 
 * `gate` returns a `prediction`, and so does `share_gate` for a share. `jobs` orders the work that has passed.
 * `undo_stakes` says what an undo takes from the resources.
-* `checklist` collects the `preconditions` of each event, which use `objections` and `second_copies`.
-* `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes` and
-  `named_links`. `unseen_join` predicts if the nodes that run the services cannot be asked."""
+* `checklist` collects the `preconditions` of each event, which use `objections`, `second_copies` and
+  `cib_meeting`.
+* `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes`,
+  `joining_attributes` and `named_links`.
+* `unseen_join` predicts if the nodes that run the services cannot be asked."""

@@ -1,8 +1,9 @@
 """The safety check ("gate") that repairs, rollouts, undo, drills and printed procedures must pass.
 
-The gate changes nothing, and asks nobody. It returns a `Prediction`, with three kinds of answers:
+The gate changes nothing, and asks nobody. It returns a `Prediction`, with these kinds of answers:
 
 * An *objection* refuses the work. No option or answer overrides it.
+* A *doubt* is a precondition for which only a fact is missing. A person may decide it, and a script may not.
 * A *risk*, or an effect that is *not predicted*, lets it pass, but the user must accept it.
 * A *loss*, such as the move of a service, must be accepted too. It is an objection instead if it would
   outlast a rollout and is more than a move, or outlast a repair and is in `_REFUSED_AFTER_REPAIR`.
