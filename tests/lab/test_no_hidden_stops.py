@@ -92,7 +92,7 @@ def test_maintenance_does_not_end_unasked_over_an_address_that_is_gone(lab: Lab)
         holder.sh(
             f"{MAINTENANCE}; {WAIT}; ip addr del {FLOATING}/24 dev eth0", timeout=LIMIT, check=True
         )
-        observed = observe(cluster, other, *FIX, "--all", policy=always_yes)
+        observed = observe(cluster, other, *FIX, "--all", policy=no_to("may then restart vip"))
         assert observed.interruptions == []
         assert "may then restart vip" in " ".join(observed.said.split())
 
