@@ -1,4 +1,4 @@
-"""`diagnose --fix` and `--fix-cluster`: starts the repair loop, and turns its outcome into an exit code."""
+"""`diagnose --fix` and `--fix-cluster`: starts a `RepairCourse`, and turns its outcome into an exit code."""
 
 from __future__ import annotations
 

@@ -111,7 +111,7 @@ class JobRun:
                 self._sessions,
                 self._accepted_meanwhile,
                 self._tell,
-                self._objection,
+                self._verify,
             )
             return self._completed(JobResult(job, *outcome))
         with self._operator.progress("  applying and verifying"):
@@ -142,7 +142,7 @@ class JobRun:
                     result = self._begin(work)
                 why = result.why
                 if result.status is Status.WAITING:
-                    why = self._objection()
+                    why = self._verify()
                     has_failed = bool(why)
                     if not why and ask and not self._is_confirmed(work):
                         why = "nobody confirmed it"
@@ -192,7 +192,7 @@ class JobRun:
                 return Result(Status.UNCHANGED, str(error))
         return self._sessions[self._job.node].begin(work, self._job.prediction)
 
-    def _objection(self) -> str:
+    def _verify(self) -> str:
         """Returns why the change must be rolled back, or an empty string."""
         work = self._job.work
         self._tell("verifying")

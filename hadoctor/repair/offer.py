@@ -1,4 +1,5 @@
-"""Finds out which repairs a plain diagnosis can offer. It asks no gate, and changes nothing."""
+"""Finds the repairs for this node: those that a plain diagnosis offers, and that `--fix` starts from. It
+asks no gate, and changes nothing."""
 
 from __future__ import annotations
 

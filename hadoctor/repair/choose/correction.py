@@ -1,4 +1,6 @@
-"""Corrects a corosync.conf with the loop of `check --fix`. The rules carry the edits."""
+"""Corrects a corosync.conf with the loop of `check --fix`. The rules carry the edits.
+
+It only returns the new text. `wanted` chooses the file for each node, and `plan/activation` installs it."""
 
 from __future__ import annotations
 

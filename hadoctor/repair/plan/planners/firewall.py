@@ -1,4 +1,4 @@
-"""Allows cluster traffic with the firewall's own tool. A script only gets rules that accept other nodes."""
+"""Allows cluster traffic with the firewall's own tool. Without a person, it only accepts other nodes."""
 
 from __future__ import annotations
 
@@ -145,6 +145,8 @@ def open_for_peers(
     network: FirewallContext,
     units: FirewallUnits | Unknown,
 ) -> Repairs:
+    """The usual repair of a closed port: accepts corosync's packets from each peer."""
+    # FW003 and FW004 only name a rule that misses the packets, so the findings may lack an obstacle.
     blockers = obstacles_of(network, corosync)
     yield from _unblock(context, network.rules, blockers, firewall, units, "allow cluster traffic")
 
