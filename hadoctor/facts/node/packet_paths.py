@@ -244,9 +244,12 @@ def _flows_not_in_nodelist(
     listed = sum(
         len(running.addresses(node)) for node in running.nodes if node != running.local_node
     )
-    if not node_routes or len(node_routes) < listed:
-        return ()
     local = {route.source for _, route in node_routes}
+    # The only node of a cluster has no route to a peer.
+    if len(running.nodes) == 1 and (member := running.member(running.local_nodeid)):
+        local.update(member.addresses.values())
+    if not local or len(node_routes) < listed:
+        return ()
     known = local | {route.peer for _, route in node_routes}
     passed = {(counted.source, counted.port) for counted in capture.passed}
     return tuple(
