@@ -58,10 +58,16 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
 from hadoctor.model.networks import Network, network
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 
-@rule("NET001", severity=Severity.WARNING, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
+@rule(
+    "NET001",
+    severity=Severity.WARNING,
+    finds=Condition.BAD_BINDNETADDR,
+    always_in_overview=True,
+    traits=Trait.WRONG_BUT_IGNORED,
+)
 def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     addresses = {parse(entry.text) for node in corosync.nodes for entry in node.addresses.values()}
     for number, keys in sorted(corosync.interfaces.items()):

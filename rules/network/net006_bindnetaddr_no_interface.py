@@ -142,7 +142,8 @@ def _compare_with_nodelist(
     """Yields a finding if the addresses of all nodes are known, and none is in the network."""
     entries = [node.addresses[bind.link] for node in corosync.nodes if bind.link in node.addresses]
     subnets = [
-        network(bind.address, length) for length in _prefix_lengths(bind.address, interfaces)
+        network(bind.address, length)
+        for length in _prefix_lengths(corosync, bind.address, interfaces)
     ]
     if not subnets:
         return
@@ -160,10 +161,15 @@ def _compare_with_nodelist(
     yield _mark_ignored(corosync, finding)
 
 
-def _prefix_lengths(address: IpLiteral, interfaces: Interfaces | Unknown) -> set[int]:
+def _prefix_lengths(
+    corosync: Corosync, address: IpLiteral, interfaces: Interfaces | Unknown
+) -> set[int]:
     """Returns the lengths that the netmask of an address may have."""
     if isinstance(interfaces, Interfaces):
         return {local.prefix_length for local in interfaces.in_network_of(address)}
+    if address.family == 4 and address.value % 256 == 0 and corosync.target.since("3.0"):
+        # It is meant as a network, so take the widest one that begins there.
+        return {next(size for size in range(8, 25) if network(address, size).first == address)}
     # If the mask is unknown, at least the first octet of an IPv4 address must match.
     return {8} if address.family == 4 else set()
 
