@@ -78,6 +78,7 @@ def two_nodes(folder: Path) -> tuple[Path, Path, Path]:
 def _key(folder: Path) -> Path:
     key = folder / "authkey"
     key.write_bytes(bytes(range(256)))
+    key.chmod(0o600)
     return key
 
 

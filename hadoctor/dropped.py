@@ -18,8 +18,8 @@ class Dropped(NamedTuple):
     path: str
     """The name of the input; empty if the entry concerns all inputs."""
     why: str
-    """The reason. It never quotes the input, which may have secrets. Without `lines`, it also says what was
-    left out."""
+    """The reason. It quotes only IDs from the input, which may have secrets. Without `lines`, it also says
+    what was left out."""
     lines: tuple[int, ...] = ()
     """The numbers of the lines, beginning with 1."""
 

@@ -218,6 +218,14 @@ class Rule(NamedTuple):
     reports: FindingKind = FindingKind.ADVICE
     """Whether its findings are mistakes or advice. By default, only errors are mistakes."""
     traits: Trait = Trait.NONE
+    in_files: Check | None = None
+    """For a rule about a node: the check of the files that set a node up."""
+
+    def for_files(self) -> Rule:
+        """Returns the rule with `in_files` as its check."""
+        check = self.in_files or self.check
+        needs, optional = fact_kinds(check.__annotations__)
+        return self._replace(check=check, needs=needs, optional=optional)
 
     def kind_of(self, finding: Finding) -> FindingKind:
         """Returns the kind of one of its findings. What the real program rejects is always a mistake, and a
@@ -276,6 +284,7 @@ def rule(
     reach: Reach | None = None,
     finds: Condition = Condition.NONE,
     traits: Trait = Trait.NONE,
+    in_files: Check | None = None,
 ) -> Callable[[Check], Rule]:
     """Returns a decorator that turns a check function into a rule. The function's annotations must be
     types, not strings. The arguments are documented as fields of Rule. `depends_only_on` sets the field
@@ -309,6 +318,7 @@ def rule(
             finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
             reports or FindingKind.usual_for(severity),
             traits,
+            in_files,
         )
 
     return make

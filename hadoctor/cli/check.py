@@ -45,7 +45,6 @@ from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.git_index import repository_root
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine.baseline import BaselineError
-from hadoctor.engine.baseline_file import BaselineFile
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
 from hadoctor.facts.subject import Input, Subject
@@ -53,6 +52,7 @@ from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
+    from hadoctor.engine.baseline_file import BaselineFile
     from hadoctor.engine.fix_files import Fixer
 
 
@@ -227,6 +227,7 @@ def run_check(options: Options) -> NoReturn:
         simulate_node_losses=options.verdict,
         baseline=baseline,
         find_causes=True,
+        examines_host=not (options.pre_commit or options.fix or options.diff or options.target),
     )
     fixing = None
     if options.fix or options.diff:
@@ -294,6 +295,8 @@ def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
     configured = "" if options.no_baseline else options.baseline or config.baseline
     if not (path := options.write_baseline or configured):
         return None
+    from hadoctor.engine.baseline_file import BaselineFile
+
     try:
         return BaselineFile(path, rewrite=bool(options.write_baseline))
     except BaselineError as error:
@@ -348,7 +351,7 @@ def _show_files(inputs: Inputs, config: Config) -> NoReturn:
     program can read them."""
     paths = (
         subject.saved_facts_path or subject.input.path
-        for subject in inputs.items
+        for subject in (*inputs.items, *inputs.setups)
         if isinstance(subject, Subject)
     )
     for path in dict.fromkeys(paths):

@@ -9,13 +9,15 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.git_index import untouched_by_commit
 from hadoctor.engine import Report, pipeline
+from hadoctor.engine.dropped_input import notable_gaps
 from hadoctor.engine.failed_actions import failed_actions
 from hadoctor.engine.hook import divided
+from hadoctor.engine.host_inputs import host_check, host_subjects
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import Subject
+from hadoctor.facts.subject import HOST, Subject
 from hadoctor.facts.subject_streams import split_uncounted, with_parts
 from hadoctor.target import Targets
 
@@ -31,6 +33,8 @@ class OptionalSteps(NamedTuple):
     baseline: BaselineFile | None = None
     find_causes: bool = False
     """The Python interface leaves this off: its callers get the findings of saved nodes file by file."""
+    examines_host: bool = False
+    """Whether this node's own corosync.conf is compared with this node."""
 
 
 def check_inputs(
@@ -63,8 +67,31 @@ def check_inputs(
             # Most of these files are fragments, which the report lists among the skipped checks.
             verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
 
+    beside = host_subjects(
+        subjects,
+        examines_host=steps.examines_host,
+        is_hook=steps.is_hook,
+        counts_keys=inputs.counts_keys,
+    )
+    hosts = (*inputs.setups, *beside)
+    if any(host.scope == HOST for host in hosts):
+        on_final_findings = None  # A finding about the host may replace one about its file.
     report = pipeline.run(
-        counted, rules, targets, settings, on_final_findings=on_final_findings, optional=uncounted
+        counted,
+        rules,
+        targets,
+        settings,
+        on_final_findings=on_final_findings,
+        optional=uncounted,
+        hosts=hosts,
+    )
+    if hosts:
+        from hadoctor.engine.host_findings import with_host_inputs
+
+        report = with_host_inputs(report, hosts)
+    report = report._replace(
+        host=host_check(report, hosts, rules),
+        notable_gaps=notable_gaps(report, (*counted, *uncounted)),
     )
     report = _with_inputs(report, inputs, subjects)
     if verdicts is not None:
@@ -101,7 +128,7 @@ def _paths_in(report: Report) -> Iterator[str]:
     for reported in (*report.findings, *report.uncounted_findings):
         yield from paths_of(reported.finding)
     yield from (file.path for file in report.unread)
-    yield from (part.path for part in report.dropped)
+    yield from (part.path for part in (*report.dropped, *report.notable_gaps))
 
 
 def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) -> Report:

@@ -16,6 +16,7 @@ The steps of `pipeline`, in their order:
    findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `upgrade_marks`
    marks those that need a newer release.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts`.
+   `host_findings` adds those about the hosts, which `host_inputs` has found.
 4. `invariants` evaluates the invariants of a healthy cluster.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 6. `dropped_input` collects what was left out of the inputs.

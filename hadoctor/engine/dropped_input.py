@@ -5,16 +5,24 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
+from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.notations import CRM
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped, merge_dropped
+from hadoctor.engine.registry import rule_of
+from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Subject
+from hadoctor.facts.subject import PACEMAKER, Certainty, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported, Severity
+from hadoctor.phrase import listed
+from hadoctor.rule import Trait
 from hadoctor.source import Span
 
 HAS_VARIABLE = "the value of a variable is unknown"
 NO_STATEMENT = "the text has no statement"
+NO_RULE_RAN = "the selected rules, as none of them can run on this input"
 RULES_GAVE_UP = "the rules that need the whole configuration, as a part of it cannot be read"
 
 
@@ -37,9 +45,58 @@ def dropped_from(subjects: Iterable[Subject], findings: Iterable[Reported]) -> t
     return merge_dropped(entries)
 
 
-def _unread_lines(facts: Facts) -> Iterator[Dropped]:
+def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Dropped, ...]:
+    """Returns the skipped checks that may hide a mistake, apart from those in `report.dropped`."""
+    subjects = [item for item in with_parts(items) if isinstance(item, Subject)]
+    # A guide shortens its commands, and leaves out steps.
+    scripts = [
+        subject
+        for subject in subjects
+        if subject.scope == PACEMAKER and subject.certainty is not Certainty.EXAMPLE
+    ]
+    gaps = [gap for script in scripts for gap in _never_understood(script)]
+    gaps += _undefined_names(report, {script.input.path for script in scripts}, subjects)
+    has_run = report.checked or (report.uncounted and report.uncounted.checked)
+    if subjects and not (has_run or report.findings or report.cut_off):
+        gaps.append(Dropped("", NO_RULE_RAN))
+    return merge_dropped(gaps)
+
+
+def _never_understood(script: Subject) -> Iterator[Dropped]:
+    """Yields the lines that are not understood, whatever the values of the placeholders."""
+    template = script.facts.get(Template)
+    readings = template.readings if isinstance(template, Template) else ()
+    versions = [reading.subject for reading in readings] or [script]
+    lines = (set(_not_understood(version.facts)) for version in versions)
+    yield from sorted(set.intersection(*lines))
+
+
+def _undefined_names(report: Report, paths: set[str], subjects: list[Subject]) -> Iterator[Dropped]:
+    index = CommandIndex(subjects)
+    by_path: dict[str, list[Span]] = {}
+    for skip in report.skipped:
+        if skip.at is None or skip.input not in paths:
+            continue
+        rule, name = rule_of(skip.code), skip.at.text
+        if rule and Trait.UNDEFINED_ID in rule.traits and re.fullmatch(r"[\w.-]{1,80}", name):
+            # pcs makes up the name of a clone from that of its resource.
+            stem = re.sub(r"-(?:clone|master)$", "", name)
+            if not (index.paths_declaring(name) or index.paths_declaring(stem)):
+                by_path.setdefault(skip.at.source.name, []).append(skip.at)
+    for path, places in by_path.items():
+        names = list(dict.fromkeys(f"'{at.text}'" for at in places))
+        why = f"{listed(names)} {'is' if len(names) == 1 else 'are'} defined in no file"
+        yield Dropped(path, why, tuple(at.line for at in places))
+
+
+def _not_understood(facts: Facts) -> Iterator[Dropped]:
     if isinstance(file := facts.get(PacemakerFile), PacemakerFile):
         yield from (_line_of(unchecked.at, NOT_UNDERSTOOD) for unchecked in file.not_understood)
+
+
+def _unread_lines(facts: Facts) -> Iterator[Dropped]:
+    yield from _not_understood(facts)
+    if isinstance(file := facts.get(PacemakerFile), PacemakerFile):
         yield from (_line_of(at, HAS_VARIABLE) for at in file.statements_with_variables)
 
 

@@ -21,6 +21,10 @@ def is_mistake(reported: Reported) -> bool:
     return reported.kind is FindingKind.MISTAKE
 
 
+def as_optional(reported: Reported) -> Reported:
+    return reported._replace(finding=reported.finding._replace(is_in_optional_input=True))
+
+
 def counts(reported: Reported, *, is_hook: bool, scripts_and_notes: Container[str] = ()) -> bool:
     """Returns whether a finding affects the exit code. `Inputs` explains `scripts_and_notes`."""
     if is_hook and is_mistake(reported):

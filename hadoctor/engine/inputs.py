@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.classify import Unread
+from hadoctor.collect.inputs.counting import CONFIGURATIONS
 from hadoctor.collect.inputs.file_content import read_stdin, too_large_message
 from hadoctor.collect.inputs.files import (
     is_companion,
@@ -17,10 +18,12 @@ from hadoctor.collect.inputs.files import (
     subjects_in_text,
 )
 from hadoctor.collect.inputs.folder_search import SearchOptions, scripts_and_notes
+from hadoctor.collect.inputs.host_setup import setup_subjects
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
+from hadoctor.source import Source
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -37,13 +40,32 @@ class Inputs(NamedTuple):
     has_folder: bool = False
     scripts_and_notes: frozenset[str] = frozenset()
     """In a hook: the paths of the counted files in which only mistakes fail a commit."""
+    setups: tuple[Subject, ...] = ()
+    """The files that open corosync's ports or set the mode of its key."""
+    counts_keys: bool = False
+    """Whether a key beside a configuration affects the exit code in any folder."""
+
+    def with_setups(self, search: SearchOptions, *texts: Source) -> Inputs:
+        """Adds the files and texts that set up a host. They are valid inputs without a configuration."""
+        setups = setup_subjects(search.root_by_path, self.items, search.counted_kinds, texts)
+        recognised = {(setup.input.path, "unknown") for setup in setups}
+        items = (
+            item
+            for item in self.items
+            if isinstance(item, Subject) or (item.path, item.kind) not in recognised
+        )
+        return self._replace(
+            items=tuple(items),
+            setups=(*self.setups, *setups),
+            counts_keys=self.counts_keys or CONFIGURATIONS in search.counted_kinds,
+        )
 
     def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
         items = subjects_in_text(name, data, targets)
         return self._replace(
             items=(*self.items, *(without_other_text(item, targets, data) for item in items)),
             given_names=(*self.given_names, name),
-        )
+        ).with_setups(SearchOptions(), Source(name, data))
 
 
 def without_other_text(
@@ -72,7 +94,8 @@ def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str
             without_other_text(item, targets)
             for item in subjects_at_paths(paths, targets, unread, search)
         )
-    return Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
+    inputs = Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
+    return inputs.with_setups(search)
 
 
 def read_arguments(
@@ -100,6 +123,7 @@ def read_arguments(
 
     items: list[Subject | Input] = []
     unread: list[Unread] = []
+    texts: list[Source] = []
     seen: set[str] = set()
     search = SearchOptions(is_pre_commit_hook, counted_kinds, () if is_pre_commit_hook else paths)
     # A fix changes files that later inputs may read.
@@ -116,7 +140,9 @@ def read_arguments(
             # Standard input can be read only once, even if `-` is given twice.
             elif path not in paths[:number]:
                 data = read_stdin()
+                texts.append(Source(stdin_name, data))
                 items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
     names = tuple(stdin_name if path == "-" else path for path in paths)
     lenient = frozenset(scripts_and_notes(items, counted_kinds) if is_pre_commit_hook else ())
-    return Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)
+    inputs = Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)
+    return inputs.with_setups(search, *texts)

@@ -10,8 +10,9 @@ from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.engine.dropped_input import dropped_from
 from hadoctor.engine.duplicates import deduplicate
+from hadoctor.engine.hook import as_optional
 from hadoctor.engine.readings import run_on_readings
-from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.registry import HOST_TOPICS, RuleSelection
 from hadoctor.engine.releases import read_for_their_releases
 from hadoctor.engine.results import ClusterFiles, Report, Skipped
 from hadoctor.engine.run import Results, RuleRunner
@@ -42,6 +43,7 @@ def run(
     *,
     per_node: bool = False,
     optional: Sequence[Subject] = (),
+    hosts: Sequence[Subject] = (),
     on_final_findings: FindingsListener | None = None,
     routes: Mapping[str, SshRoute] | None = None,
     why_arguments: tuple[str, ...] | None = None,
@@ -52,6 +54,7 @@ def run(
     several nodes share is reported once for each of them. `optional` are the inputs that only count on
     request. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
     `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
+    `hosts` are the subjects of the scopes HOST, SETUP and KEY.
     For `routes` and `why_arguments`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))
@@ -73,7 +76,7 @@ def run(
     optional = read_for_their_releases(optional, targets)
     everything = (*subjects, *optional)
     runner = RuleRunner(rules, settings, everything)
-    suppressions = Suppressions(everything, runner.answer_cache)
+    suppressions = Suppressions((*everything, *hosts), runner.answer_cache)
     weigher = Weigher(everything, rules, settings)
     # The weigher reads files again, for other releases.
     with shared_reads():
@@ -81,6 +84,10 @@ def run(
         # They are grouped apart, as a comparison with them must not fail a file that counts.
         further = _check_groups(optional, runner, weigher, suppressions, None)
     groups, results = checked.groups, checked.results
+    if hosts:
+        from hadoctor.engine.host_findings import add_host_results
+
+        add_host_results(results, hosts, runner)
 
     findings, health = results.findings, None
     if has_nodes:
@@ -88,14 +95,14 @@ def run(
 
         health = health_of(groups)
         findings = without_explained_breaches(results, groups, settings, one_cluster=per_node)
-    findings = [*findings, *map(_as_optional, further.results.findings)]
+    findings = [*findings, *map(as_optional, further.results.findings)]
     findings = deduplicate(findings, () if per_node else _node_prefixes_by_cluster(groups))
     for_other_release = checked.paths_for_other_release | further.paths_for_other_release
     filtered = suppressions.apply(findings, _template_paths(everything) | for_other_release)
-    # A suppression that is needed with `--verdict` is not unused in a run without a simulation.
+    # A suppression that is needed with `--verdict` or on the node is not unused in another run.
     completed = results.completed_codes | further.results.completed_codes
-    not_simulated = {code for code, _ in rules.names(VERDICT)} - completed
-    unused = (comment for comment in filtered.unused if not_simulated.isdisjoint(comment.codes))
+    not_run = {*dict(rules.names(VERDICT)), *HOST_TOPICS} - completed
+    unused = (comment for comment in filtered.unused if not_run.isdisjoint(comment.codes))
 
     return _report_on(subjects, checked, targets, filtered.remaining)._replace(
         inputs=(
@@ -108,7 +115,9 @@ def run(
         skipped=(*results.skipped, *_as_harmless_gaps(further.results)),
         suppressed=filtered.suppressed_count,
         # The counted and the optional part of a file both have all its comments.
-        unused=tuple(dict.fromkeys(unused)),
+        unused=tuple(
+            {(item.at.source.name, item.at.line, item.why): item for item in unused}.values()
+        ),
         health=health,
         uncounted=_report_on(optional, further, targets, filtered.remaining) if optional else None,
     )
@@ -145,10 +154,6 @@ def _report_on(
         input_releases=input_releases,
         dropped=dropped_from(subjects, findings),
     )
-
-
-def _as_optional(reported: Reported) -> Reported:
-    return reported._replace(finding=reported.finding._replace(is_in_optional_input=True))
 
 
 def _as_harmless_gaps(results: Results) -> Iterator[Skipped]:

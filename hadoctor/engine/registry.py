@@ -18,7 +18,18 @@ from types import ModuleType
 from typing import NamedTuple
 
 from hadoctor.condition import Condition
-from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
+from hadoctor.facts.subject import (
+    COROSYNC,
+    HOST,
+    KEY,
+    NODE,
+    PACEMAKER,
+    PAIR,
+    PEERS,
+    SCOPES,
+    SETUP,
+    Input,
+)
 from hadoctor.finding import Reported
 from hadoctor.rule import Rule, Selector, Trait, group_code
 from hadoctor.util.package_files import is_zipped, list_folder, read_text
@@ -28,6 +39,19 @@ _LOADING = threading.RLock()
 thread may see a module that is half loaded."""
 SITE_PACKAGE = "hadoctor_site"
 """The package of the site rules, if any were loaded. Its attributes are the rules, by code."""
+TIME_SYNC = "time sync"
+HOST_TOPICS = {
+    **dict.fromkeys(("FW001", "FW003", "FW004", "FW008"), "firewall"),
+    **dict.fromkeys(("SEC003", "SEC006"), "key's mode"),
+    **dict.fromkeys(("TIM002", "TIM005", "TIM006", "TIM007", "TIM008"), TIME_SYNC),
+}
+"""The rules about a node that `check` runs on it, each with its topic."""
+_BORROWED_CODES = {
+    HOST: (*HOST_TOPICS, *"NET001 NET005 NET006 NET007 NET014 NET021 NET031 NET032 SEC005".split()),
+    SETUP: ("FW003", "FW004", "SEC003"),
+    KEY: ("SEC003",),
+}
+"""The rules of the scopes without a folder. They are named here, so that no other has to be loaded."""
 
 
 class SiteRule(NamedTuple):
@@ -179,6 +203,9 @@ class RuleSelection:
 
     def of(self, scope: str) -> tuple[Rule, ...]:
         """Returns the rules for a scope."""
+        if codes := _BORROWED_CODES.get(scope):
+            rules = (load(file) for file in self._files if file.code in codes)
+            return tuple(rules if scope == HOST else map(Rule.for_files, rules))
         if scope not in self._by_scope:
             built_in = (load(file) for file in self._files if file.scope == scope)
             self._by_scope[scope] = (

@@ -132,6 +132,13 @@ def location_key(reported: Reported) -> tuple[str, str, int]:
     return reported.code, reported.finding.at.source.name, reported.finding.at.start
 
 
+class HostCheck(NamedTuple):
+    """What a check of files knows about the firewall, the key and the time of their host."""
+
+    is_examined: bool = False
+    skipped: tuple[Skipped, ...] = ()
+
+
 class Report(NamedTuple):
     """The result of a run."""
 
@@ -198,6 +205,9 @@ class Report(NamedTuple):
     """In a hook: the files that the commit does not change. Empty if nothing is staged."""
     input_releases: tuple[tuple[str, Target, str], ...] = ()
     """The items of `releases`, each with the path of an input that has it."""
+    host: HostCheck = HostCheck()
+    notable_gaps: tuple[Dropped, ...] = ()
+    """The gaps that the report for people shows with `dropped`. Other formats have them in `skipped`."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -48,6 +48,10 @@ class Suppression(NamedTuple):
     """An ISO date; empty if it does not expire."""
     why_malformed: str = ""
 
+    @property
+    def identity(self) -> tuple[str, int, tuple[str, ...]]:
+        return self.at.source.name, self.at.line, self.codes
+
 
 class Filtered(NamedTuple):
     """The result of applying suppressions to findings."""
@@ -149,7 +153,8 @@ def apply_suppressions(
     if not suppressions:
         return Filtered(list(findings), 0, [])
     kept: list[Reported] = []
-    used: set[Suppression] = set()
+    # Several readers of a file may have found the same comment.
+    used: set[tuple[str, int, tuple[str, ...]]] = set()
     suppressed = 0
     valid = [
         suppression
@@ -172,7 +177,7 @@ def apply_suppressions(
             for code in (reported.code, reported.group)
             for suppression in lookup.get((at.source.name, line, code), ())
         ]
-        used.update(matching)
+        used.update(suppression.identity for suppression in matching)
         if matching:
             suppressed += 1
         else:
@@ -180,7 +185,7 @@ def apply_suppressions(
     unused = [
         Unused(suppression.at, "unused suppression", suppression.codes)
         for suppression in valid
-        if suppression not in used
+        if suppression.identity not in used
     ]
     unused += [
         Unused(suppression.at, suppression.why_malformed)

@@ -3,8 +3,8 @@ or `Unknown` with the reason. A kind with a static method `derived` is computed 
 all rules that need it.
 
 * `node` has the kinds that only a node can supply. `input_facts`, `pacemaker_file`, `interfaces`,
-  `hosts_file` and `templates` have those that files supply. `understood` says which resources are known in
-  full. `nodelist_corrections` has the addresses and names that rules propose.
+  `hosts_file`, `host_setup` and `templates` have those that files supply. `understood` says which
+  resources are known in full. `nodelist_corrections` has the addresses and names that rules propose.
 * `subject` is one input with its facts, and `subject_streams` filters the subjects of a run. `groups`
   decides which are checked together, with `pairing` for a CIB and its corosync.conf.
 * `conf_fleet` combines all corosync.conf files of a run, and `peers` the nodes of one cluster. `compared`

@@ -57,6 +57,13 @@ class AuthkeyFile(NamedTuple):
     """Whether it starts like an encrypted file (age, sops, ansible-vault, git-crypt, PGP)."""
     in_git: bool | None = False
     """Whether it is in a Git working tree and not ignored there; None if uncertain."""
+    mode: int = 0
+
+    @property
+    def is_exposed(self) -> bool:
+        """Returns whether its mode lets every user at the key. Git keeps no such mode."""
+        is_plain_key = self.size > 0 and not self.is_encrypted
+        return is_plain_key and self.in_git is False and bool(self.mode & 0o006)
 
 
 class SecretsFile(NamedTuple):

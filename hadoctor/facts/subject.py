@@ -35,6 +35,13 @@ CLOUD = "cloud"
 VERDICT = "verdict"
 """A Pacemaker configuration for which a simulation was requested."""
 SCOPES = (COROSYNC, PACEMAKER, SAP, CLOUD, VERDICT, PAIR, NODE, PEERS, FLEET)
+# These scopes have no folder. They borrow some rules of the others: see `RuleSelection.of`.
+HOST = "host"
+"""This node's own corosync.conf, with the few facts that `check` reads from the node."""
+SETUP = "host-setup"
+"""A file that opens ports, and may set the mode of the key."""
+KEY = "key"
+"""A file that only sets the mode of the key, or a copy of the key."""
 
 
 class Input(NamedTuple):

@@ -7,6 +7,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.engine.registry import HOST_TOPICS
+from hadoctor.engine.results import HostCheck
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
 from hadoctor.facts.node.processes import COROSYNC_CONF
@@ -78,6 +80,20 @@ def _ranges(numbers: Sequence[int]) -> Iterator[str]:
 def dropped_lines(report: Report, *, verbose: bool) -> Iterator[list[Piece]]:
     for sentence in dropped_sentences(report.dropped, verbose=verbose):
         yield [HANG, ("warning", sentence)]
+
+
+def host_gap_lines(host: HostCheck) -> Iterator[list[Piece]]:
+    """Yields one line that names what a check of files does not know about their host."""
+    reasons: dict[str, str] = {}
+    for skip in host.skipped:
+        reasons.setdefault(HOST_TOPICS[skip.code], skip.why)
+    if not reasons:
+        return
+    if host.is_examined:
+        topics = ", ".join(f"{topic} ({printable(why)})" for topic, why in reasons.items())
+        yield [HANG, ("plain", f"not checked: {topics}; as root: hadoctor diagnose")]
+    else:
+        yield [HANG, ("dim", f"not checked: {', '.join(reasons)}; on a node: hadoctor diagnose")]
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:

@@ -8,6 +8,7 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
+from hadoctor.dropped import merge_dropped
 from hadoctor.engine.hook import is_mistake
 from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
@@ -21,7 +22,7 @@ from hadoctor.report.entry import (
     may_block,
 )
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
-from hadoctor.report.gaps import dropped_lines, skipped_lines
+from hadoctor.report.gaps import dropped_lines, host_gap_lines, skipped_lines
 from hadoctor.report.summary import commit_line, fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, printable
@@ -74,6 +75,7 @@ def render(
 
 
 def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
+    report = report._replace(dropped=merge_dropped((*report.dropped, *report.notable_gaps)))
     old_advice_line = ""
     if report.untouched_paths and not (options.verbose or options.full or report.causes):
         from hadoctor.report.old_advice import has_news, without_old_advice
@@ -134,7 +136,7 @@ def _report_lines(
     }
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
     if not (infos or report.searched):
-        yield from ignored_value_lines(findings)
+        yield from ignored_value_lines((*findings, *uncounted))
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     if options.full:
         uncounted_in_full = len(visible_uncounted)
@@ -213,8 +215,9 @@ def _gap_lines(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]
         for line in unread_lines(report.unread, verbose=options.verbose):
             yield [HANG, ("plain", line)]
     yield from dropped_lines(report, verbose=options.verbose)
+    yield from host_gap_lines(report.host)
     if options.verbose:
-        yield from skipped_lines(report)
+        yield from skipped_lines(report._replace(skipped=(*report.skipped, *report.host.skipped)))
 
 
 def _by_effect_on_commit(

@@ -10,6 +10,7 @@ from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.engine.hook import is_mistake
+from hadoctor.facts.subject import SETUP
 from hadoctor.finding import Applicability, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.entry import fix_applicability, is_blocking
@@ -29,6 +30,7 @@ _NOTATIONS = {
     "cib": "CIB XML",
     "pcs": "pcs commands",
     "pcs-config": "pcs output",
+    SETUP: "ports and key",
 }
 """The names under which the summary lists the notations."""
 # The words before a release that say where it comes from, by `Target.origin`.
@@ -62,7 +64,8 @@ def summary(
         yield [HANG, ("dim", read)]
     targets = describe_targets(report, verbose=verbose)
     if has_commit_line or (report.uncounted and not report.inputs):
-        yield [HANG, ("dim", f"target: {targets}")]
+        if targets:
+            yield [HANG, ("dim", f"target: {targets}")]
     else:
         yield _counts(report, shown, hidden, targets, has_uncounted=bool(uncounted))
     if has_commit_line and uncounted:
@@ -82,11 +85,8 @@ def summary(
     more = [f"hadoctor rule {entry.reported.code}" for entry in (shown or uncounted)[:1]]
     if has_compact_list:
         more.append("--full (lines, reasons, fixes)")
-    omitted = [plural(hidden, "info finding")] if hidden else []
-    if report.skipped and not verbose:
-        omitted.append(plural(len(report.skipped), "unchecked item"))
-    if omitted:
-        more.append(f"-v ({', '.join(omitted)})")
+    if hidden:
+        more.append(f"-v ({plural(hidden, 'info finding')})")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     for line in failed_actions(report):
@@ -120,7 +120,7 @@ def _describe_files_read(report: Report) -> str:
     read = [
         item
         for item in dict.fromkeys((*report.inputs, *uncounted))
-        if not item.error and item.kind in NOTATIONS
+        if not item.error and item.kind in (*NOTATIONS, SETUP)
     ]
     paths = fixable_files(report) | {item.path for item in uncounted}
     with_others = {item.path for item in read if item.kind != CONF}
@@ -142,7 +142,10 @@ def _uncounted_lines(
     *,
     omits_old_advice: bool,
 ) -> Iterator[list[Piece]]:
-    if shown:
+    if shown and report.host.is_examined and not uncounted.inputs:
+        advice = _kinds(0, len(shown))
+        yield [HANG, ("plain", f"{advice} about this node, without effect on the exit code")]
+    elif shown:
         mistakes = sum(is_mistake(entry.reported) for entry in shown)
         kinds = _kinds(mistakes, len(shown) - mistakes)
         files = plural(len({entry.file for entry in shown}), "file")
@@ -208,7 +211,10 @@ def _counts(
     checked = _describe_inputs(report)
     if not checked and not words:
         return [("plain", "nothing was checked")]
-    if has_uncounted and checked and not words:
+    if report.host.is_examined:
+        if words or not has_uncounted:
+            checked += " and on this node"
+    elif has_uncounted and not words:
         # Findings are shown above this line, so it has to say which files it is about.
         checked = f"the other {checked.removeprefix('1 ')}"
     no = "no new" if report.baseline and report.baseline.hidden else "no"
@@ -219,7 +225,7 @@ def _counts(
         or any(loss.has_outage or not loss.settles for loss in verdict.losses)
         for verdict in report.verdicts or ()
     )
-    absent = "errors or warnings" if hidden or has_outage else "problems found"
+    absent = "errors or warnings" if hidden or has_outage or report.unread else "problems found"
     totals = ", ".join(words) or f"{no} {absent}"
     if report.cut_off and not words:
         return [HANG, ("warning", f"the check of {checked} is incomplete")]
@@ -234,7 +240,7 @@ def _counts(
         HANG,
         ("good" if worst is None else worst.word, totals),
         ("plain", f" in {checked}{clusters}"),
-        ("dim", f" (target: {targets})"),
+        ("dim", targets and f" (target: {targets})"),
     ]
 
 

@@ -7,6 +7,7 @@ blocked."""
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.facts.host_setup import MAX_PORT_RANGE
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.corosync_traffic import Host, packets
 from hadoctor.model.firewall.evaluate import Allowed, verdict
@@ -23,8 +24,6 @@ from hadoctor.model.firewall.value_sets import NumberSet
 
 USUAL_PORTS = (5404, 5405, 5406)
 """The ports that guides recommend to open."""
-MAX_PORT_RANGE = 64
-"""A rule that opens more ports than this was not written just for the cluster."""
 
 
 class NearMiss(NamedTuple):

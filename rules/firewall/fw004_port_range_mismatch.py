@@ -9,6 +9,9 @@ Each link of knet has its own port: 5405, 5406 and 5407 for three links. Many gu
 
 Open ports that the cluster doesn't use are not reported.
 
+In a script, a task, a guide or saved rules, a missing port is advice: a file does not show the whole firewall. Ports that
+ufw or firewalld rejects, as in `ufw allow 5404, 5405, 5406`, are a mistake.
+
 ## When to ignore it
 
 Never. If the open port belongs to another program, add the missing one.
@@ -50,15 +53,37 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.host_setup import HostSetup
 from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._near_misses import find_near_misses
 from ._packets import near_miss_things
+
+
+def _in_files(setup: HostSetup) -> Findings:
+    for opening in setup.cluster_openings:
+        if opening.rejection:
+            yield Finding(
+                opening.rejection,
+                opening.at,
+                why="the step fails, and opens no port",
+                fix=guided(f"write {opening.correction}"),
+            )
+    for miss in setup.missed_ports():
+        if not miss.has_wrong_protocol:
+            link, protocol, port = miss.needed
+            yield Finding(
+                f"link {link} uses {protocol}/{port}, which this does not open",
+                miss.opening.at,
+                why="no other step that was read opens it",
+                severity=Severity.WARNING,
+                fix=guided(f"open {protocol}/{port}"),
+            )
 
 
 @rule(
@@ -68,6 +93,7 @@ from ._packets import near_miss_things
     causes=Condition.CUT_OFF,
     explains=Condition.PORT_BLOCKED,
     advice="accept the port that the cluster uses",
+    in_files=_in_files,
 )
 def port_range_mismatch(corosync: Corosync, firewall: FirewallContext) -> Findings:
     host = firewall.host

@@ -8,6 +8,9 @@ Anyone with the key can impersonate a cluster node: change the membership and th
 root on every node. The key often becomes readable when it is copied with scp or over a shared folder. corosync doesn't
 check the owner and mode of the file.
 
+`check` also reports a key next to a corosync.conf that every user can read, and a command or task that gives the key
+such a mode. A task that copies the key without a mode is advice, as only a new file gets 0644.
+
 ## When to ignore it
 
 If nobody else can log in to this host, and no container can reach the file.
@@ -36,13 +39,57 @@ If nobody else can log in to this host, and no container can reach the file.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.host_setup import HostSetup, KeyCopy, KeyStep
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 
+_RISK = "anyone with the key can impersonate a node, and run programs on all nodes"
 
-@rule("SEC003", severity=Severity.ERROR)
+
+def _in_files(setup: HostSetup) -> Findings:
+    if setup.key:
+        yield _exposed_copy(setup.key)
+    steps = [step for step in setup.steps if isinstance(step, KeyStep)]
+    protecting = [step for step in setup.all_steps if isinstance(step, KeyStep) and step.protects]
+    fix = guided('set the mode "0400"')
+    # Only the last mode lasts: people open the key to copy it, and then protect it again.
+    last = next((step for step in reversed(steps) if step.mode is not None), None)
+    if last is None or last.mode is None:
+        if protecting:
+            return
+        for step in steps:
+            why = "every user can read a new file; " + _RISK
+            message = "the key is installed without a mode"
+            yield Finding(message, step.at, why=why, severity=Severity.WARNING, fix=fix)
+    elif not last.protects:
+        message = f"this lets every user {_right_of_all(last.mode)} the key"
+        if last.is_decimal:
+            message = (
+                f"YAML reads the key's mode {last.mode} as decimal, which gives {last.mode:04o}"
+            )
+        may_be_undone = any(step.at.source.name != last.at.source.name for step in protecting)
+        severity = None if last.mode & 0o006 and not may_be_undone else Severity.WARNING
+        yield Finding(message, last.at, why=_RISK, severity=severity, fix=fix)
+
+
+def _exposed_copy(key: KeyCopy) -> Finding:
+    return Finding(
+        f"every user can {_right_of_all(key.mode)} the key (mode {key.mode:04o})",
+        key.at,
+        notes=(Note(key.conf, "it is next to this configuration"),),
+        why=_RISK,
+        severity=None if key.is_installed else Severity.WARNING,
+        fix=guided(sh("chmod 0400 -- {}", key.at.source.name)),
+    )
+
+
+def _right_of_all(mode: int) -> str:
+    return "change" if mode & 0o002 else "read"
+
+
+@rule("SEC003", severity=Severity.ERROR, in_files=_in_files)
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.ls_line)
@@ -52,7 +99,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         yield Finding(
             f"{access} {state.path} ({state.permissions} {state.owner}:{state.group})",
             at=at,
-            why="anyone with the key can impersonate a node, and run programs on all nodes",
+            why=_RISK,
             fix=fix,
         )
     # Any permission besides the owner's right to read.

@@ -221,6 +221,7 @@ def test_only_the_file_of_this_node_is_migrated_to_its_release(check, monkeypatc
     monkeypatch.setattr(
         "hadoctor.collect.inputs.local_files.LOCAL_CONFS", (str(tmp_path / "corosync.conf"),)
     )
+    monkeypatch.setattr("hadoctor.collect.own_host.host_subject", lambda _: None)
     assert check(OLD).out.startswith("corosync will not start")
     check(OLD, "--fix --unsafe-fixes -v")
     assert "rrp_mode" not in Path("corosync.conf").read_text()

@@ -67,7 +67,7 @@ def test_a_template_that_cannot_be_read_does_not_pass(cli):
     Path("corosync.conf.j2").write_text("totem {\n{% if a %}\nversion: 2\n}\n")
     done = cli("check corosync.conf.j2")
     assert done.code == 3
-    assert "tags do not fit" in done.out + done.err
+    assert "line 2 is not closed" in done.out + done.err
 
 
 def test_translations_share_their_findings(cli):

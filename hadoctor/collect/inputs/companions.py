@@ -70,7 +70,7 @@ ENCRYPTED_PREFIXES = (
 def _read_authkey(path: str) -> AuthkeyFile:
     """Returns the facts of a key file. Its first bytes show whether it is encrypted; they are not kept."""
     try:
-        size = os.path.getsize(path)
+        stat = os.stat(path)
         with open(path, "rb") as stream:
             head = stream.read(4096)
     except OSError:
@@ -80,7 +80,7 @@ def _read_authkey(path: str) -> AuthkeyFile:
     # Git stores only the name of a symbolic link's target, so a link cannot put the key into the
     # repository.
     in_git = not os.path.islink(path) and would_git_add(path)
-    return AuthkeyFile(Source(path, b""), size, is_encrypted, in_git)
+    return AuthkeyFile(Source(path, b""), stat.st_size, is_encrypted, in_git, stat.st_mode & 0o777)
 
 
 def _read_interfaces(path: str) -> Interfaces | Unknown:

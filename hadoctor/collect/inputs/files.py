@@ -50,15 +50,17 @@ def subjects_at_paths(
     paths: list[str],
     targets: Targets,
     unread: list[Unread] | None = None,
-    search: SearchOptions = SearchOptions(),  # noqa: B008 an immutable value
+    search: SearchOptions | None = None,
 ) -> Iterator[Subject | Input]:
     """Yields the facts of each file, folder by folder; just an Input if there is nothing to check. `unread`
     collects files that look like configurations but were skipped."""
     unread = [] if unread is None else unread
+    search = search or SearchOptions()
     for path in paths:
         if os.path.isdir(path) or (search.is_pre_commit_hook and os.path.lexists(path)):
             yield from search_path(path, partial(_read_file, targets=targets), unread, search)
         else:
+            search.root_by_path[path] = None
             yield from _read_file(path, None, targets)
 
 

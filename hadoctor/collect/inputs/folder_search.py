@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from hadoctor.collect.inputs.classify import ChosenFile, Unread, classify_file, skip_reason
@@ -41,6 +41,8 @@ class SearchOptions:
     """The further kinds of files whose findings affect the exit code, as chosen with `--count`."""
     named_paths: Collection[str] = ()
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
+    root_by_path: dict[str, str | None] = field(default_factory=dict)
+    """Collects all files that were named or found, each with its `Subject.search_root`."""
 
     @cached_property
     def named_files(self) -> set[str]:
@@ -157,6 +159,9 @@ def _read_selected(
     # count in full: only their mistakes fail a commit.
     has_no_file_of_release_0_1 = not search.is_pre_commit_hook
     for file in files:
+        if isinstance(file, str):
+            is_named = named and os.path.realpath(file) in named
+            search.root_by_path[file] = None if is_named else root
         chosen = classify_file(file) if isinstance(file, str) else file
         if chosen is None:
             continue

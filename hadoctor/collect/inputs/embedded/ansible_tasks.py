@@ -79,6 +79,17 @@ class Task(NamedTuple):
     def parameter(self, name: str) -> Node | None:
         return node_at(self.value, name) or node_at(self.keys, f"args.{name}")
 
+    @property
+    def parameters(self) -> YamlMapping:
+        """Returns the parameters of a module, also those that are written as `name=value`."""
+        entries: dict[str, tuple[Scalar, Node]] = {}
+        for arguments in (self.keys.get("args"), self.value):
+            if isinstance(arguments, YamlMapping):
+                entries |= arguments.entries
+            elif isinstance(arguments, Scalar):
+                entries |= _key_value_pairs(arguments)
+        return YamlMapping(self.value.at, entries)
+
     def has_parameter(self, name: str) -> bool:
         """Returns whether it has a parameter, also as a word of a free-form command."""
         words = text_at(self.value).split()
@@ -254,13 +265,7 @@ def reads_crm_text(task: Task) -> object:
 
 
 def _module_command(task: Task, item: Node | None) -> list[Piece]:
-    entries: dict[str, tuple[Scalar, Node]] = {}
-    for arguments in (task.keys.get("args"), task.value):
-        if isinstance(arguments, YamlMapping):
-            entries |= arguments.entries
-        elif isinstance(arguments, Scalar):
-            entries |= _key_value_pairs(arguments)
-    parameters = YamlMapping(task.value.at, entries)
+    parameters = task.parameters
     if task.module.startswith("pcs_"):
         line = module_command(task.module, parameters, lambda text: with_loop_item(text, item))
         return _free_form(line, shell=False, has_arguments=False)

@@ -128,7 +128,7 @@ def _parts_in_blocks(source: Source, blocks: Sequence[CodeBlock]) -> list[Embedd
         )
     # The `hadoctor:` comments are collected for the whole file, so only the first part carries
     # them.
-    comments = tuple(_suppression_comments(source, places))
+    comments = tuple(comments_above_blocks(source, places))
     return [part._replace(suppression_comments=comments) for part in extracted[:1]] + extracted[1:]
 
 
@@ -263,7 +263,7 @@ def _unmarked_commands(source: Source) -> Iterator[CodeBlock]:
             may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
 
-def _suppression_comments(
+def comments_above_blocks(
     source: Source, blocks: Sequence[tuple[int, int]]
 ) -> Iterator[SuppressionComment]:
     """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""

@@ -71,7 +71,7 @@ def parts(source: Source) -> list[EmbeddedPart]:
         found += parts_in_values(source, roots, {task.at: task for task in tasks})
     # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
     return [
-        part._replace(suppression_comments=tuple(_suppression_comments(source, roots)))
+        part._replace(suppression_comments=tuple(comments_above_tasks(source, roots)))
         for part in found[:1]
     ] + found[1:]
 
@@ -225,7 +225,7 @@ def _has_text_of(text: Source, file: Source) -> bool:
     return any(original_span(text.span(start, start)).source is file for start in text.line_starts)
 
 
-def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[SuppressionComment]:
+def comments_above_tasks(source: Source, roots: list[Node]) -> Iterator[SuppressionComment]:
     """Yields the `hadoctor:` comments. Each applies to the task, block or item that begins below it."""
     if SUPPRESSION_PREFIX not in source.data:
         return

@@ -88,6 +88,23 @@ def parse_blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
     return stack[0].blocks if len(stack) == 1 else None
 
 
+def unmatched_tag(all_tags: list[Tag], text: str) -> Tag | None:
+    """Returns a tag that belongs to no block, or whose block is never closed."""
+    opened: list[Tag] = []
+    for tag in all_tags:
+        if tag.kind in ("elif", "else", "end"):
+            if not opened:
+                return tag
+            if tag.kind == "end":
+                start = opened.pop()
+                end = re.search(r"\bend(if|for)\b", text[tag.start : tag.end])
+                if end and start.kind in ("if", "for") and start.kind != end[1]:
+                    return start if any(other.kind == end[1] for other in opened) else tag
+        elif tag.kind not in ("value", "silent", "include"):
+            opened.append(tag)
+    return opened[-1] if opened else None
+
+
 def flatten(tree: list[TemplateBlock]) -> Iterator[TemplateBlock]:
     for block in tree:
         yield from [block] if block.body is None else flatten(block.body)

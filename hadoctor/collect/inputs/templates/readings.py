@@ -15,6 +15,7 @@ from hadoctor.collect.inputs.templates.branches import (
     flatten,
     parse_blocks,
     selected_blocks,
+    unmatched_tag,
 )
 from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about, is_loss_limited
 from hadoctor.collect.inputs.templates.loops import ranges_of_every_round
@@ -34,7 +35,7 @@ from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
 from hadoctor.source import Source, Span, decode_for_display
-from hadoctor.syntax.derived import DerivedSource, changes_only_words
+from hadoctor.syntax.derived import DerivedSource, changes_only_words, original_span
 from hadoctor.target import Targets
 
 Read = Callable[[Source], Subject | Input]
@@ -287,8 +288,19 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
             ),
         )
     if not complete:
-        return Unchecked("the template is too large, or its tags do not fit together", at)
+        return Unchecked(_why_unreadable(text), at)
     return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
+
+
+def _why_unreadable(text: TemplateText) -> str:
+    tag = unmatched_tag(text.tags, text.source.text)
+    if tag is None:
+        return "the template is too large, or nested too deeply"
+    line = original_span(text.source.span(tag.start, tag.end)).line
+    if tag.kind in ("elif", "else", "end"):
+        return f"the tag in line {line} belongs to no open block"
+    block = f"'{tag.kind}'" if tag.kind in ("if", "for") else "block"
+    return f"the {block} in line {line} is not closed"
 
 
 def _as_in_baselines(finding: Finding, text: TemplateText, targets: Targets) -> Finding:

@@ -1,0 +1,73 @@
+"""Reads the steps that open corosync's ports or set the mode of its key.
+
+This module finds the files that may have such steps. Only if there are any, `subjects` turns them into
+facts. It gets their `steps`, which `ports` and `key_modes` interpret."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from hadoctor.collect.inputs.classify import skip_reason
+from hadoctor.collect.inputs.embedded import DOCUMENTS
+from hadoctor.collect.inputs.file_content import head_of
+from hadoctor.facts.subject import COROSYNC, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.source import Source
+
+MAX_SIZE = 256 * 1024
+_SUFFIXES = {"", *DOCUMENTS, *".sh .bash .yml .yaml .txt .j2 .v4 .v6 .rules .nft .conf".split()}
+_FIREWALL_SIGNS = (b"ufw", b"firewall", b"iptables", b"dport", b"saddr")
+_MODE_SIGNS = (b"chmod", b"mode", b"dest", b"install -", b"cp ")
+
+
+def setup_subjects(
+    root_by_path: Mapping[str, str | None],
+    items: Sequence[Subject | Input],
+    counted_kinds: Collection[str],
+    texts: Sequence[Source] = (),
+) -> tuple[Subject, ...]:
+    """Returns a subject for each file with such steps. `root_by_path` has each file's
+    `Subject.search_root`, `items` are the configurations of the run, and `texts` its inputs without a
+    file."""
+    sources = [*filter(_may_have_steps, texts), *_candidates(root_by_path)]
+    if not sources:
+        return ()
+    signs = {b"authkey", b"5404", b"5405", b"5406", *_configured_ports(items)}
+    if not any(sign in source.data for source in sources for sign in signs):
+        return ()
+    from hadoctor.collect.inputs.host_setup.subjects import subjects_of
+
+    return tuple(subjects_of(sources, root_by_path, items, counted_kinds))
+
+
+def _candidates(root_by_path: Mapping[str, str | None]) -> Iterator[Source]:
+    seen = set()
+    for path, root in root_by_path.items():
+        has_other_suffix = root is not None and os.path.splitext(path)[1] not in _SUFFIXES
+        if has_other_suffix or not os.path.isfile(path):
+            continue
+        with suppress(OSError):
+            source = Source(path, head_of(path, MAX_SIZE + 1))
+            if not _may_have_steps(source) or (root and skip_reason(path, root)):
+                continue
+            if (real := os.path.realpath(path)) not in seen:
+                seen.add(real)
+                yield source
+
+
+def _may_have_steps(source: Source) -> bool:
+    data = source.data
+    if len(data) > MAX_SIZE or b"\0" in data or data.startswith((b'{"', b"{\n", b"<cib")):
+        return False
+    names_key = b"authkey" in data or b"/etc/corosync" in data
+    signs = _FIREWALL_SIGNS + _MODE_SIGNS if names_key else _FIREWALL_SIGNS
+    return any(sign in data for sign in signs)
+
+
+def _configured_ports(items: Sequence[Subject | Input]) -> Iterator[bytes]:
+    for part in with_parts(items):
+        if isinstance(part, Subject) and part.scope == COROSYNC and part.source:
+            yield from re.findall(rb"mcastport:[ \t]*(\d+)", part.source.data)

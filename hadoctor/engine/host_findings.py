@@ -1,0 +1,78 @@
+"""Runs the rules about hosts in a check of files, and decides which of their findings count."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hadoctor.engine.hook import as_optional
+from hadoctor.engine.ignored import without_ignored
+from hadoctor.engine.registry import HOST_TOPICS, TIME_SYNC
+from hadoctor.engine.results import Report, location_key
+from hadoctor.engine.run import Results, RuleRunner
+from hadoctor.facts.groups import Group
+from hadoctor.facts.subject import HOST, Subject
+from hadoctor.finding import FindingKind, Note, Reported, Severity, guided
+from hadoctor.model.corosync import Corosync
+
+
+def add_host_results(total: Results, hosts: Sequence[Subject], runner: RuleRunner) -> None:
+    """Adds the results for subjects of the scopes HOST, SETUP and KEY to those of the configurations."""
+    for host in hosts:
+        group = Group(host.scope, host.input.path, (host,), host.facts)
+        results = runner.run(group)
+        results.findings = without_ignored(results.findings, group, runner.settings)
+        if host.scope == HOST:
+            _drop_repeats(total, results, host.input.path)
+            results.findings = [_about_this_node(item, host) for item in results.findings]
+        elif host.uncounted_notations:
+            results.findings = list(map(as_optional, results.findings))
+        # A file never proves that a host is sound, and the rules of a corosync.conf are counted already.
+        results.passed_count = 0
+        total.add(results)
+
+
+def _drop_repeats(of_file: Results, of_host: Results, path: str) -> None:
+    """Keeps one answer of each rule that has run twice. What fails the file alone also fails it here."""
+    failing = {location_key(item) for item in of_file.findings if item.severity > Severity.INFO}
+    of_host.findings = [
+        item
+        for item in of_host.findings
+        if item.severity is Severity.ERROR or location_key(item) not in failing
+    ]
+    replaced = set(map(location_key, of_host.findings))
+    of_file.findings = [item for item in of_file.findings if location_key(item) not in replaced]
+    codes = of_host.completed_codes | {skip.code for skip in of_host.skipped}
+    of_file.skipped = [
+        skip for skip in of_file.skipped if skip.input != path or skip.code not in codes
+    ]
+
+
+def _about_this_node(reported: Reported, host: Subject) -> Reported:
+    finding, corosync = reported.finding, host.facts.get(Corosync)
+    if finding.fix and finding.fix.edits:
+        # `check --fix` does not look at the host.
+        finding = finding._replace(fix=guided(finding.fix.title))
+    paths = {finding.at.source.name, *(note.at.source.name for note in finding.notes)}
+    if host.input.path not in paths and isinstance(corosync, Corosync):
+        # The note gives the finding a place at which a comment can suppress it.
+        note = Note(corosync.place("nodelist"), "this host is one of these nodes")
+        finding = finding._replace(notes=(*finding.notes, note))
+    # No clock is synchronised early in a boot, when `check && systemctl start corosync` may run.
+    if reported.severity is Severity.ERROR and HOST_TOPICS.get(reported.code) != TIME_SYNC:
+        return reported._replace(finding=finding)
+    return as_optional(reported._replace(finding=finding._replace(kind=FindingKind.ADVICE)))
+
+
+def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
+    """Returns the report with the files that set up a host, if they were named or have a finding."""
+    optional = report.uncounted or Report(report.version, report.targets, (), (), (), (), 0, 0, ())
+    faulty = {reported.finding.at.source.name for reported in report.findings}
+    counted, uncounted = list(report.inputs), list(optional.inputs)
+    for host in hosts:
+        inputs, path = uncounted if host.uncounted_notations else counted, host.input.path
+        is_listed = host.scope != HOST and (host.search_root is None or path in faulty)
+        if is_listed and all(item.path != path for item in inputs):
+            inputs.append(host.input)
+    if uncounted or any(reported.finding.is_in_optional_input for reported in report.findings):
+        report = report._replace(uncounted=optional._replace(inputs=tuple(uncounted)))
+    return report._replace(inputs=tuple(counted))

@@ -1,0 +1,160 @@
+"""What `check` says about ports, the key and the host without a node, and what it says it has not checked."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from pathlib import Path
+
+import pytest
+
+import hadoctor
+
+CONF = (Path(__file__).parents[2] / "fixtures/host-setup/corosync.conf").read_text()
+TWO_LINKS = CONF.replace("nodeid: 1", "nodeid: 1\nring1_addr: 10.0.0.1").replace(
+    "nodeid: 2", "nodeid: 2\nring1_addr: 10.0.0.2"
+)
+KEY = "/etc/corosync/authkey"
+REJECTED = "ufw allow 5404, 5405, 5406\n"
+TCP = "ufw allow 5405/tcp\n"
+COPY = f"- copy:\n    src: authkey\n    dest: {KEY}\n"
+SAVED = "*filter\n-A INPUT -i lo -j ACCEPT\n-A INPUT -p tcp --dport 5405 -j ACCEPT\n"
+NFT = (
+    "table inet f {\nchain i {\nct state established accept\ntcp dport { 22, 5405 } accept\n}\n}\n"
+)
+PORT_TASK = "- ansible.posix.firewalld:\n    port: 5404-5405/udp\n    state: enabled\n"
+CASES = [
+    ({"a.sh": REJECTED}, "FW004 mistake"),
+    ({"a.sh": "ufw allow 80, 443\nufw allow 5405"}, ""),
+    ({"a.sh": f"# {REJECTED}echo {REJECTED}"}, ""),
+    ({"a.sh": "P=5405\nssh n1 sudo firewall-cmd --add-port $P"}, "FW004 mistake"),
+    ({"a.sh": "firewall-cmd --add-port={5404,5405}/udp --add-port=5405/$P"}, ""),
+    ({"a.md": f"```\n$ sudo {REJECTED}```"}, "FW004 mistake"),
+    ({"a.md": f"```\n# {REJECTED}```"}, "FW004 mistake"),
+    ({"a.md": f"Never run {REJECTED}"}, ""),
+    ({"a.md": f"```\n{TCP}```", "b.sh": "ufw allow 5405/udp"}, "FW003 advice"),
+    ({"a.yml": f"- shell: {REJECTED}"}, "FW004 mistake"),
+    ({"a.yml": "- ufw: rule=allow port=5404:5406"}, "FW004 mistake"),
+    ({"a.yml": "- ufw: rule=allow port=5404:5406 proto=udp"}, ""),
+    ({"a.yml": "- firewalld: port={{ item }}\n  loop: [5405/tcp]"}, "FW003 advice"),
+    ({"a.sh": TCP}, "FW003 advice"),
+    ({"a.sh": TCP + "ufw allow OpenSSH"}, "FW003 advice"),
+    ({"a.sh": TCP + "ufw allow from 192.168.0.0/24"}, ""),
+    ({"a.sh": TCP + ". ./more"}, ""),
+    ({"a.sh": TCP, "b.yml": "- ufw: {rule: allow, port: '{{ port }}', proto: udp}"}, ""),
+    ({"a.sh": "firewall-cmd --add-port=5405/tcp --add-service=high-availability"}, ""),
+    ({"a.sh": "iptables -I INPUT -p tcp --dport 5405 -j DROP"}, ""),
+    ({"rules.v4": SAVED}, "FW003 advice"),
+    ({"rules.v4": SAVED + "-I INPUT -p udp --dport 5405 -j ACCEPT"}, ""),
+    ({"nftables.conf": NFT}, "FW003 advice"),
+    ({"nftables.conf": NFT + "insert rule inet f i udp dport 5405 accept"}, ""),
+    ({"a.yml": PORT_TASK}, ""),
+    ({"a.yml": PORT_TASK, "corosync.conf": TWO_LINKS}, "FW004 advice"),
+    ({"a.yml": COPY}, "SEC003 advice"),
+    ({"a.yml": COPY + f"- file: path={KEY} mode=400"}, ""),
+    ({"a.yml": COPY + "    mode: '0644'"}, "SEC003 mistake"),
+    ({"a.yml": COPY + "    mode: 400"}, "SEC003 advice"),
+    ({"a.yml": COPY + "    mode: 256"}, ""),
+    ({"a.yml": COPY + "    mode: '{{ mode }}'"}, ""),
+    ({"a.sh": "cd /etc/corosync\nchmod a+r authkey"}, "SEC003 mistake"),
+    ({"a.sh": "install -m 644 authkey /etc/corosync/"}, "SEC003 mistake"),
+    ({"a.sh": f"chmod 644 {KEY}\nchmod go= {KEY}"}, ""),
+    ({"a.sh": "chmod 755 /etc/corosync\nchmod 644 other/authkey"}, ""),
+    ({"a.sh": f"pcs resource cleanup\n# hadoctor: ignore[FW004]\n{REJECTED}"}, ""),
+    ({"a.yml": f"# hadoctor: ignore[SEC003]\n{COPY}"}, ""),
+    ({"a.md": f"<!-- hadoctor: ignore[FW004] -->\n```\n{REJECTED}```"}, ""),
+]
+
+
+@pytest.mark.parametrize(("files", "expected"), CASES)
+def test_steps(write, files, expected):
+    report = hadoctor.check(str(write({"corosync.conf": CONF, **files})))
+    found = (f"{item.code} {item.kind.value}" for item in report.uncounted_findings)
+    assert ", ".join(found) == expected
+    assert (report.broken, report.unused) == ((), ())
+    assert not any(item.within(("FW", "SEC003")) for item in report.findings)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("script", "code"), [(REJECTED, 1), (TCP, 0)])
+def test_only_a_mistake_stops_the_commit(cli, write, script, code):
+    write({"a.sh": script})
+    subprocess.run("git init -q && git add .", shell=True, check=True)
+    assert cli("check --pre-commit").code == code
+    assert cli("check --pre-commit --count scripts").code == 1
+
+
+@pytest.mark.parametrize("name", "human json json-lines sarif junit github gitlab html".split())
+def test_a_named_file_counts_in_every_format(cli, write, name):
+    write({"corosync.conf": CONF, "rules.v4": SAVED})
+    done = cli(f"check corosync.conf rules.v4 --format {name}")
+    assert (done.code, "but corosync uses udp/5405" in done.out) == (1, True)
+
+
+def test_a_baseline(cli, write):
+    write({"a.sh": REJECTED})
+    cli("check a.sh --write-baseline known.json")
+    assert (cli("check a.sh").code, cli("check a.sh --baseline known.json").code) == (1, 0)
+
+
+def test_a_fix_keeps_the_suppression(cli, write):
+    text = f"pcs resource cleanup\n# hadoctor: ignore[FW004]\n{REJECTED}"
+    folder = write({"a.sh": text})
+    cli("check --fix --unsafe-fixes a.sh")
+    assert (folder / "a.sh").read_text() == text
+
+
+@pytest.mark.parametrize(
+    ("folder", "mode", "content", "expected"),
+    [
+        ("etc/corosync", 0o644, "secret", (1, True)),
+        ("etc/corosync", 0o400, "secret", (0, False)),
+        ("etc/corosync", 0o644, "$ANSIBLE_VAULT;", (0, False)),
+        ("web", 0o644, "secret", (0, True)),
+    ],
+)
+def test_the_key_beside_a_file(cli, write, folder, mode, content, expected):
+    root = write({f"{folder}/corosync.conf": CONF, f"{folder}/authkey": content})
+    (root / folder / "authkey").chmod(mode)
+    done = cli(f"check {folder}")
+    assert (done.code, "SEC003" in done.out) == expected
+
+
+@pytest.mark.parametrize(
+    ("address", "codes"),
+    [("192.168.5.0", ["NET006"]), ("192.168.0.255", ["NET001"]), ("192.168.0.0", [])],
+)
+def test_a_wrong_bindnetaddr_needs_no_option(cli, write, address, codes):
+    interface = f"totem {{\ninterface {{\nbindnetaddr: {address}\n}}"
+    write({"corosync.conf": CONF.replace("totem {", interface)})
+    done = cli("check corosync.conf")
+    assert (done.code, [word for word in done.out.split() if word[:3] == "NET"]) == (0, codes)
+
+
+def test_the_unchecked_host_is_named(cli, write):
+    write({"corosync.conf": CONF})
+    assert "not checked: firewall, key's mode, time sync" in cli("check corosync.conf").out
+    assert "TIM007" in cli("check -v corosync.conf").out
+    assert "not checked" not in cli("check --select QUO corosync.conf").out
+    assert "no problems" not in cli("check --select FW,SEC003,TIM corosync.conf").out
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "words"),
+    [
+        (
+            "a.yml",
+            "- command: pcs constraint order vip then balancer",
+            "('balancer' is defined in no",
+        ),
+        ("a.yml", "- command: pcs stonith update a fence_apc ip={{ a }}", "1 (not understood)"),
+        ("corosync.conf.j2", "\n{% for a in b %}\n" + CONF, "'for' in line 2 is not closed"),
+        ("corosync.conf.j2", "{% endif %}\n" + CONF, "line 1 belongs to no open block"),
+    ],
+)
+def test_a_gap_is_shown(cli, write, name, text, words):
+    write({name: text, "b.sh": "pcs resource create vip IPaddr2 ip=10.0.0.9 cidr_netmask=24"})
+    out = cli("check .").out
+    assert words in out
+    assert "no problems found" not in out
+    assert not json.loads(cli("check . --format json").out).get("dropped")
