@@ -106,13 +106,15 @@ def _step_for_faulty_resource(
         return None
     if isinstance(root.finding.data, KeptFromRunning) or not root.finding.fix:
         return None
-    behind = [root, *(cause.finding for cause in diagnosis.report.causes if cause.is_suspect)]
-    has_cure = any(remedy.cures_any(behind) and not remedy.is_cleanup for remedy in remedies)
+    has_cure = any(remedy.cures_any([root]) and not remedy.is_cleanup for remedy in remedies)
     if has_cure and not after_fix:
         return None
     if node := _unexamined_node_with_log(root, diagnosis):
         return NextCommand(sh("hadoctor diagnose"), node, "which has the service's log")
     options = diagnosis.node_options
+    if not after_fix and (code := _repairable_suspect(diagnosis)):
+        # Without --select, a repair of the configuration waits until the current problem is gone.
+        return NextCommand(sh("hadoctor diagnose --fix {}", (*options, "--select", code)))
     if not after_fix and any(remedy.is_automatic for remedy in remedies):
         options = ("--fix", *options)
     elif not (options or ssh_denied) and causal_role(root).is_peer_symptom:
@@ -134,16 +136,16 @@ def _unexamined_node_with_log(root: Reported, diagnosis: Diagnosis) -> str:
 
 
 def _urgent_remedies(diagnosis: Diagnosis) -> list[KnownRemedy]:
-    """Returns the remedies for the current problems, and for what may be behind them."""
+    """Returns the remedies for the current problems."""
     causes = diagnosis.report.causes
     urgent = causes[: count_urgent([cause.findings for cause in causes])]
     findings = [reported for cause in urgent for reported in cause.findings]
-    suspects = [cause.finding for cause in causes if cause.is_suspect]
-    return [
-        remedy
-        for remedy in diagnosis.remedies
-        if remedy.cures_any(findings) or (remedy.is_automatic and remedy.cures_any(suspects))
-    ]
+    return [remedy for remedy in diagnosis.remedies if remedy.cures_any(findings)]
+
+
+def _repairable_suspect(diagnosis: Diagnosis) -> str:
+    suspects = (cause.finding for cause in diagnosis.report.causes if cause.is_suspect)
+    return next((item.code for item in suspects if diagnosis.is_repairable([item], ())), "")
 
 
 def _repair_beyond_this_node(

@@ -153,3 +153,11 @@ def test_a_symptom_leads_to_the_node_that_ssh_does_not_reach():
     diagnosis = diagnosed(Case(view="n2 unreachable"))
     report = diagnosis.report._replace(causes=(Cause(found("RUN013")),))
     assert next_command(diagnosis._replace(report=report)) == ("hadoctor diagnose", "n2", "")
+
+
+def test_the_repair_of_a_suspect_is_selected():
+    diagnosis, suspect = failed_on_n2("on n2"), Cause(found("RES160"), is_suspect=True)
+    report = diagnosis.report._replace(causes=(*diagnosis.report.causes, suspect))
+    remedy = KnownRemedy("set notify=true", frozenset({("RES160", ())}), True)
+    step = next_command(diagnosis._replace(report=report, remedies=(remedy,)))
+    assert step.command == f"{FIX_COMMAND} --select RES160"

@@ -68,9 +68,10 @@ def test_a_start_that_failed_on_the_other_node(lab: Lab) -> None:
         run(active, f"crm_resource --move -r nginx-group --node {standby.name}")
         assert until(lambda: failed(cluster, standby), bool, LIMIT)
         settle(cluster)
+        run(standby, "mv /root/logs /var/log/nginx")
         words = InWords(
             f"{NGINX.log}.*on {standby.name}, check that the folder /var/log/nginx exists; then: {CLEANUP}",
-            lambda advice: run(standby, f"mv /root/logs /var/log/nginx; {advice[1]}"),
+            lambda advice: run(standby, advice[1]),
         )
         obey(
             cluster,
