@@ -18,8 +18,8 @@ simulated is an objection. There are these exceptions:
 * A repair whose steps declare no event passes. So does a transfer, which does not come here.
 * Printed steps are only judged as far as the nodes can be read. Their commands check the rest.
 
-`jobs` calls `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for the steps
-that it prints. A running rollout asks again before each step, through `tasks` and `preconditions`.
+`jobs` and `planning` call `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for steps
+that are printed. A running rollout asks again before each step, through `tasks` and `preconditions`.
 `repair/__init__.py` defines the words."""
 
 from __future__ import annotations
