@@ -442,6 +442,17 @@ def test_a_lock_out_is_rolled_back_although_the_node_still_answers():
     assert result.why == "n1 no longer answers a new connection: refused"
 
 
+@table("earlier, ask, is_kept", {
+    "quorum was ignored already": ("FEN027", True, True),
+    "quorum has prevented a split-brain": ("FEN001", True, False),
+    "a script": ("FEN027", False, False),
+})  # fmt: skip
+def test_two_node_without_fencing(earlier, ask, is_kept):
+    fault = Fault(repair(code="QUO001"), new_error="QUO005")
+    cluster = FakeCluster([fault, Fault(repair("other", code=earlier))])
+    assert job_run(cluster, fault.job).carry_out(ask=ask).verified == is_kept
+
+
 def test_a_key_that_does_not_arrive_changes_nothing():
     key = with_work(transfer("a"), old=None, new=None)
     cluster, result = carry_out(Fault(key), silent=("n1",))
