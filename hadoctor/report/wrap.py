@@ -34,7 +34,7 @@ PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGR
 def wrap_text(text: str, columns: int) -> str:
     """Returns the text with each line wrapped to `columns`; 0 means no limit."""
     lines = ([HANG, ("plain", line)] for line in text.split("\n"))
-    rows = wrapped(lines, columns, _COMMAND_IN_MESSAGE)
+    rows = wrapped(lines, columns, f"(?:sudo )?{_COMMAND_IN_MESSAGE}")
     return "\n".join("".join(part for _, part in row) for row in rows)
 
 
