@@ -1,5 +1,5 @@
 # Plans a repair, shows the plan, and applies it after your yes. With --check, it only plans.
-#   ansible-playbook repair.yml -e node=admin@node1
+#   ansible-playbook repair.yml -e node=admin@n1,admin@n2
 - hosts: localhost
   gather_facts: false
   vars:

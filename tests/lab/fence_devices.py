@@ -2,7 +2,7 @@
 
     with production.site(lab, fencing=fence_devices.board_and_hypervisor) as site:
         with fence_devices.old_copy(site):
-            site.desk.hadoctor("diagnose", "--on", "admin@node1", "--probe-fencing")
+            site.desk.hadoctor("diagnose", "--on", "admin@n1,admin@n2", "--probe-fencing")
         assert not fence_devices.switches(site)
 
 `fence-node1` is fence_ipmilan, and its board is `ipmi_sim`. The other nodes have fence_virsh, which logs

@@ -3,13 +3,16 @@
     with production.site(lab) as cluster:
         cluster["n2"].sh("systemctl stop chrony")
         with Client(cluster) as client:
-            cluster.desk.hadoctor("diagnose", "--on", "admin@node1", "--fix", "--yes")
+            cluster.desk.hadoctor("diagnose", "--on", "admin@n1,admin@n2", "--fix", "--yes")
         assert NGINX.answers(cluster)
 
 The cluster `lab` has the hosts node1 and node2, as in the manual. A test reaches their consoles as
 `cluster["n1"]` and `cluster["n2"]`, to inject faults and to judge. They run pcsd, firewalld, chrony and
 a process that is named like QEMU's guest agent. The group `web` has two addresses and nginx, and prefers
 node1.
+
+The desk knows the nodes only by the management names n1 and n2. Its ssh reaches no ring address, also not
+through a node.
 
 Root cannot log in, and no node has a key for another. The desk logs in as `admin`, who has sudo, also if
 a command names no user. Only the desk has the command `hadoctor`. A site takes long to build, so let
@@ -44,7 +47,7 @@ ExecStart=/usr/sbin/qemu-ga infinity
 WantedBy=multi-user.target
 """
 _FILES = {
-    "/etc/ssh/sshd_config.d/no-root.conf": "PermitRootLogin no\n",
+    "/etc/ssh/sshd_config.d/no-root.conf": "PermitRootLogin no\nDisableForwarding yes\n",
     "/lib/systemd/system/qemu-guest-agent.service": _GUEST_AGENT,
 }
 _INSTALLATION = f"""
@@ -63,7 +66,7 @@ firewall-cmd --reload
 
 
 def host(node: Node) -> str:
-    """Returns the name that the node has in the cluster and for ssh."""
+    """Returns the name that the node has in the cluster."""
     return node.name.replace("n", "node")
 
 
@@ -98,6 +101,7 @@ def site(
         cluster.desk.write("/root/.ssh/config", f"User {ADMIN}\n")
         for node in cluster.nodes:
             node.write("/etc/hosts", cluster.desk.read("/etc/hosts"))
+        _use_management_names(cluster)
         everywhere(cluster, _INSTALLATION)
         set_sudo(cluster, needs_password=False)
         _set_up_cluster(cluster)
@@ -112,6 +116,24 @@ def set_sudo(cluster: Cluster, *, needs_password: bool) -> None:
     tag = "PASSWD" if needs_password else "NOPASSWD"
     for node in cluster.nodes:
         node.write(f"/etc/sudoers.d/{ADMIN}", f"{ADMIN} ALL=(ALL) {tag}: ALL\n", 0o440)
+
+
+def _use_management_names(cluster: Cluster) -> None:
+    """The management addresses are translated, like the public addresses of a cloud."""
+    desk = cluster.desk
+    sh(
+        desk,
+        "sed -i '/node[0-9]/d' /etc/hosts",
+        "ip route add 10.20.0.0/24 dev eth0",
+        "iptables -t raw -A OUTPUT -d 10.10.0.0/16 -p tcp --dport 22 -j DROP",
+    )
+    for number, node in enumerate(cluster.nodes, 1):
+        address = f"10.20.0.{number}"
+        sh(
+            desk,
+            f"echo {address} {node.name} >> /etc/hosts",
+            f"iptables -t nat -A OUTPUT -d {address} -j DNAT --to-destination {node.address()}",
+        )
 
 
 def _set_up_cluster(cluster: Cluster) -> None:

@@ -45,7 +45,8 @@ def _idle(site: Cluster) -> None:
 
 
 def commands_for(node: Node) -> list[str]:
-    return [line.replace("node1", host(node)) for line in commands_of("maintenance.md", "reboot")]
+    lines = commands_of("maintenance.md", "reboot")
+    return [line.replace("node1", host(node)).replace("@n1 ", f"@{node.name} ") for line in lines]
 
 
 def is_on_standby(node: Node) -> bool:
@@ -113,7 +114,7 @@ def test_no_node_is_emptied_without_the_sites_request(site: Cluster, only_server
 def test_a_script_stops_no_node_if_the_request_is_refused(site: Cluster, only_server: Node) -> None:
     site.desk.write("/etc/shop.toml", REQUEST)
     name = host(only_server)
-    question = f"hadoctor plan --stop {name} --on {ADMIN}@{name} --config /etc/shop.toml"
+    question = f"hadoctor plan --stop {name} --on {ADMIN}@n1,{ADMIN}@n2 --config /etc/shop.toml"
     answer = site.desk.sh(f"{question} --format json", timeout=LIMIT)
     *moves, check, _ = (
         step["command"] for step in json.loads(answer.out)["stop"]["commands"]["stop"]

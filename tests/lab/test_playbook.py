@@ -49,8 +49,8 @@ FILES = {CONF: corosync_conf(Plan()), f"n3:{CONF}": BETA, f"n4:{CONF}": BETA}
 PLAYBOOK = str(CHECKOUT / "packaging/ansible/diagnose.yml")
 SITE_INVENTORY = """\
 [db]
-node1
-node2 ansible_host=10.10.0.2
+node1 ansible_host=n1
+node2 ansible_host=n2
 [db:vars]
 cluster=db
 ansible_user=admin

@@ -16,7 +16,7 @@ from .workstation import commands_of, type_in
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-ON = ("--on", "admin@node1")
+ON = ("--on", "admin@n1,admin@n2")
 
 
 @pytest.fixture(scope="module")

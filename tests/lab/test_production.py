@@ -29,7 +29,7 @@ from .traces import journal, logins, places_of
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-ON = ("--on", f"{ADMIN}@node1")
+ON = ("--on", f"{ADMIN}@n1,{ADMIN}@n2")
 FIX = ("diagnose", *ON, "--fix")
 MOST_LOGINS = 6
 FIREWALL_CMD = "/usr/bin/firewall-cmd"
@@ -96,16 +96,40 @@ def with_askpass(desk: Node, password: str, *arguments: str) -> Result:
 
 def test_only_the_administrator_can_log_in_and_only_from_the_desk(cluster: Cluster) -> None:
     ssh = ("ssh", "-oBatchMode=yes", "-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null")
-    assert cluster.desk.run(*ssh, f"{ADMIN}@node2", "sudo", "whoami").out == "root\n"
+    assert cluster.desk.run(*ssh, f"{ADMIN}@n2", "sudo", "whoami").out == "root\n"
     for machine, user in (cluster.desk, "root"), (cluster["n1"], "root"), (cluster["n1"], ADMIN):
-        assert "Permission denied" in machine.run(*ssh, f"{user}@node2", "true").err
+        name = "n2" if machine is cluster.desk else "node2"
+        assert "Permission denied" in machine.run(*ssh, f"{user}@{name}", "true").err
+
+
+@pytest.mark.exhaustive
+def test_a_missed_member_gets_the_form_with_all_nodes(cluster: Cluster) -> None:
+    ran = in_a_script(cluster.desk, "diagnose", "--on", f"{ADMIN}@n1")
+    assert ran.code == 3
+    assert f"--on {ADMIN}@n1,{ADMIN}@HOST" in ran.out
+    assert "power" not in ran.out
+
+
+@pytest.mark.exhaustive
+def test_two_small_repairs_take_few_logins(cluster: Cluster) -> None:
+    node = cluster["n2"]
+    sh(node, f"chmod 644 {KEY}", "systemctl stop chrony")
+    production.set_sudo(cluster, needs_password=True)
+    began = time.time()
+    try:
+        repair(cluster)
+    finally:
+        production.set_sudo(cluster, needs_password=False)
+    sh(node, f"test $(stat -c %a {KEY}) = 400", "chronyc waitsync 30 0 0 1")
+    # The first login to each node only shows that sudo needs the password.
+    assert 0 < len(logins(cluster, began)) <= MOST_LOGINS + len(cluster.nodes)
 
 
 def test_a_script_gives_the_password_and_a_wrong_one_is_tried_once(cluster: Cluster) -> None:
     production.set_sudo(cluster, needs_password=True)
     began = time.time()
     try:
-        refused = with_askpass(cluster.desk, "outdated", "diagnose", *ON, "--on", f"{ADMIN}@node2")
+        refused = with_askpass(cluster.desk, "outdated", "diagnose", *ON)
         with places_of(PASSWORD.encode(), cluster) as places:
             accepted = with_askpass(cluster.desk, PASSWORD, "diagnose", *ON)
     finally:
@@ -168,7 +192,7 @@ def test_a_change_that_locks_out_new_logins_is_rolled_back(cluster: Cluster) -> 
     try:
         node.write(FIREWALL_CMD, LOCKS_OUT, 0o755)
         failed = observe(cluster, cluster.desk, *FIX, policy=always_yes)
-        after, login = firewall_of(node), cluster.desk.run("ssh", "node2", "true")
+        after, login = firewall_of(node), cluster.desk.run("ssh", "n2", "true")
     finally:
         sh(node, f"mv {FIREWALL_CMD}.real {FIREWALL_CMD}")
         change_firewall(node, "--add-service=ssh --add-service=high-availability")
