@@ -22,8 +22,12 @@ def add_host_results(total: Results, hosts: Sequence[Subject], runner: RuleRunne
         results = runner.run(group)
         results.findings = without_ignored(results.findings, group, runner.settings)
         if host.scope == HOST:
+            in_file = set(map(location_key, total.findings))
             _drop_repeats(total, results, host.input.path)
-            results.findings = [_about_this_node(item, host) for item in results.findings]
+            results.findings = [
+                _about_this_node(item, host, is_in_file=location_key(item) in in_file)
+                for item in results.findings
+            ]
         elif host.uncounted_notations:
             results.findings = list(map(as_optional, results.findings))
         # A file never proves that a host is sound, and the rules of a corosync.conf are counted already.
@@ -47,7 +51,8 @@ def _drop_repeats(of_file: Results, of_host: Results, path: str) -> None:
     ]
 
 
-def _about_this_node(reported: Reported, host: Subject) -> Reported:
+def _about_this_node(reported: Reported, host: Subject, *, is_in_file: bool) -> Reported:
+    """Returns a finding for the report. It counts if it is an error, or if the file alone shows it too."""
     finding, corosync = reported.finding, host.facts.get(Corosync)
     if finding.fix and finding.fix.edits:
         # `check --fix` does not look at the host.
@@ -58,7 +63,8 @@ def _about_this_node(reported: Reported, host: Subject) -> Reported:
         note = Note(corosync.place("nodelist"), "this host is one of these nodes")
         finding = finding._replace(notes=(*finding.notes, note))
     # No clock is synchronised early in a boot, when `check && systemctl start corosync` may run.
-    if reported.severity is Severity.ERROR and HOST_TOPICS.get(reported.code) != TIME_SYNC:
+    is_about_time = HOST_TOPICS.get(reported.code) == TIME_SYNC
+    if is_in_file or (reported.severity is Severity.ERROR and not is_about_time):
         return reported._replace(finding=finding)
     return as_optional(reported._replace(finding=finding._replace(kind=FindingKind.ADVICE)))
 

@@ -136,7 +136,7 @@ def _report_lines(
     }
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
     if not (infos or report.searched):
-        yield from ignored_value_lines((*findings, *uncounted))
+        yield from ignored_value_lines((*findings, *report.uncounted_findings))
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     if options.full:
         uncounted_in_full = len(visible_uncounted)

@@ -24,6 +24,7 @@ NFT = (
 )
 PORT_TASK = "- ansible.posix.firewalld:\n    port: 5404-5405/udp\n    state: enabled\n"
 CASES = [
+    ({"notes": REJECTED}, "FW004 mistake"),
     ({"a.sh": REJECTED}, "FW004 mistake"),
     ({"a.sh": "ufw allow 80, 443\nufw allow 5405"}, ""),
     ({"a.sh": f"# {REJECTED}echo {REJECTED}"}, ""),

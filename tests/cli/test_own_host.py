@@ -63,3 +63,9 @@ def test_a_warning_about_the_host_does_not_count(cli, node, write):
     write({"hadoctor.toml": '[severity]\nSEC003 = "warning"\n'})
     done = cli("check corosync.conf")
     assert (done.code, "warning SEC003" in done.out) == (0, True)
+
+
+def test_what_the_file_alone_shows_still_counts(cli, node):
+    node(text=CONF.replace("totem {", "totem {\ninterface {\nbindnetaddr: 10.9.9.0\n}"))
+    done = cli("check corosync.conf --select NET006 --pedantic")
+    assert (done.code, "any network of this host" in done.out) == (1, True)

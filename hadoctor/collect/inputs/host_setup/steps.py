@@ -49,7 +49,7 @@ def read_steps(source: Source) -> FileSteps:
             file = _in_playbook(source)
         elif embedded.is_script(source) or name.endswith(".sh"):
             file = FileSteps(SCRIPTS, tuple(_in_shell(source)))
-        elif name.endswith((".txt", "<stdin>")):
+        elif name.endswith((".txt", "<stdin>")) or re.search(f"(?m)^{_PROGRAM}", source.text):
             file = FileSteps(DOCUMENTS, tuple(_in_shell(source)))
         else:
             file = FileSteps(CONFIGURATIONS, ())
