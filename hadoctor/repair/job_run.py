@@ -83,7 +83,6 @@ class JobRun:
         self._snapshots_before = planner.diagnosis.snapshots
         self._addresses_to_announce = addresses_to_announce
         self._has_announced = False
-        self._is_attended = False
         self._lock_out = ""
         """Why a new ssh connection has failed after the change."""
         self._baseline: Baseline | None = None
@@ -104,7 +103,6 @@ class JobRun:
     def carry_out(self, *, ask: bool) -> JobResult:
         """Applies the job and verifies it. With `ask`, the user must confirm a repair of this node that
         could cut their connection, or else it is rolled back."""
-        self._is_attended = ask
         job = self._job
         if isinstance(job.work, Rollout):
             outcome = self._operations.run_rollout(
@@ -259,9 +257,9 @@ class JobRun:
         if self._job.reveals(finding):
             # It was there before, such as behind a firewall that the job has opened.
             return True
-        if finding.code == "QUO005" and self._is_attended:
-            # two_node adds no risk of split-brain where neither fencing nor quorum has prevented it.
-            return any(earlier.code == "FEN027" for earlier in self._before.findings)
+        if finding.code == "QUO005" and self._job.prediction.allows_split_brain:
+            # A person has accepted just that.
+            return True
         # Only the baseline knows whether a refused request was answered before.
         requests = combined_requests(facts.get(Requests) for facts in self._latest_facts().values())
         return reports_refusal(finding, requests)

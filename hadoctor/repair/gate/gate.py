@@ -18,8 +18,8 @@ simulated is an objection. There are these exceptions:
 * A repair whose steps declare no event passes. So does a transfer, which does not come here.
 * Printed steps are only judged as far as the nodes can be read. Their commands check the rest.
 
-`jobs` and `planning` call `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for steps
-that are printed. A running rollout asks again before each step, through `tasks` and `preconditions`.
+`jobs` and `planning` call `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for
+printed steps. A running rollout asks again before each step, through `tasks` and `preconditions`.
 `repair/__init__.py` defines the words."""
 
 from __future__ import annotations
@@ -125,6 +125,12 @@ class Gate:
     @cached_property
     def _already_down(self) -> frozenset[str]:
         return down_services(self._diagnosis) if self._diagnosis else self._down_when_planned
+
+    def reports_fencing_off(self) -> bool:
+        """Returns whether fencing is off, and the user's settings do not accept that."""
+        findings = self._diagnosis.report.findings if self._diagnosis else ()
+        counted = {finding.code for finding in findings if finding.severity > Severity.INFO}
+        return not counted.isdisjoint(("FEN001", "FEN027"))
 
     def rollout(self, rollout: Rollout) -> Prediction:
         """Judges a change of several nodes."""

@@ -8,6 +8,7 @@ that do not yet use those files; the rest. `permit/job_choice.py` then puts firs
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
@@ -18,7 +19,7 @@ from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import NEW_KEY_TITLE
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
@@ -54,6 +55,10 @@ SELECTED_WITH = {"FEN008": "RES022"}
 """For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
 NOT_PREDICTED_YET = "nothing yet, as that depends on the changes above"
 _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
+_SPLIT_BRAIN = Risk(
+    "fencing is off, so with two_node both nodes run the services if they lose each other",
+    needs_person=True,
+)
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
@@ -283,8 +288,9 @@ class _WorkSorter:
         for procedure in procedures:
             if _is_cured(procedure.cures, cured_by_correction):
                 continue
+            predict = partial(self._predict, procedure)
             judged = _cluster_job(
-                procedure, self._facts, self._predict, after_other_jobs=after_other_jobs
+                procedure, self._facts, predict, after_other_jobs=after_other_jobs
             )
             if isinstance(judged, Procedure):
                 first_node = procedure.rollouts[0].nodes[0]
@@ -323,8 +329,13 @@ class _WorkSorter:
             by_node[name] = plan._replace(repairs=tuple(own), procedures=tuple(procedures))
         return by_node
 
-    def _predict(self, rollout: Rollout) -> Prediction:
-        return self._for_this_user(self._predict_rollout(rollout))
+    def _predict(self, procedure: Procedure, rollout: Rollout) -> Prediction:
+        prediction = self._predict_rollout(rollout)
+        sets_two_node = any(symptom.code == "QUO001" for symptom in procedure.cures)
+        # With a join, scripts have always made this change: see `Job.reveals`.
+        if sets_two_node and not prediction.joining and self._gate.reports_fencing_off():
+            prediction = prediction.with_risks([_SPLIT_BRAIN])._replace(allows_split_brain=True)
+        return self._for_this_user(prediction)
 
     def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
         prediction = self._for_this_user(self._gate.repair(node, repair))
@@ -338,7 +349,7 @@ class _WorkSorter:
             return procedure
         if procedure.repair:
             return self._node_job(node, procedure.repair)
-        return _cluster_job(procedure, self._facts, self._predict)
+        return _cluster_job(procedure, self._facts, partial(self._predict, procedure))
 
     def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
         """Warns about printed steps to which the gate objects."""

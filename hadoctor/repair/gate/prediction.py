@@ -111,6 +111,8 @@ class Prediction(NamedTuple):
     """The preconditions that a person decides on. They are a part of `risk`."""
     programs: frozenset[str] = frozenset()
     """See `Approval.programs`."""
+    allows_split_brain: bool = False
+    """Whether `risk` says that two_node is turned on without fencing."""
 
     def for_a_person(self) -> Prediction:
         """Turns the objections into a risk, if all of them only lack a fact."""
@@ -167,6 +169,7 @@ class Prediction(NamedTuple):
             joins=_united(self.joins, other.joins),
             doubts=_united(self.doubts, other.doubts),
             programs=self.programs | other.programs,
+            allows_split_brain=self.allows_split_brain or other.allows_split_brain,
         )
 
     @property

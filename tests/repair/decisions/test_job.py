@@ -442,15 +442,11 @@ def test_a_lock_out_is_rolled_back_although_the_node_still_answers():
     assert result.why == "n1 no longer answers a new connection: refused"
 
 
-@table("earlier, ask, is_kept", {
-    "quorum was ignored already": ("FEN027", True, True),
-    "quorum has prevented a split-brain": ("FEN001", True, False),
-    "a script": ("FEN027", False, False),
-})  # fmt: skip
-def test_two_node_without_fencing(earlier, ask, is_kept):
-    fault = Fault(repair(code="QUO001"), new_error="QUO005")
-    cluster = FakeCluster([fault, Fault(repair("other", code=earlier))])
-    assert job_run(cluster, fault.job).carry_out(ask=ask).verified == is_kept
+@pytest.mark.parametrize("is_accepted", [True, False])
+def test_two_node_without_fencing_is_only_kept_if_that_was_accepted(is_accepted):
+    job = repair(code="QUO001", prediction=Prediction(allows_split_brain=is_accepted))
+    cluster = FakeCluster([Fault(job, new_error="QUO005")])
+    assert job_run(cluster, job).carry_out(ask=True).verified == is_accepted
 
 
 def test_a_key_that_does_not_arrive_changes_nothing():
