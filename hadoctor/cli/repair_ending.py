@@ -11,7 +11,7 @@ from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
+from hadoctor.diagnosis.next_command import next_command, with_users_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
@@ -104,7 +104,7 @@ def print_ending(
         )
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
-        dialogue.show(iter([next_line(_as_typed_step(step, diagnosis))]))
+        dialogue.show(iter([next_line(with_users_sudo(step, diagnosis))]))
     elif outcome.is_worse:
         pass  # The verdict has the next step.
     elif needs_cure_first(outcome, remainder):
@@ -132,17 +132,11 @@ def _print_next_command(
 ) -> None:
     step = next_command(planner.diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
     if step and not outcome.failed:
-        dialogue.show(iter([next_line(_as_typed_step(step, planner.diagnosis))]))
+        dialogue.show(iter([next_line(with_users_sudo(step, planner.diagnosis))]))
         if step.node and planner.scope.is_local:
             _print_pcs_command(outcome, planner.diagnosis, dialogue)
     elif outcome.results or outcome.failed:
         dialogue.say(f"next: {_diagnose_command(dialogue)}")
-
-
-def _as_typed_step(step: NextCommand, diagnosis: Diagnosis) -> NextCommand:
-    if diagnosis.sudo_user and step == repair_without_sudo(diagnosis):
-        return step
-    return step._replace(command=as_typed(step.command))
 
 
 def _why_not_clean(

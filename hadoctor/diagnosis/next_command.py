@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
@@ -183,6 +184,13 @@ def repair_without_sudo(diagnosis: Diagnosis) -> NextCommand:
     return NextCommand(
         sh("hadoctor diagnose --fix --on {}", login), purpose="without sudo, where your ssh key is"
     )
+
+
+def with_users_sudo(step: NextCommand, diagnosis: Diagnosis) -> NextCommand:
+    """Returns the step as somebody must type it who has started hadoctor with sudo."""
+    if diagnosis.sudo_user and step == repair_without_sudo(diagnosis):
+        return step
+    return step._replace(command=as_typed(step.command))
 
 
 def wanted_outputs(diagnosis: Diagnosis) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.diagnosis.graph import compares_nodes
+from hadoctor.diagnosis.next_command import with_users_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
@@ -43,6 +44,8 @@ def render_diagnosis(
     short = short_report(diagnosis, verbose=verbose)
     if repairing:
         short = short._replace(next_command=None)
+    elif short.next_command:
+        short = short._replace(next_command=with_users_sudo(short.next_command, diagnosis))
     if snapshots.pasted:
         lines = pasted_document(diagnosis, short, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:

@@ -4,6 +4,7 @@ import io
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -117,3 +118,10 @@ def test_a_printed_command_has_the_users_sudo(monkeypatch, user, prefix):
     assert as_typed(sh("hadoctor undo")) == f"{prefix}hadoctor undo"
     compound = as_typed(sh("true && false"))
     assert compound == ("sudo sh -c 'true && false'" if prefix else "true && false")
+
+
+@pytest.mark.real
+def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
+    monkeypatch.setattr("hadoctor.collect.sudo_user.sudo_account", lambda: "admin")
+    facts = Path(__file__).parents[2] / "fixtures/demo/facts"
+    assert "\nnext: sudo hadoctor why nginx " in cli(f"diagnose {facts}").out
