@@ -71,7 +71,17 @@ def _wait_until_ready(
             result = diagnosis = collector.poll(progress=True)
         except NoNodeAnswers as error:
             hosts = tuple(Input(host.name, "node", host.why) for host in error.unreachable)
-            result = Report(__version__, DEFAULT_TARGETS, hosts, (), (), (), 0, 0, ())
+            result = Report(
+                version=__version__,
+                targets=DEFAULT_TARGETS,
+                inputs=hosts,
+                findings=(),
+                skipped=(),
+                broken=(),
+                passed=0,
+                suppressed=0,
+                unused=(),
+            )
             missing = tuple(map(wait_conditions.unreachable_node, error.unreachable))
             unchecked: tuple[str, ...] = ()
         else:

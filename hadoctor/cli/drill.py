@@ -109,7 +109,15 @@ def drill(
     from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
     from hadoctor.repair.drill.drill_start import DrillRequest
 
-    request = DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore, keep_standby)
+    request = DrillRequest(
+        node=node,
+        limit=limit,
+        dry_run=dry_run,
+        yes=yes,
+        allow_down=allow_down,
+        ignore=options.ignore,
+        keep_standby=keep_standby,
+    )
     with KEPT_AGENTS.keeping():
         _run(options, request._replace(on=tuple(parse_destinations(on or ()))))
 

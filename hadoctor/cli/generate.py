@@ -138,16 +138,16 @@ def generate(
     from hadoctor.generate.options import DescriptionOptions
 
     cluster_options = DescriptionOptions(
-        name,
-        node or (),
-        address or (),
-        service or (),
-        transport,
-        device,
-        fencing,
-        fence_option or (),
-        firewall,
-        distribution,
+        name=name,
+        nodes=node or (),
+        addresses=address or (),
+        services=service or (),
+        transport=transport,
+        device=device,
+        fencing=fencing,
+        fence_options=fence_option or (),
+        firewall=firewall,
+        distribution=distribution,
     )
     options = OutputOptions(into, tuple(allow or ()), diff, authkey=authkey, describe=describe)
     read_only_option = "--describe" if describe else "--diff"

@@ -235,12 +235,12 @@ class Predictor:
         state = cluster.state()
         replications = cluster.facts.with_({ClusterState: state} if state else {}).get(Replications)
         old = OldCluster(
-            ConfigurationText(cluster.pacemaker, cluster.file, template),
-            old_corosync if isinstance(old_corosync, Corosync) else None,
-            cluster.collected_at,
-            cluster.live,
-            cluster.route,
-            replications.objections() if isinstance(replications, Replications) else {},
+            text=ConfigurationText(cluster.pacemaker, cluster.file, template),
+            corosync=old_corosync if isinstance(old_corosync, Corosync) else None,
+            collected_at=cluster.collected_at,
+            live=cluster.live,
+            route=cluster.route,
+            objections=replications.objections() if isinstance(replications, Replications) else {},
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:

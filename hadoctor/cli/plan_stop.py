@@ -98,13 +98,13 @@ def answer_stop(
             source = ("--on", ",".join(on)) if on else ("--all",)
             facts = cluster.facts.with_({ClusterState: state})
             examined = ExaminedCluster(
-                situation,
-                state,
-                facts,
-                nodes,
-                cluster.shell,
-                cluster.live,
-                source,
+                situation=situation,
+                state=state,
+                facts=facts,
+                nodes=nodes,
+                shell=cluster.shell,
+                live=cluster.live,
+                source_options=source,
                 findings=_shown(diagnosis.report.findings, loaded) if diagnosis else (),
                 needs_fence_test=options.probe_fencing,
                 unloaded_requests=tuple(unloaded),

@@ -206,11 +206,11 @@ def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
             about = (*thing.resources(*names), *map(thing.option, names))
             text = f"the CIB was changed with {change.tool} on {change.node}"
             yield Change(
-                NodeChangeKind.CIB,
-                change.time,
-                text,
-                change.version,
-                ChangeTopic.PACEMAKER,
-                about,
-                (change.text,),
+                kind=NodeChangeKind.CIB,
+                time=change.time,
+                text=text,
+                name=change.version,
+                topic=ChangeTopic.PACEMAKER,
+                about=about,
+                details=(change.text,),
             )

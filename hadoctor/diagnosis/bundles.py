@@ -88,13 +88,13 @@ def _build_member(
 
 def _origin_of(capture: NodeCapture, *, used: bool = False) -> BundleOrigin:
     return BundleOrigin(
-        capture.path,
-        capture.tool,
-        capture.name,
-        capture.node.collected_at,
-        capture.zone,
-        capture.is_obfuscated,
-        used,
+        path=capture.path,
+        tool=capture.tool,
+        node=capture.name,
+        collected_at=capture.node.collected_at,
+        zone=capture.zone,
+        is_obfuscated=capture.is_obfuscated,
+        used=used,
     )
 
 
@@ -148,7 +148,12 @@ def _captures_in_tree(tree: FileTree, path: str) -> Iterator[NodeCapture]:
     for node in find_nodes(tree, path):
         facts = snapshot_of_bundle(node, logged_events(node))
         yield NodeCapture(
-            path, node.tool, facts, node.zone, undecided_rules(node), node.is_obfuscated
+            path=path,
+            tool=node.tool,
+            node=facts,
+            zone=node.zone,
+            undecided_rules=undecided_rules(node),
+            is_obfuscated=node.is_obfuscated,
         )
     for name, file in tree.files.items():
         if name.endswith(".json") and (saved := saved_facts_in(file.data)):

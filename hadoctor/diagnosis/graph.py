@@ -150,14 +150,14 @@ def causal_role(reported: Reported) -> CausalRole:
     # If the rule lowered the severity of this finding, none of its effects counts as certain.
     downgraded = (finding.severity or rule.severity) < rule.severity
     return CausalRole(
-        COMPARED if compares_nodes(rule.code) else OBSERVED,
-        rule.shows,
-        causes,
-        causes | direct_effects(rule.shows | causes & UNOBSERVABLE),
-        Condition.NONE
+        evidence=COMPARED if compares_nodes(rule.code) else OBSERVED,
+        shows=rule.shows,
+        causes=causes,
+        effects=causes | direct_effects(rule.shows | causes & UNOBSERVABLE),
+        certain_effects=Condition.NONE
         if downgraded
         else certain_causes | direct_effects(certain_causes & UNOBSERVABLE),
-        rule.explains,
+        explains=rule.explains,
     )
 
 

@@ -86,13 +86,13 @@ def judge_health(report: Report) -> HealthVerdict:
         else:
             unobserved += (item.text for item in report.health.not_seen)
     return HealthVerdict(
-        counts[Severity.ERROR],
-        counts[Severity.WARNING],
-        tuple(dict.fromkeys(faults)),
-        bool(report.unreadable or report.broken or report.cut_off or report.unseen),
-        tuple(dict.fromkeys(unobserved)),
-        tuple(limits),
-        coverage.unexamined,
+        errors=counts[Severity.ERROR],
+        warnings=counts[Severity.WARNING],
+        faults=tuple(dict.fromkeys(faults)),
+        has_gaps=bool(report.unreadable or report.broken or report.cut_off or report.unseen),
+        unobserved=tuple(dict.fromkeys(unobserved)),
+        limits=tuple(limits),
+        unexamined=coverage.unexamined,
     )
 
 

@@ -192,7 +192,15 @@ def _as_bundle(
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
     }
     log = "".join(answer.log for answer in answers)
-    return CollectedNode(name, "pasted text", collected_at, 0, FileTree(files), outputs, log)
+    return CollectedNode(
+        name=name,
+        tool="pasted text",
+        collected_at=collected_at,
+        zone=0,
+        files=FileTree(files),
+        outputs=outputs,
+        journal=log,
+    )
 
 
 def _build_snapshot(

@@ -89,12 +89,12 @@ def _prepare_configuration(
         )
     corosync = corosync_subject.facts.get(Corosync) if corosync_subject is not None else None
     return Configuration(
-        path,
-        pacemaker,
-        corosync if isinstance(corosync, Corosync) else None,
-        file.cib,
-        _candidate_schemas(file),
-        tuple(_current_locations(subject, pacemaker)),
+        path=path,
+        pacemaker=pacemaker,
+        corosync=corosync if isinstance(corosync, Corosync) else None,
+        cib=file.cib,
+        schemas=_candidate_schemas(file),
+        running=tuple(_current_locations(subject, pacemaker)),
     )
 
 

@@ -125,7 +125,14 @@ def _unmet_replicas(view: MemberView, steady_seconds: float) -> Iterator[Unmet]:
                 continue
             verb = "is not" if seen else "is not known to be"
             text = f"the replica of '{replication.resource}' on {copy.node} {verb} current: {why}"
-            yield Unmet("replicas", text, seen, copy.node, replication.resource, awaits_monitor)
+            yield Unmet(
+                condition="replicas",
+                text=text,
+                was_checked=seen,
+                node=copy.node,
+                resource=replication.resource,
+                awaits_monitor=awaits_monitor,
+            )
 
 
 def why_not_current(copy: DataCopy, replication: Replication) -> str:

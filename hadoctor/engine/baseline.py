@@ -106,14 +106,14 @@ def entries_of(report: Report, path: str) -> list[BaselineEntry]:
     relative = _relative_to(path)
     return [
         BaselineEntry(
-            relative(reported.finding.at.source.name),
-            reported.code,
-            reported.finding.message,
-            finding_objects(reported.finding),
-            1 + len(reported.finding.notes),
-            fingerprint(reported),
-            surroundings(reported.finding.at),
-            _count_occurrences(reported),
+            path=relative(reported.finding.at.source.name),
+            code=reported.code,
+            message=reported.finding.message,
+            about=finding_objects(reported.finding),
+            places=1 + len(reported.finding.notes),
+            fingerprint=fingerprint(reported),
+            surroundings=surroundings(reported.finding.at),
+            occurrences=_count_occurrences(reported),
         )
         for reported in report.findings
     ]

@@ -254,12 +254,12 @@ def parse_config(path: str, data: Mapping[str, Any]) -> Config:
             hint = did_you_mean(suggestion) or f"; known settings: {', '.join(KEYS)}"
             raise ConfigError(f"{path}: unknown setting {key!r}{hint}")
     return Config(
-        path,
-        _parse_codes(path, "select", data.get("select", [])),
-        _parse_codes(path, "ignore", data.get("ignore", [])),
-        _parse_severities(path, data.get("severity", {})),
-        _parse_targets(path, data.get("target", {})),
-        {
+        path=path,
+        select=_parse_codes(path, "select", data.get("select", [])),
+        ignore=_parse_codes(path, "ignore", data.get("ignore", [])),
+        severity=_parse_severities(path, data.get("severity", {})),
+        targets=_parse_targets(path, data.get("target", {})),
+        per_file_ignores={
             pattern: _parse_codes(path, f"per-file-ignores.{pattern}", codes)
             for pattern, codes in _get_table(path, "per-file-ignores", data).items()
         },

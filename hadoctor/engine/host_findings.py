@@ -71,7 +71,17 @@ def _about_this_node(reported: Reported, host: Subject, *, is_in_file: bool) -> 
 
 def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     """Returns the report with the files that set up a host, if they were named or have a finding."""
-    optional = report.uncounted or Report(report.version, report.targets, (), (), (), (), 0, 0, ())
+    optional = report.uncounted or Report(
+        version=report.version,
+        targets=report.targets,
+        inputs=(),
+        findings=(),
+        skipped=(),
+        broken=(),
+        passed=0,
+        suppressed=0,
+        unused=(),
+    )
     faulty = {reported.finding.at.source.name for reported in report.findings}
     counted, uncounted = list(report.inputs), list(optional.inputs)
     for host in hosts:

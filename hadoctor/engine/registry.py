@@ -146,7 +146,7 @@ def _walk_rule_files(
         if not code:
             continue
         if stem != name:
-            yield RuleFile(code, family, stem, path, scope, group)
+            yield RuleFile(code=code, family=family, stem=stem, path=path, scope=scope, group=group)
         elif group_code(name):
             subgroup = RuleGroup(
                 code, stem.partition("_")[2].replace("_", "-"), f"{path}/__init__.py"

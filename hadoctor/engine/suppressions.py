@@ -110,7 +110,14 @@ def _parse_suppressions(remarks: Iterable[SuppressionComment]) -> Iterator[Suppr
         if match is None:
             if _resembles_suppression(remark.text):
                 fault = "suppression not applied: expected ignore[CODES] or ignore-file[CODES]"
-                yield Suppression((), _WHOLE_FILE, _WHOLE_FILE, remark.at, "", fault)
+                yield Suppression(
+                    codes=(),
+                    first_line=_WHOLE_FILE,
+                    last_line=_WHOLE_FILE,
+                    at=remark.at,
+                    last_day="",
+                    why_malformed=fault,
+                )
             continue
         codes = tuple(code.strip().upper() for code in match[2].split(",") if code.strip())
         first, last = remark.first_line, remark.last_line
@@ -120,7 +127,14 @@ def _parse_suppressions(remarks: Iterable[SuppressionComment]) -> Iterator[Suppr
         day = (until[1] or until[2] or "").rstrip(".,;:)") if until else ""
         fault = f"suppression not applied: expected until YYYY-MM-DD, not {day[:40]!r}"
         valid = until is None or _is_date(day)
-        yield Suppression(codes, first, last, remark.at, day, "" if valid else fault)
+        yield Suppression(
+            codes=codes,
+            first_line=first,
+            last_line=last,
+            at=remark.at,
+            last_day=day,
+            why_malformed="" if valid else fault,
+        )
 
 
 def _resembles_suppression(text: str) -> bool:

@@ -211,20 +211,20 @@ def _parse_interface(item: dict[str, Any]) -> Interface:
         name = "?"
     flags, infos, altnames = item.get("flags"), item.get("addr_info"), item.get("altnames")
     return Interface(
-        name,
-        _bounded_int(item.get("ifindex"), 1 << 31) or 0,
-        frozenset(flag for flag in flags if isinstance(flag, str))
+        name=name,
+        number=_bounded_int(item.get("ifindex"), 1 << 31) or 0,
+        flags=frozenset(flag for flag in flags if isinstance(flag, str))
         if isinstance(flags, list)
         else frozenset(),
-        tuple(address for info in infos if (address := _parse_address(info, name)))
+        addresses=tuple(address for info in infos if (address := _parse_address(info, name)))
         if isinstance(infos, list)
         else (),
-        _bounded_int(item.get("mtu"), 1 << 31) or 0,
-        tuple(altname for altname in altnames if isinstance(altname, str))
+        mtu=_bounded_int(item.get("mtu"), 1 << 31) or 0,
+        altnames=tuple(altname for altname in altnames if isinstance(altname, str))
         if isinstance(altnames, list)
         else (),
-        _parse_mac(item),
-        master if isinstance(master := item.get("master"), str) else "",
+        mac=_parse_mac(item),
+        master=master if isinstance(master := item.get("master"), str) else "",
     )
 
 
@@ -246,12 +246,12 @@ def _parse_address(info: object, interface: str) -> HostAddress | None:
         return None
     secondary = info.get("secondary") is True and literal.family == 4
     return HostAddress(
-        literal,
-        length,
-        interface,
-        info.get("dynamic") is True,
-        secondary,
-        info.get("dadfailed") is True,
+        literal=literal,
+        prefix_length=length,
+        interface=interface,
+        dynamic=info.get("dynamic") is True,
+        secondary=secondary,
+        duplicate=info.get("dadfailed") is True,
     )
 
 

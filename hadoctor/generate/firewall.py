@@ -65,7 +65,15 @@ def replication_traffic(cluster: Description) -> Iterator[PeerFlow]:
     for low, high in cluster.workload.ports:
         for node in cluster.nodes:
             yield from (
-                PeerFlow(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses
+                PeerFlow(
+                    direction=Direction.IN,
+                    protocol="tcp",
+                    peer=peer,
+                    interface="",
+                    low=low,
+                    high=high,
+                )
+                for peer in node.addresses
             )
 
 

@@ -234,7 +234,14 @@ class _Loader:
             return
         # The sections between the state section and the key, such as `a.b.`; usually empty.
         subpath = path[len(state) + 1 :] + "." if self.tracks_nesting and path != state else ""
-        entry = Entry(full_path, value, pair, frame.node, f"{section}.{key}".lstrip("."), option)
+        entry = Entry(
+            path=full_path,
+            value=value,
+            pair=pair,
+            section=frame.node,
+            schema_path=f"{section}.{key}".lstrip("."),
+            option=option,
+        )
         match state:
             case "totem.interface" if path == state and key in self.interface_keys:
                 if key in ("linknumber", "ringnumber"):
@@ -297,7 +304,17 @@ class _Loader:
     ) -> None:
         """Records that a pair cannot be stored."""
         at = pair.key_span if kind in _KEY_FAULTS else pair.value_span
-        self.faults.append(CmapFault(kind, at, path, True, option, pair, frame.node))
+        self.faults.append(
+            CmapFault(
+                kind=kind,
+                at=at,
+                path=path,
+                rejects_file=True,
+                option=option,
+                pair=pair,
+                section=frame.node,
+            )
+        )
         self.unstored_paths.add(f"{frame.path}.{pair.key}")
 
     def store(self, entry: Entry, path: str) -> None:
@@ -307,13 +324,13 @@ class _Loader:
             pair = entry.pair
             self.faults.append(
                 CmapFault(
-                    FaultKind.BAD_NAME,
-                    pair.key_span if pair.key else pair.span,
-                    path,
-                    not self.is_corosync_2,
-                    None,
-                    pair,
-                    entry.section,
+                    kind=FaultKind.BAD_NAME,
+                    at=pair.key_span if pair.key else pair.span,
+                    path=path,
+                    rejects_file=not self.is_corosync_2,
+                    option=None,
+                    pair=pair,
+                    section=entry.section,
                 )
             )
             return

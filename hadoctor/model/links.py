@@ -123,13 +123,13 @@ def read_links(
         broadcast = broadcast or (broadcast_entry is not None and broadcast_entry.value == "yes")
         configured.append(
             Link(
-                number,
-                keys,
-                tuple(members.get(number, ())),
-                local_addresses.get(number),
-                _link_port(number, keys, number in local_links, bool(keys), broadcast, target),
-                _number_or_default(keys, "ttl", 1),
-                _link_priority(keys, number in local_links, target),
+                number=number,
+                keys=keys,
+                members=tuple(members.get(number, ())),
+                local_address=local_addresses.get(number),
+                port=_link_port(number, keys, number in local_links, bool(keys), broadcast, target),
+                ttl=_number_or_default(keys, "ttl", 1),
+                priority=_link_priority(keys, number in local_links, target),
             )
         )
     return tuple(configured)

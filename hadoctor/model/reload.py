@@ -180,14 +180,24 @@ class _Comparison:
             if node not in self.node_matches:
                 first_entry = next(iter(node.keys.values()))
                 yield CorosyncChange(
-                    NODE_PATH, node.label, first_entry, None, node.span, Requires.RELOAD
+                    key=NODE_PATH,
+                    node=node.label,
+                    old=first_entry,
+                    new=None,
+                    at=node.span,
+                    required_action=Requires.RELOAD,
                 )
         kept = set(self.node_matches.values())
         for node in self.new.nodes:
             if node not in kept:
                 first_entry = next(iter(node.keys.values()))
                 yield CorosyncChange(
-                    NODE_PATH, node.label, None, first_entry, node.span, Requires.RELOAD
+                    key=NODE_PATH,
+                    node=node.label,
+                    old=None,
+                    new=first_entry,
+                    at=node.span,
+                    required_action=Requires.RELOAD,
                 )
 
     def _keys(
@@ -213,7 +223,14 @@ class _Comparison:
                 changes_link = node.nodeid in {old_node.nodeid for old_node in self.old.nodes}
             fails = changes_link and needs > Requires.RELOAD and self.old.target.since("3.1")
             yield CorosyncChange(
-                key, node.label if node else "", old, new, entry.span, needs, why, fails
+                key=key,
+                node=node.label if node else "",
+                old=old,
+                new=new,
+                at=entry.span,
+                required_action=needs,
+                why=why,
+                fails_reload=fails,
             )
 
     def _needs(

@@ -279,12 +279,12 @@ def _open_work(
     has_steps = any(work.procedure.lines for work in steps)
     return Remainder(
         # If there are steps for this node, the user is not sent to another node as well.
-        None if has_steps and referral and referral.may_need_ssh else referral,
-        steps,
-        tuple(work for work in urgent if work not in steps),
-        tuple(dict.fromkeys(symptom.message for symptom in symptoms)),
-        tuple(dict.fromkeys(codes)) if symptoms else (),
-        () if symptoms else causes,
+        referral=None if has_steps and referral and referral.may_need_ssh else referral,
+        to_follow=steps,
+        to_mention=tuple(work for work in urgent if work not in steps),
+        later_defects=tuple(dict.fromkeys(symptom.message for symptom in symptoms)),
+        later_codes=tuple(dict.fromkeys(codes)) if symptoms else (),
+        unrepaired=() if symptoms else causes,
     )
 
 

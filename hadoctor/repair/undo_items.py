@@ -98,13 +98,15 @@ def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:
     # A journal of an older release may list a repair as undone although it cannot be undone.
     state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
     return UndoItem(
-        entry.identity,
-        entry.title,
-        state.value,
-        node,
-        "; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
-        entry.state in (EntryState.KEPT, EntryState.STUCK),
-        "" if reversibility.is_possible else "; ".join(reversibility.lasting_effects),
+        identity=entry.identity,
+        title=entry.title,
+        state=state.value,
+        node=node,
+        notes="; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
+        in_effect=entry.state in (EntryState.KEPT, EntryState.STUCK),
+        lasting_effects=""
+        if reversibility.is_possible
+        else "; ".join(reversibility.lasting_effects),
         cures=entry.cures,
         copied_file=_copied_file(entry),
         records=entry.records,

@@ -61,5 +61,10 @@ def _issues(report: Report) -> Iterator[_Issue]:
         at = reported.finding.at
         level = "blocker" if may_block(reported) else GITLAB_LEVELS[reported.severity]
         yield _Issue(
-            reported.code, str(reported), level, at.source.name, at.line, fingerprint(reported)
+            check=reported.code,
+            description=str(reported),
+            level=level,
+            path=at.source.name,
+            line=at.line,
+            fingerprint=fingerprint(reported),
         )

@@ -59,14 +59,14 @@ def read_graph(graph: Element) -> list[GraphAction]:
 
     return [
         GraphAction(
-            action.get("id", ""),
-            action.tag,
-            action.get("operation", ""),
-            action.get("operation_key", ""),
-            action.get("on_node", ""),
-            child_attributes(action, "primitive"),
-            child_attributes(action, "attributes"),
-            [trigger.get("id", "") for trigger in synapse.iterfind("inputs/*/*")],
+            id=action.get("id", ""),
+            tag=action.tag,
+            operation=action.get("operation", ""),
+            key=action.get("operation_key", ""),
+            node=action.get("on_node", ""),
+            primitive=child_attributes(action, "primitive"),
+            attributes=child_attributes(action, "attributes"),
+            inputs=[trigger.get("id", "") for trigger in synapse.iterfind("inputs/*/*")],
         )
         for synapse in graph.iterfind("synapse")
         for action in synapse.iterfind("action_set/*")

@@ -81,20 +81,28 @@ def predict_transition(scheduler: Scheduler, cib: bytes) -> TransitionOutcome:
     after = _group_by_resource(instances, state)
     action_count = sum(action.tag != "pseudo_event" for action in actions)
     return TransitionOutcome(
-        state,
-        before,
-        after,
-        stopping,
-        fenced,
-        tuple(_normalize_summary(read_summary(root))),
-        action_count,
+        state=state,
+        now=before,
+        after=after,
+        stopping=stopping,
+        fenced=fenced,
+        planned=tuple(_normalize_summary(read_summary(root))),
+        action_count=action_count,
     )
 
 
 def idle_outcome(state: ClusterState) -> TransitionOutcome:
     """Returns the outcome for a state in which the cluster has nothing left to do."""
     placement = _group_by_resource(_running_instances(state), state)
-    return TransitionOutcome(state, placement, placement, frozenset(), frozenset(), (), 0)
+    return TransitionOutcome(
+        state=state,
+        now=placement,
+        after=placement,
+        stopping=frozenset(),
+        fenced=frozenset(),
+        planned=(),
+        action_count=0,
+    )
 
 
 def _running_instances(state: ClusterState) -> _Instances:

@@ -56,7 +56,14 @@ def build_situation(
         replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
         history = facts.get(FenceHistory)
         failed = frozenset(history.last_failures if isinstance(history, FenceHistory) else ())
-        return Situation(pacemaker, file.source.data.lstrip(), (), collected_at, replicas, failed)
+        return Situation(
+            pacemaker=pacemaker,
+            cib=file.source.data.lstrip(),
+            assumed=(),
+            collected_at=collected_at,
+            replicas=replicas,
+            failed_fencing=failed,
+        )
     corosync = facts.get(Corosync)
     simplified = (
         without_monitors(pacemaker.configuration, pacemaker.target) if skip_monitors else None

@@ -91,10 +91,10 @@ def read_summary(root: SyntaxElement) -> Iterator[SummaryEntry]:
     """Yields the actions in the transition summary, with the values that crm_simulate printed."""
     for element in (child for part in root.all("actions") for child in part.children):
         yield SummaryEntry(
-            element.get("action") or element.get("task") or "",
-            element.get("resource") or "",
-            element.get("source") or element.get("node") or "",
-            element.get("dest") or "",
-            element.get("reason") or "",
-            element.get("blocked") == "true",
+            task=element.get("action") or element.get("task") or "",
+            resource=element.get("resource") or "",
+            node=element.get("source") or element.get("node") or "",
+            destination=element.get("dest") or "",
+            cause=element.get("reason") or "",
+            blocked=element.get("blocked") == "true",
         )

@@ -75,7 +75,14 @@ def _check_property(
             else fix(f"rename it to {new_name}", rename(setting, new_name))
         )
         message = f"'{name}' is called '{new_name}' since Pacemaker 2"
-        yield RemovedSetting(name, message, setting.name_at, effect, not translated, rename_fix)
+        yield RemovedSetting(
+            kind=name,
+            message=message,
+            at=setting.name_at,
+            effect=effect,
+            is_dropped=not translated,
+            fix=rename_fix,
+        )
     elif old_option and old_option.name != name:
         # Pacemaker 2.1 still reads this older name, such as crmd-transition-delay, as `old_option`.
         change = rename(setting, old_option.name)

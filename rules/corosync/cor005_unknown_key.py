@@ -179,12 +179,12 @@ def _make_fault(
         return None  # The key is probably intended.
     message, meant, kind = diagnosis
     return LineFault(
-        f"{place.path}.{pair.key}",
-        message,
-        pair.key_span,
-        rename(pair, meant) if meant and not meant_is_set else None,
-        f"change to {meant}",
-        Applicability.UNSAFE,
+        kind=f"{place.path}.{pair.key}",
+        message=message,
+        at=pair.key_span,
+        edit=rename(pair, meant) if meant and not meant_is_set else None,
+        title=f"change to {meant}",
+        applicability=Applicability.UNSAFE,
         severity=Severity.ERROR if meant and _is_critical_key(place.path, meant) else None,
         finding_kind=kind,
         why=IGNORED,

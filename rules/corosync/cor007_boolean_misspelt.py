@@ -69,15 +69,17 @@ def _make_fault(word: InvalidWord) -> LineFault:
     option, entry = word.option, word.entry
     meant = _suggest_word(word)
     return LineFault(
-        f"{option.path} {entry.text}",
-        must_be(option.key, either(option.words), entry.span.text if entry.text else ""),
-        entry.span if entry.text else entry.pair.span,
-        set_value(entry.pair, meant) if meant else None,
-        f"change to {meant}",
-        Applicability.UNSAFE,
-        word.blocks,
-        Severity.ERROR if word.blocks else None,
-        REJECTED if word.blocks else f"corosync silently reads any other word as {option.default}",
+        kind=f"{option.path} {entry.text}",
+        message=must_be(option.key, either(option.words), entry.span.text if entry.text else ""),
+        at=entry.span if entry.text else entry.pair.span,
+        edit=set_value(entry.pair, meant) if meant else None,
+        title=f"change to {meant}",
+        applicability=Applicability.UNSAFE,
+        blocks=word.blocks,
+        severity=Severity.ERROR if word.blocks else None,
+        why=REJECTED
+        if word.blocks
+        else f"corosync silently reads any other word as {option.default}",
         finding_kind=FindingKind.MISTAKE
         if meant not in (None, option.default)
         else FindingKind.ADVICE,

@@ -105,13 +105,13 @@ def _make_fault(word: InvalidWord, version: str) -> LineFault:
         why = f"corosync {version} silently reads it as {option.default}"
     edit, title, applicability = _suggest_edit(word)
     return LineFault(
-        f"{option.path} {entry.text}",
-        message,
-        entry.span if entry.text else entry.pair.span,
-        edit,
-        title,
-        applicability,
-        word.blocks,
+        kind=f"{option.path} {entry.text}",
+        message=message,
+        at=entry.span if entry.text else entry.pair.span,
+        edit=edit,
+        title=title,
+        applicability=applicability,
+        blocks=word.blocks,
         why=why,
     )
 

@@ -169,16 +169,16 @@ def _check_characters(part: OddText) -> Iterator[LineFault]:
 def _look_alike_fault(part: OddText, at: Span, name: str, meant: str) -> LineFault:
     in_name = part.where.startswith(("section", "key"))
     return LineFault(
-        name,
-        f"{name} in {part.where}",
-        at,
+        kind=name,
+        message=f"{name} in {part.where}",
+        at=at,
         # A soft hyphen (U+00AD) in a value may stand for a real hyphen, so no edit removes it.
-        None if part.is_value and at.text == "\u00ad" else Edit(at, meant),
-        "use plain ASCII characters" if meant else "remove them",
-        Applicability.SAFE if part.blocks else Applicability.UNSAFE,
-        part.blocks,
-        Severity.ERROR if part.blocks or in_name else None,
-        REJECTED if part.blocks else "corosync reads the character as part of it",
+        edit=None if part.is_value and at.text == "\u00ad" else Edit(at, meant),
+        title="use plain ASCII characters" if meant else "remove them",
+        applicability=Applicability.SAFE if part.blocks else Applicability.UNSAFE,
+        blocks=part.blocks,
+        severity=Severity.ERROR if part.blocks or in_name else None,
+        why=REJECTED if part.blocks else "corosync reads the character as part of it",
     )
 
 

@@ -151,4 +151,11 @@ def _classify_name(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> Lin
     # Other languages start a comment with such a character, so the line may be meant to have no effect.
     applicability = Applicability.UNSAFE if text[0] in "!%*/<>" else Applicability.SAFE
     message = f"{invalid} in key '{at.text}'"
-    return LineFault(f"key{chars}", message, at, edit, f"change to {meant}", applicability)
+    return LineFault(
+        kind=f"key{chars}",
+        message=message,
+        at=at,
+        edit=edit,
+        title=f"change to {meant}",
+        applicability=applicability,
+    )

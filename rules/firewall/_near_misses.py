@@ -71,12 +71,12 @@ def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterat
             same_protocol = similar.protocol == packet.protocol
             link = packet.service if similar.protocol_and_port in used_ports else ""
             yield NearMiss(
-                passage,
-                packet.protocol_and_port,
-                similar.protocol_and_port,
-                same_protocol,
-                rule,
-                link,
+                passage=passage,
+                cluster_port=packet.protocol_and_port,
+                accepted_port=similar.protocol_and_port,
+                same_protocol=same_protocol,
+                rule=rule,
+                further_link=link,
             )
 
 

@@ -111,14 +111,14 @@ def ntp_blocked(clock: Clock, firewall: FirewallContext, interfaces: Interfaces)
             why=WHY,
             fix=guided("accept UDP packets from port 123 of these servers"),
             data=FirewallObstacle(
-                Passage.BLOCKED,
-                "replies",
-                decisive.place,
-                decisive.text,
-                "",
-                "NTP",
-                tuple(answers),
-                decisive,
+                passage=Passage.BLOCKED,
+                description="replies",
+                place=decisive.place,
+                text=decisive.text,
+                why="",
+                service="NTP",
+                packets=tuple(answers),
+                rule=decisive,
             ),
         )
 
@@ -131,13 +131,13 @@ def _ntp_requests(server: str, source_port: Ports, interfaces: Interfaces) -> li
         return []
     return [
         Packet(
-            Direction.OUT,
-            "udp",
-            local.literal,
-            peer,
-            source_port,
-            NTP_PORT,
-            local.interface,
+            direction=Direction.OUT,
+            protocol="udp",
+            source=local.literal,
+            destination=peer,
+            source_port=source_port,
+            destination_port=NTP_PORT,
+            interface=local.interface,
             service="NTP",
         )
         for local in interfaces.in_network_of(peer)[:1] or interfaces.addresses

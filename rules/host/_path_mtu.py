@@ -91,10 +91,24 @@ def find_narrow_links(
             and lost_size <= interface.mtu
             and (state.mtu < MIN_MEASURED_MTU or max_size >= lost_size)
         ):
-            yield NarrowLink(state.nodeid, state.link, interface, 0, lost_size, state.mtu, symptom)
+            yield NarrowLink(
+                nodeid=state.nodeid,
+                link=state.link,
+                interface=interface,
+                max_size=0,
+                lost_size=lost_size,
+                data_mtu=state.mtu,
+                symptom=symptom,
+            )
         elif state.mtu >= MIN_MEASURED_MTU and max_size < interface.mtu:
             yield NarrowLink(
-                state.nodeid, state.link, interface, max_size, lost_size, state.mtu, symptom
+                nodeid=state.nodeid,
+                link=state.link,
+                interface=interface,
+                max_size=max_size,
+                lost_size=lost_size,
+                data_mtu=state.mtu,
+                symptom=symptom,
             )
 
 

@@ -192,4 +192,11 @@ def _looks_like_milliseconds(text: str) -> bool:
 
 def _missing_unit_mistake(operation_name: str, attribute: str, text: str, why: str) -> Mistake:
     message = f"{operation_name} {attribute} '{text}' means seconds: {int(text) / 3600:.1f} hours"
-    return Mistake(message, why, Severity.WARNING, attribute, f"{text}ms", FindingKind.ADVICE)
+    return Mistake(
+        message=message,
+        why=why,
+        severity=Severity.WARNING,
+        attribute=attribute,
+        replacement=f"{text}ms",
+        kind=FindingKind.ADVICE,
+    )

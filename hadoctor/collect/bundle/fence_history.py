@@ -35,13 +35,13 @@ def read_plain_fence_history(lines: Iterable[str]) -> FenceHistory:
             when = time.strftime("%Y-%m-%d %H:%M:%S", time.strptime(when))
         reason = re.match(r" \((?!a later attempt)(.*?)\)(?::| at | \(a later|$)", details)
         event = FenceEvent(
-            target,
-            _ACTIONS.get(action, action),
-            status.replace("succeeded", "success"),
-            values.get("delegate", delegate),
-            values.get("client", client.partition("@")[0]),
-            when[:40] if when[:1].isdigit() else "",
-            reason[1] if reason else "",
+            target=target,
+            action=_ACTIONS.get(action, action),
+            status=status.replace("succeeded", "success"),
+            delegate=values.get("delegate", delegate),
+            client=values.get("client", client.partition("@")[0]),
+            completed=when[:40] if when[:1].isdigit() else "",
+            reason=reason[1] if reason else "",
         )
         # A failure with a later success is left out. The output lists the successful attempt only on request,
         # so the failure would look like the last result for its target.
@@ -70,7 +70,12 @@ def recorded_fence_history(node: CollectedNode, logged: Sequence[Event]) -> Fenc
             status, values = "success" if entry.kind == "fenced" else "failed", dict(entry.values)
             events.append(
                 FenceEvent(
-                    values["target"], values["action"], status, values.get("by", ""), "", when
+                    target=values["target"],
+                    action=values["action"],
+                    status=status,
+                    delegate=values.get("by", ""),
+                    client="",
+                    completed=when,
                 )
             )
     # Keeps only the latest event for each target, as the log does not show whether somebody has cleaned up

@@ -232,7 +232,14 @@ class _KeptFiles:
 
 
 def _make_file(entry: ArchiveEntry, data: bytes) -> BundleFile:
-    file_stat = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
+    file_stat = FileStat(
+        kind="file",
+        mode=entry.mode,
+        owner=entry.owner,
+        group=entry.group,
+        size=entry.size,
+        modified=entry.modified,
+    )
     return BundleFile(data, file_stat)
 
 

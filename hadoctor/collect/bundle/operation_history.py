@@ -50,14 +50,14 @@ def replay_operations(resource: Element, node: str) -> ResourceHistory:
         elif status != _CANCELLED and task != "notify":
             code = parse_unsigned(operation.get("rc-code"))
             result = Failure(
-                resource.id,
-                task,
-                node,
-                _DEGRADED.get(code, code),
-                EXIT_CODE_NAMES.get(code, ""),
-                operation.get("exit-reason") or "",
-                _STATUSES.get(status, "Error"),
-                parse_unsigned(operation.get("interval")),
+                resource=resource.id,
+                task=task,
+                node=node,
+                code=_DEGRADED.get(code, code),
+                meaning=EXIT_CODE_NAMES.get(code, ""),
+                reason=operation.get("exit-reason") or "",
+                status=_STATUSES.get(status, "Error"),
+                interval=parse_unsigned(operation.get("interval")),
             )
             # A transition key is ACTION:TRANSITION:EXPECTED_CODE:UUID.
             expected = "".join((operation.get("transition-key") or "").split(":")[2:3])

@@ -86,13 +86,13 @@ def read_sos(tree: FileTree, archive_and_folder: str) -> CollectedNode:
         cluster_report.name,
     )
     node = CollectedNode(
-        next(filter(None, names), tree.text("etc/hostname")).strip(),
-        "sos report",
-        collected_at,
-        zone,
-        FileTree({**cluster_report.files.files, **moved, **files}),
-        {**cluster_report.outputs, **outputs},
-        journal,
+        name=next(filter(None, names), tree.text("etc/hostname")).strip(),
+        tool="sos report",
+        collected_at=collected_at,
+        zone=zone,
+        files=FileTree({**cluster_report.files.files, **moved, **files}),
+        outputs={**cluster_report.outputs, **outputs},
+        journal=journal,
     )
     return repair_cleaned_report(node) if is_cleaned(node, archive_and_folder) else node
 

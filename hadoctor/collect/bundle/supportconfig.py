@@ -85,11 +85,11 @@ def read_supportconfig(tree: FileTree) -> CollectedNode:
     local_time = wall_time(outputs.get("date", "")) or wall_time(field_value(status, "Local time"))
     name = "".join(outputs.get("uname_-a", "").split()[1:2]) or outputs.get("hostname", "").strip()
     return CollectedNode(
-        name,
-        "supportconfig",
-        local_time - zone if local_time else 0,
-        zone,
-        FileTree(files),
-        outputs,
-        journal,
+        name=name,
+        tool="supportconfig",
+        collected_at=local_time - zone if local_time else 0,
+        zone=zone,
+        files=FileTree(files),
+        outputs=outputs,
+        journal=journal,
     )

@@ -100,7 +100,14 @@ class BundleWorld(DirectWorld):
         readable by root only, so that no rule reports its permissions. For the authkey,
         `diagnosis.bundle_facts.undecided_rules` then lists SEC003 as not fully checked."""
         if file := self._node.files.get(path):
-            return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
+            return file.stat or FileStat(
+                kind="file",
+                mode=0o400,
+                owner="root",
+                group="root",
+                size=len(file.data),
+                modified=self.now(),
+            )
         installed = path in _PACKAGE_BY_PROGRAM and package_version_lines(
             self._node, [_PACKAGE_BY_PROGRAM[path]]
         )
@@ -108,7 +115,9 @@ class BundleWorld(DirectWorld):
         # is installed, /run/systemd/system before they run systemctl, and a device before they run sbd. The
         # last two always seem to exist, so that the recorded output of the command decides.
         if installed or path == "/run/systemd/system" or path.startswith("/dev/"):
-            return FileStat("other", 0, "root", "root", 0, self.now())
+            return FileStat(
+                kind="other", mode=0, owner="root", group="root", size=0, modified=self.now()
+            )
         return NOT_COLLECTED
 
     def real(self, path: str) -> str:

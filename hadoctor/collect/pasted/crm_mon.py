@@ -237,16 +237,16 @@ def parse_failure(entry: str) -> Failure | None:
     if not reason and not re.search(_EXIT_REASON, remainder):
         reason = _unparsed_words(remainder.removesuffix(meaning))
     return Failure(
-        fields["id"],
-        fields["task"].replace("probe", "monitor"),
-        fields["node"],
-        code,
-        meaning,
-        "" if reason == "none" else reason,
+        resource=fields["id"],
+        task=fields["task"].replace("probe", "monitor"),
+        node=fields["node"],
+        code=code,
+        meaning=meaning,
+        reason="" if reason == "none" else reason,
         # The line may be cut off within the word `complete`, so any beginning of that word counts.
-        "complete" if "complete".startswith(status.strip()) else status.strip(),
-        interval,
-        when[0] if when else "",
+        status="complete" if "complete".startswith(status.strip()) else status.strip(),
+        interval=interval,
+        when=when[0] if when else "",
     )
 
 

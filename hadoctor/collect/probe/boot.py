@@ -68,24 +68,26 @@ def next_boot(world: World) -> NextBoot | Unknown:
     key = (None if isinstance(conf, Unknown) else conf.text("totem.keyfile")) or AUTHKEY
     unstored, unapplied = compare_stored_addresses(world)
     return NextBoot(
-        unstored,
-        tuple(
+        unstored_addresses=unstored,
+        missing_devices=tuple(
             mount
             for mount in mounts
             if mount.is_required and mount.device_path and is_absent(world, mount.device_path)
             # Without udev, a disk that is in use has no link for its UUID or label either.
             if mount.directory not in mounted.types or not is_absent(world, "/dev/disk")
         ),
-        tuple(
+        manual_mounts=tuple(
             folder
             for folder, kind in mounted.types.items()
             if kind.startswith(_DATA_FILE_SYSTEMS) and not _SYSTEM_FOLDERS.fullmatch(folder)
             if not any(is_same_directory(folder, mount.directory) for mount in mounts)
         ),
-        key if _is_newer(world, [key], started.get("corosync")) else "",
-        tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
-        pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
-        tuple(_unstored_sysctls(best_effort(world))),
+        new_key=key if _is_newer(world, [key], started.get("corosync")) else "",
+        edited_units=tuple(
+            unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)
+        ),
+        joins_on_standby=pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
+        unstored_sysctls=tuple(_unstored_sysctls(best_effort(world))),
         unapplied_addresses=unapplied,
     )
 

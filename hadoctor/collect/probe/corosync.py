@@ -86,17 +86,17 @@ def read_quorum(text: str) -> QuorumState | None:
         return None
     needed, _, remark = values.get("Quorum", "").partition(" ")
     return QuorumState(
-        values["Quorate"] == "Yes",
-        values.get("Quorum provider", ""),
-        parse_unsigned(values.get("Node ID")),
-        values.get("Ring ID", ""),
-        parse_unsigned(values.get("Expected votes")),
-        parse_unsigned(values.get("Highest expected")),
-        parse_unsigned(values.get("Total votes")),
-        parse_unsigned(needed),
-        "blocked" in remark,
-        tuple(values.get("Flags", "").split()),
-        read_voters(text),
+        quorate=values["Quorate"] == "Yes",
+        provider=values.get("Quorum provider", ""),
+        nodeid=parse_unsigned(values.get("Node ID")),
+        ring=values.get("Ring ID", ""),
+        expected=parse_unsigned(values.get("Expected votes")),
+        highest=parse_unsigned(values.get("Highest expected")),
+        total=parse_unsigned(values.get("Total votes")),
+        quorum=parse_unsigned(needed),
+        blocked="blocked" in remark,
+        flags=tuple(values.get("Flags", "").split()),
+        voters=read_voters(text),
     )
 
 
@@ -190,18 +190,18 @@ def read_links(text: str) -> KnetLinks | None:
         return None
     states = [
         LinkState(
-            node,
-            link,
-            bool(keys.get("connected")),
-            bool(keys.get("enabled", 1)),
-            keys.get("mtu", 0),
-            keys.get("up_count", 0),
-            keys.get("down_count", 0),
-            keys.get("latency_ave", 0),
-            keys.get("latency_max", 0),
-            keys.get("tx_ping_packets", 0),
-            keys.get("rx_pong_packets", 0),
-            keys.get("latency_samples", 0),
+            nodeid=node,
+            link=link,
+            connected=bool(keys.get("connected")),
+            enabled=bool(keys.get("enabled", 1)),
+            mtu=keys.get("mtu", 0),
+            ups=keys.get("up_count", 0),
+            downs=keys.get("down_count", 0),
+            latency=keys.get("latency_ave", 0),
+            latency_max=keys.get("latency_max", 0),
+            pings=keys.get("tx_ping_packets", 0),
+            pongs=keys.get("rx_pong_packets", 0),
+            samples=keys.get("latency_samples", 0),
             pings_received=keys.get("rx_ping_packets", 0),
         )
         for (node, link), keys in sorted(counters.items())

@@ -117,18 +117,18 @@ def _is_true(element: Element | None, *names: str) -> bool:
 
 def _read_node(element: Element) -> NodeState:
     return NodeState(
-        element.get("name") or "",
-        _is_true(element, "online"),
-        _is_true(element, "standby", "standby_onfail"),
-        _is_true(element, "maintenance"),
-        _is_true(element, "pending"),
-        _is_true(element, "unclean"),
-        element.get("type") or "member",
-        element.get("feature_set") or "",
-        element.get("id") or "",
-        _is_true(element, "standby_onfail"),
-        element.get("health") or "",
-        _is_true(element, "shutdown"),
+        name=element.get("name") or "",
+        online=_is_true(element, "online"),
+        standby=_is_true(element, "standby", "standby_onfail"),
+        maintenance=_is_true(element, "maintenance"),
+        pending=_is_true(element, "pending"),
+        unclean=_is_true(element, "unclean"),
+        type=element.get("type") or "member",
+        feature_set=element.get("feature_set") or "",
+        id=element.get("id") or "",
+        standby_on_fail=_is_true(element, "standby_onfail"),
+        health=element.get("health") or "",
+        leaving=_is_true(element, "shutdown"),
     )
 
 
@@ -155,20 +155,20 @@ def _read_resource(
 ) -> ResourceState:
     kind = kinds[-1] if kinds else ""
     return ResourceState(
-        element.get("id") or "",
-        element.get("resource_agent") or "",
-        element.get("role") or "",
-        tuple(node.get("name") or "" for node in element.all("node")),
-        element.get("target_role") or "",
-        _is_true(element, "orphaned"),
-        _is_true(element, "blocked"),
-        element.get("managed") != "false",
-        _is_true(element, "failed"),
-        _is_true(element, "failure_ignored"),
-        "bundle" if kind == "replica" else kind,
-        ids,
-        disabled,
-        element.get("locked_to") or "",
+        id=element.get("id") or "",
+        agent=element.get("resource_agent") or "",
+        role=element.get("role") or "",
+        nodes=tuple(node.get("name") or "" for node in element.all("node")),
+        target_role=element.get("target_role") or "",
+        orphaned=_is_true(element, "orphaned"),
+        blocked=_is_true(element, "blocked"),
+        managed=element.get("managed") != "false",
+        failed=_is_true(element, "failed"),
+        ignored=_is_true(element, "failure_ignored"),
+        parent_kind="bundle" if kind == "replica" else kind,
+        parents=ids,
+        disabled=disabled,
+        locked_to=element.get("locked_to") or "",
     )
 
 
@@ -181,16 +181,16 @@ def _read_failure(element: Element) -> Failure:
     # interval, such as those of migrations, which have an additional part.
     name = key[: -len(suffix)] if key.endswith(suffix) else match[1] if match else key
     return Failure(
-        name or element.get("id") or "?",
-        task,
-        element.get("node") or "",
-        parse_unsigned(element.get("exitcode")),
-        element.get("exitstatus") or "",
+        resource=name or element.get("id") or "?",
+        task=task,
+        node=element.get("node") or "",
+        code=parse_unsigned(element.get("exitcode")),
+        meaning=element.get("exitstatus") or "",
         # Pacemaker 2.1 escapes the reason twice.
-        unescape(element.get("exitreason") or ""),
-        element.get("status") or "complete",
-        parse_unsigned(interval),
-        element.get("last-rc-change") or "",
+        reason=unescape(element.get("exitreason") or ""),
+        status=element.get("status") or "complete",
+        interval=parse_unsigned(interval),
+        when=element.get("last-rc-change") or "",
     )
 
 

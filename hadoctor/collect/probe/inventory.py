@@ -264,7 +264,16 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
     for path, state in states.items():
         if isinstance(state, FileStat):
             digest = None if isinstance(hashes, Unknown) else hashes.get(path)
-            files.append(UsedFile(path, state.kind, state.mode, state.owner, state.group, digest))
+            files.append(
+                UsedFile(
+                    path=path,
+                    kind=state.kind,
+                    mode=state.mode,
+                    owner=state.owner,
+                    group=state.group,
+                    digest=digest,
+                )
+            )
         elif state.kind is Missing.NO_FILE:
             files.append(UsedFile(path, "missing"))
     return tuple(files)

@@ -143,7 +143,14 @@ def _ask_redis_replicas(
 ) -> Iterator[ReplicaReport]:
     for resource in _replicated(pacemaker, "redis"):
         for node, (state, text) in _check_redis_replicas(resource, cluster, worlds):
-            yield ReplicaReport(resource.id, node, state, text, "redis-cli info replication", text)
+            yield ReplicaReport(
+                resource=resource.id,
+                node=node,
+                state=state,
+                text=text,
+                source="redis-cli info replication",
+                line=text,
+            )
 
 
 def _ask_mysql_replicas(
@@ -411,7 +418,14 @@ def _ask_postgresql(
             text = f"it is {wanted - sender.replica_position} bytes behind the primary"
         else:
             state = CopyState.FOLLOWS
-        yield ReplicaReport(resource, node, state, text, "pg_stat_replication", text)
+        yield ReplicaReport(
+            resource=resource,
+            node=node,
+            state=state,
+            text=text,
+            source="pg_stat_replication",
+            line=text,
+        )
 
 
 def _query_postgresql(world: World, login: PostgresqlLogin, query: str) -> str | None:

@@ -56,13 +56,13 @@ class System(DirectWorld):
         except OSError as error:
             return _unreadable(path, error)
         return FileStat(
-            _file_kind(info.st_mode),
-            stat.S_IMODE(info.st_mode),
-            _user_name(info.st_uid),
-            _group_name(info.st_gid),
-            info.st_size,
-            info.st_mtime,
-            info.st_ctime,
+            kind=_file_kind(info.st_mode),
+            mode=stat.S_IMODE(info.st_mode),
+            owner=_user_name(info.st_uid),
+            group=_group_name(info.st_gid),
+            size=info.st_size,
+            modified=info.st_mtime,
+            changed=info.st_ctime,
         )
 
     def real(self, path: str) -> str:

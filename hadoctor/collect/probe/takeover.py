@@ -240,16 +240,16 @@ class _NodeInspector:
         is_catalogued = bool(agent and catalogue_entry(agent.name))
         names = entry.processes or map(posixpath.basename, entry.binary)
         return ServiceQuestion(
-            resource.id,
-            resource.id in self.running,
+            id=resource.id,
+            is_running=resource.id in self.running,
             # An init script usually hands its work over to systemd.
-            unit_name(agent.type) if agent and agent.class_ == "lsb" else unit,
-            "" if resource.agent_metadata or is_catalogued else _agent_path(resource),
-            config,
-            [] if unit else parameter_lines(resource),
-            [name[:PROCESS_NAME_MAX] for name in names],
-            is_catalogued,
-            shares_files(self.pacemaker, resource),
+            unit=unit_name(agent.type) if agent and agent.class_ == "lsb" else unit,
+            script="" if resource.agent_metadata or is_catalogued else _agent_path(resource),
+            config=config,
+            parameters=[] if unit else parameter_lines(resource),
+            process_names=[name[:PROCESS_NAME_MAX] for name in names],
+            is_catalogued=is_catalogued,
+            shares_files=shares_files(self.pacemaker, resource),
         )
 
     def _mount_users(self, units: Iterable[str]) -> dict[str, tuple[str, ...]]:

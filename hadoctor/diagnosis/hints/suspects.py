@@ -173,7 +173,14 @@ class _SuspectChange(NamedTuple):
             text += f", and {self.applied_by.text} {'in between' if self.onset else 'since'}"
         where = "" if is_only_node or change.kind is NodeChangeKind.CIB else node.name
         moment = change.time - node.clock_offset
-        return Hint(HintKind.CHANGE, text, where, change.details, moment, is_related)
+        return Hint(
+            kind=HintKind.CHANGE,
+            text=text,
+            node=where,
+            details=change.details,
+            time=moment,
+            is_related=is_related,
+        )
 
 
 class SuspectFinder:
@@ -241,7 +248,14 @@ class SuspectFinder:
                 if (
                     rank := _match_rank(change, age, problem, onset_is_known=onset is not None)
                 ) is not None:
-                    yield _SuspectChange(rank, age, node, change, applied_by, onset)
+                    yield _SuspectChange(
+                        rank=rank,
+                        age=age,
+                        node=node,
+                        change=change,
+                        applied_by=applied_by,
+                        onset=onset,
+                    )
 
     def _describe_problem(self, cause: Cause) -> _Problem:
         root, finding = causal_role(cause.finding), cause.finding.finding
@@ -264,13 +278,13 @@ class SuspectFinder:
             self._is_only_node or root.shows or root.compares_nodes
         )
         return _Problem(
-            shows,
-            dependencies_of_cause(cause, (member.facts for member in self._members)),
-            frozenset(about),
-            explained,
-            cause.finding.on,
-            frozenset() if anywhere else nodes,
-            finding.data.age if isinstance(finding.data, Breach) else 0.0,
+            shows=shows,
+            depends_on=dependencies_of_cause(cause, (member.facts for member in self._members)),
+            about=frozenset(about),
+            explained=explained,
+            blamed=cause.finding.on,
+            nodes=frozenset() if anywhere else nodes,
+            age=finding.data.age if isinstance(finding.data, Breach) else 0.0,
         )
 
     def _is_among(self, name: str, nodes: Sequence[str]) -> bool:

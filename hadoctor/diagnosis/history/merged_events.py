@@ -44,7 +44,14 @@ class NodeEvent(NamedTuple):
     def step(self, text: str, node: str = "", *, decisive: bool = False) -> Step:
         """Returns a step of an incident's timeline that quotes this event. `node` defaults to the node that
         logged it. `decisive` marks a step that shows the cause."""
-        return Step(self.time, node or self.node, self.kind, text, (self.line,), decisive)
+        return Step(
+            time=self.time,
+            node=node or self.node,
+            kind=self.kind,
+            text=text,
+            lines=(self.line,),
+            shows_cause=decisive,
+        )
 
 
 def merge_events(logs: Sequence[NodeLog], kinds: Container[str]) -> list[NodeEvent]:

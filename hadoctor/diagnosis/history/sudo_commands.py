@@ -39,6 +39,13 @@ def sudo_commands(logs: Sequence[NodeLog]) -> list[SudoCommand]:
         tool = path.rpartition("/")[2]
         text = tool + blank + arguments
         parsed.append(
-            SudoCommand(event.time, event.node, event.get("user"), text, tool, event.line)
+            SudoCommand(
+                time=event.time,
+                node=event.node,
+                user=event.get("user"),
+                text=text,
+                tool=tool,
+                line=event.line,
+            )
         )
     return parsed

@@ -53,12 +53,12 @@ def check_failing_resources(facts: Facts) -> CheckResults:
             times, age = _recent_series(_logged_failures(log, item.id), log)
         if times >= MIN_FAILURES and not item.stopped:
             yield Breach(
-                f"resource '{item.id}' has failed {times} times, the last time {ago(age)}",
-                sh("journalctl -u pacemaker | grep fail-count"),
-                Condition.RESOURCE_FAULTY,
-                resources(item.id),
-                Severity.WARNING,
-                age,
+                text=f"resource '{item.id}' has failed {times} times, the last time {ago(age)}",
+                command=sh("journalctl -u pacemaker | grep fail-count"),
+                explained_by=Condition.RESOURCE_FAULTY,
+                about=resources(item.id),
+                severity=Severity.WARNING,
+                age=age,
             )
 
 
@@ -98,12 +98,12 @@ def check_failing_nodes(facts: Facts) -> CheckResults:
         times, age = _recent_series([event.time for event in own], log)
         if times >= MIN_FAILURES and not (health.is_intact and log.has_ended(own)):
             yield Breach(
-                f"{entry.name} has dropped out {times} times, the last time {ago(age)}",
-                command,
-                explained_by | NODE_GONE | Condition.FENCED,
-                (node(entry.name),),
-                Severity.WARNING,
-                age,
+                text=f"{entry.name} has dropped out {times} times, the last time {ago(age)}",
+                command=command,
+                explained_by=explained_by | NODE_GONE | Condition.FENCED,
+                about=(node(entry.name),),
+                severity=Severity.WARNING,
+                age=age,
             )
     # The current period of the log begins with corosync's last start, so it would hide earlier crashes.
     kills = [event for event in log.events_between(log.now - 3600) if event.kind == "killed"]
@@ -115,4 +115,11 @@ def check_failing_nodes(facts: Facts) -> CheckResults:
             text = f"{name} has crashed or was killed {times} times, the last time {ago(age)}"
             command = sh("journalctl -u {}", name)
             explained_by = STACK_DOWN | Condition.DAEMON_KILLED
-            yield Breach(text, command, explained_by, (), Severity.WARNING, age)
+            yield Breach(
+                text=text,
+                command=command,
+                explained_by=explained_by,
+                about=(),
+                severity=Severity.WARNING,
+                age=age,
+            )

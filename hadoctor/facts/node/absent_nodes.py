@@ -117,7 +117,15 @@ def _describe_absent(
         ),
     )
     one_way, connected = _one_way_link(states) is not None, any(state.connected for state in states)
-    return Absent(node.name, f"{node.name} {status}", line, direct, one_way, connected, details)
+    return Absent(
+        name=node.name,
+        description=f"{node.name} {status}",
+        line=line,
+        routes=direct,
+        one_way=one_way,
+        connected=connected,
+        details=details,
+    )
 
 
 def _one_way_link(states: list[LinkState]) -> LinkState | None:

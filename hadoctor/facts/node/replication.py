@@ -310,7 +310,9 @@ class _CopyReader:
             state, text = CopyState.LATEST if promoted else CopyState.UNKNOWN, ""
         name = name or score_attribute(self.id)
         line = f"{node}: {name}={known[name]}" if name in known else ""
-        report = ReplicaReport(self.id, node, state, text, "crm_mon -1 -A", line)
+        report = ReplicaReport(
+            resource=self.id, node=node, state=state, text=text, source="crm_mon -1 -A", line=line
+        )
         # The agent of Redis offers every instance for promotion, so with Redis even a report with an unknown
         # state is a reason not to promote the replica.
         answered = asked and (asked.state is not CopyState.UNKNOWN or self.kind == "redis")
@@ -325,7 +327,12 @@ class _CopyReader:
             objection = f"DRBD has marked its data as outdated (location '{self.fence[0]}')"
         running = node in self.running
         return DataCopy(
-            node, running, promoted, score, report, objection if running and not promoted else ""
+            node=node,
+            running=running,
+            promoted=promoted,
+            score=score,
+            report=report,
+            why_not_promotable=objection if running and not promoted else "",
         )
 
     def _parameter(self, name: str) -> str:

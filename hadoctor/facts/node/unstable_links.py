@@ -58,7 +58,14 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
         is_over = ago > RECENT_SECONDS or (state.connected and log.has_ended(logged))
         if times >= MIN_FLAPS and not is_over:
             lost = _describe_loss(state, links)
-            yield Flapping(state, running.name(state.nodeid), times, down, ago, lost)
+            yield Flapping(
+                state=state,
+                name=running.name(state.nodeid),
+                times=times,
+                log=down,
+                seconds_ago=ago,
+                lost_pings_text=lost,
+            )
 
 
 def was_paused_at(log: Log, moment: float | None) -> bool:

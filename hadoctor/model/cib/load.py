@@ -62,7 +62,14 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCib:
     if root.tag in _SECTION_BY_TAG:
         root = _wrap_in_configuration(root)
     if root.tag not in ROOT_TAGS:
-        return LoadedCib(root, None, None, (), False, f"XML with <{root.tag}>, not a CIB")
+        return LoadedCib(
+            root=root,
+            cib=None,
+            configuration=None,
+            refusals=(),
+            complete=False,
+            non_cib_description=f"XML with <{root.tag}>, not a CIB",
+        )
     configuration = root if root.tag == "configuration" else root.first("configuration")
     cib = root if root.tag == "cib" else None
     if configuration is not None and document.complete:

@@ -133,16 +133,16 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
     refusals.sort(key=lambda refusal: (refusal.at.start, refusal.at.end))
     _change_groups(assembly, unwrapped.source)
     return LoadedCrm(
-        unwrapped.source,
-        script,
-        assembly.configuration,
-        tuple(refusals),
-        unwrapped.first_wrapping,
-        unwrapped.is_commented_out,
-        tuple(variables),
-        unwrapped.is_batch,
-        undefined_names,
-        (*variables, *rejected) if is_damage_local else (),
+        source=unwrapped.source,
+        script=script,
+        configuration=assembly.configuration,
+        refusals=tuple(refusals),
+        session_at=unwrapped.first_wrapping,
+        is_commented_out=unwrapped.is_commented_out,
+        statements_with_variables=tuple(variables),
+        is_batch=unwrapped.is_batch,
+        undefined_names=undefined_names,
+        unread_statements=(*variables, *rejected) if is_damage_local else (),
     )
 
 

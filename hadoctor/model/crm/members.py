@@ -182,5 +182,10 @@ def _member_error(
     if member is not None and member.statement_as_written.start != child.start:
         notes = (Note(member.statement_as_written.span, f"{member.keyword} '{member.id}'"),)
     return ConfigRefusal(
-        RefusalStage.STRUCTURE, message, child.place("id"), expected, notes, RefusalTopic.MEMBER
+        stage=RefusalStage.STRUCTURE,
+        message=message,
+        at=child.place("id"),
+        expected=expected,
+        notes=notes,
+        about=RefusalTopic.MEMBER,
     )

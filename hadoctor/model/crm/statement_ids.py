@@ -160,12 +160,12 @@ def _check_duplicate(
             expected = "one statement with all options"
     note = Note(first.span, "the first one")
     return ConfigRefusal(
-        RefusalStage.STRUCTURE,
-        message,
-        identified.element.place("id"),
-        expected,
-        (note,),
-        RefusalTopic.ID,
+        stage=RefusalStage.STRUCTURE,
+        message=message,
+        at=identified.element.place("id"),
+        expected=expected,
+        notes=(note,),
+        about=RefusalTopic.ID,
     )
 
 

@@ -98,7 +98,16 @@ def group_flows(packets: Iterable[Packet]) -> tuple[PeerFlow, ...]:
     flows = []
     for (direction, protocol, peer, interface), numbers in ports.items():
         for low, high in _consecutive_ranges(sorted(numbers)):
-            flows.append(PeerFlow(direction, protocol, peer, interface, low, high))
+            flows.append(
+                PeerFlow(
+                    direction=direction,
+                    protocol=protocol,
+                    peer=peer,
+                    interface=interface,
+                    low=low,
+                    high=high,
+                )
+            )
     return tuple(flows)
 
 
@@ -169,7 +178,16 @@ def _firewalld_rules(
         add, remove, query = (
             (*command, f"--{verb}-rich-rule={rule}") for verb in ("add", "remove", "query")
         )
-        yield AcceptRule(place, (rule,), tag, add, remove, query, bool(permanent_option), scope)
+        yield AcceptRule(
+            place=place,
+            rule=(rule,),
+            tag=tag,
+            add_command=add,
+            undo=remove,
+            check_command=query,
+            permanent=bool(permanent_option),
+            scope=scope,
+        )
 
 
 def _nft_rule_words(flow: PeerFlow) -> Argv:
@@ -194,7 +212,9 @@ def _iptables_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule
     command = (place.rule_manager.tool, "-w", "-t", place.table.partition(" ")[2])
     rule = (*iptables_match(flow), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
     add_command, undo, check = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
-    return AcceptRule(place, rule, tag, add_command, undo, check)
+    return AcceptRule(
+        place=place, rule=rule, tag=tag, add_command=add_command, undo=undo, check_command=check
+    )
 
 
 UFW_RULE_FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")

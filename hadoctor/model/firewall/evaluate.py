@@ -305,14 +305,14 @@ class _TableEvaluator:
             action.verb is Verb.GOTO and action_result.falls_through
         )
         result = _ChainResult(
-            result.accepts or action_result.accepts,
-            result.drops or action_result.drops,
-            result.unknown or action_result.unknown,
-            result.falls_through or leaves,
-            result.uncertain_match
+            accepts=result.accepts or action_result.accepts,
+            drops=result.drops or action_result.drops,
+            unknown=result.unknown or action_result.unknown,
+            falls_through=result.falls_through or leaves,
+            uncertain_match=result.uncertain_match
             or action_result.uncertain_match
             or (None if certain else (rule, why)),
-            _uncertain_or(result.untracks, action_result.untracks, certain),
+            untracks=_uncertain_or(result.untracks, action_result.untracks, certain),
         )
         # Only a `jump` whose target may give no verdict comes back to the next rule of this chain.
         return result, certain and not (action.verb is Verb.JUMP and action_result.falls_through)

@@ -120,7 +120,9 @@ class _TableBuilder:
             priority = _DNAT_PRIORITY
         kind = "nat" if self._name == "nat" else "filter"
         verb = Verb.DROP if policy == "DROP" else Verb.ACCEPT
-        return Chain(name, rules, name.lower(), priority, verb, kind)
+        return Chain(
+            name=name, rules=rules, hook=name.lower(), priority=priority, policy=verb, kind=kind
+        )
 
 
 _WORD = re.compile(r'"((?:[^"\\]|\\.)*)"?|([^\s"]+)')
@@ -221,7 +223,14 @@ def parse_rule(line: str, family: int, table: str, number: int) -> FirewallRule 
     parser = _RuleParser(arguments[2:], family)
     action, untrack = parser.read()
     return FirewallRule(
-        line, tuple(parser.conditions), action, table, arguments[1], number, parser.comment, untrack
+        text=line,
+        conditions=tuple(parser.conditions),
+        action=action,
+        table=table,
+        chain=arguments[1],
+        number=number,
+        comment=parser.comment,
+        untrack=untrack,
     )
 
 

@@ -119,7 +119,15 @@ class _RuleSetBuilder:
         policy = Verb.DROP if body.get("policy") == "drop" else Verb.ACCEPT
         priority_number = priority if isinstance(priority, int) else 0
         devices = tuple(_strings(body.get("dev")))
-        return Chain(key[2], rules, hook, priority_number, policy, str(body.get("type")), devices)
+        return Chain(
+            name=key[2],
+            rules=rules,
+            hook=hook,
+            priority=priority_number,
+            policy=policy,
+            kind=str(body.get("type")),
+            devices=devices,
+        )
 
 
 def _parse_rule(key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets) -> FirewallRule:
@@ -128,14 +136,14 @@ def _parse_rule(key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets
     parsed = parse_statements(expressions, sets)
     handle, comment = body.get("handle"), body.get("comment")
     return FirewallRule(
-        rule_text(expressions, comment),
-        parsed.conditions,
-        parsed.action,
-        f"{family} {table}",
-        chain,
-        handle if isinstance(handle, int) else 0,
-        comment if isinstance(comment, str) else "",
-        parsed.untrack,
+        text=rule_text(expressions, comment),
+        conditions=parsed.conditions,
+        action=parsed.action,
+        table=f"{family} {table}",
+        chain=chain,
+        number=handle if isinstance(handle, int) else 0,
+        comment=comment if isinstance(comment, str) else "",
+        untrack=parsed.untrack,
     )
 
 

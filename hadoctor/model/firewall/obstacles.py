@@ -79,14 +79,14 @@ def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
     )
     rule = first.verdict.rule
     return FirewallObstacle(
-        first.passage,
-        f"{first.packet.protocol_and_port} {_preposition(first.packet)} {peers}",
-        rule.place if rule is not None else "",
-        rule.text if rule is not None else "",
-        first.verdict.why if isinstance(first.verdict, Undecided) else "",
-        first.packet.service,
-        tuple(affected),
-        rule,
+        passage=first.passage,
+        description=f"{first.packet.protocol_and_port} {_preposition(first.packet)} {peers}",
+        place=rule.place if rule is not None else "",
+        text=rule.text if rule is not None else "",
+        why=first.verdict.why if isinstance(first.verdict, Undecided) else "",
+        service=first.packet.service,
+        packets=tuple(affected),
+        rule=rule,
     )
 
 

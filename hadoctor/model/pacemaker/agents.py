@@ -351,7 +351,14 @@ def _parse_action(row: list[str]) -> AgentAction:
     """Parses an `action` row, which may lack its last columns."""
     _, name, timeout, interval, role, depth, delay, flags = row + [""] * (8 - len(row))
     return AgentAction(
-        name, timeout, interval, role, depth, delay, "automatic" in flags, "on_target" in flags
+        name=name,
+        timeout=timeout,
+        interval=interval,
+        role=role,
+        depth=depth,
+        start_delay=delay,
+        automatic="automatic" in flags,
+        on_target="on_target" in flags,
     )
 
 

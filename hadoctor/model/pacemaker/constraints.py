@@ -54,7 +54,14 @@ class ResourceSet(NamedTuple):
         constraint."""
         role = self.element.get(attribute)
         for reference in self.element.all("resource_ref"):
-            yield ConstraintMember(reference.id, reference, "id", self, role, attribute)
+            yield ConstraintMember(
+                name=reference.id,
+                element=reference,
+                attribute="id",
+                set=self,
+                role=role,
+                role_attribute=attribute,
+            )
 
 
 class Constraint:
@@ -93,7 +100,14 @@ class Constraint:
         resource_id = self.element.get(name)
         if resource_id is None:
             return None
-        return ConstraintMember(resource_id, self.element, name, None, self.element.get(role), role)
+        return ConstraintMember(
+            name=resource_id,
+            element=self.element,
+            attribute=name,
+            set=None,
+            role=self.element.get(role),
+            role_attribute=role,
+        )
 
     @property
     def score_text(self) -> str | None:

@@ -147,7 +147,14 @@ def _action_timeout(
         if action == name and milliseconds >= vendor_timeout:
             recommended = min(recommended or vendor_timeout, vendor_timeout)
     return ActionTimeout(
-        resource, name, milliseconds, text, source, operation, recommended, default
+        resource=resource,
+        action=name,
+        milliseconds=milliseconds,
+        configured_text=text,
+        source=source,
+        operation=operation,
+        advised_milliseconds=recommended,
+        default=default,
     )
 
 

@@ -140,19 +140,19 @@ def _run_commands(
         for at in pushes_of_unknown_files(invocations)
     )
     return LoadedPcs(
-        invocations,
-        cib.configuration,
-        tuple(refusals),
-        tuple(cib.notices.old_forms),
-        tuple(cib.notices.undefined_names),
-        tuple(skipped),
-        (*cib.notices.unchecked, *pushes),
-        tuple(cib.corosync_confs.files),
-        cib.corosync_confs.excerpt,
-        targets,
-        tuple(overwritten),
-        tuple(unread),
-        tuple(islice(find_repeats(cib, invocations), MAX_REFUSALS)),
+        commands=invocations,
+        configuration=cib.configuration,
+        refusals=tuple(refusals),
+        old_forms=tuple(cib.notices.old_forms),
+        undefined_names=tuple(cib.notices.undefined_names),
+        not_understood=tuple(skipped),
+        unchecked=(*cib.notices.unchecked, *pushes),
+        corosync_confs=tuple(cib.corosync_confs.files),
+        corosync_excerpt=cib.corosync_confs.excerpt,
+        targets=targets,
+        overwritten_commands=tuple(overwritten),
+        unread_commands=tuple(unread),
+        repeats=tuple(islice(find_repeats(cib, invocations), MAX_REFUSALS)),
     )
 
 

@@ -70,13 +70,13 @@ def conf_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
         return Excluded(target.name, why)
     new, old = correct.source.data, current.source.data if current else None
     order = InstallOrder(
-        f"install the corosync.conf of {source.name} on {target.name}",
-        CONF,
-        None if old is None else _text_fingerprint(old),
-        _text_fingerprint(new),
-        FileOrigin(source.name, CONF),
-        0o644,
-        conf_test(FILE_ARG, target.release),
+        title=f"install the corosync.conf of {source.name} on {target.name}",
+        path=CONF,
+        before=None if old is None else _text_fingerprint(old),
+        after=_text_fingerprint(new),
+        origin=FileOrigin(source.name, CONF),
+        mode=0o644,
+        check=conf_test(FILE_ARG, target.release),
     )
     concern = "" if old is None or why_rejected(old, target.release) else _MAYBE_ON_PURPOSE
     if source.quorate and not source.runs_with(correct):
@@ -99,12 +99,12 @@ def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
     entry = _nodelist_entry(source, source)
     addresses = [address.text for address in entry.addresses.values()] if entry else []
     order = InstallOrder(
-        f"install the authkey of {source.name} on {target.name}",
-        path,
-        _key_fingerprint(old) if old else None,
-        _key_fingerprint(good),
-        FileOrigin(source.name, good.path, tuple(addresses[:_MAX_ADDRESSES])),
-        0o400,
+        title=f"install the authkey of {source.name} on {target.name}",
+        path=path,
+        before=_key_fingerprint(old) if old else None,
+        after=_key_fingerprint(good),
+        origin=FileOrigin(source.name, good.path, tuple(addresses[:_MAX_ADDRESSES])),
+        mode=0o400,
     )
     return Transfer(target.name, order, _MAYBE_ON_PURPOSE if old and old.size >= KEY_MIN else "")
 

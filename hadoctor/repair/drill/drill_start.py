@@ -244,15 +244,15 @@ def _plan(
     measured = tuple(address for address in addresses if address.resource in node_by_resource)
     ports = service_ports(world, pacemaker, measured, cluster.facts.get(RunningServices))
     return DrillPlan(
-        node,
-        local_node,
-        examination,
-        expected,
-        (*measured, *ports),
-        request.limit,
-        examine,
-        request.allow_down,
-        kind,
+        node=node,
+        runs_on=local_node,
+        examination=examination,
+        expected=expected,
+        addresses=(*measured, *ports),
+        limit=request.limit,
+        examine=examine,
+        allow_down=request.allow_down,
+        kind=kind,
     )
 
 

@@ -65,7 +65,15 @@ class Checklist:
                 self.unknown((type(step).__name__,))
             elif events:
                 self._check(
-                    events, Occasion(self._access, self._status, model, step, (node,), commands)
+                    events,
+                    Occasion(
+                        access=self._access,
+                        status=self._status,
+                        model=model,
+                        step=step,
+                        nodes=(node,),
+                        commands=commands,
+                    ),
                 )
 
     def add(self, results: Iterable[Concern]) -> None:

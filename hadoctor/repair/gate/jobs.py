@@ -392,7 +392,15 @@ def _node_job(
     prediction = _with_later_effect(prediction, repair)
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
     intent = _with_risk(notes, prediction)
-    return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.is_proposed)
+    return Job(
+        title=repair.title,
+        work=repair,
+        node=node,
+        cures=repair.cures,
+        prediction=prediction,
+        intent=intent,
+        is_proposed=repair.is_proposed,
+    )
 
 
 def _cluster_job(
@@ -424,14 +432,14 @@ def _cluster_job(
             title = _job_title(procedure, rollout)
             cures = procedure.cures
             return Job(
-                title,
-                rollout,
-                "",
-                cures,
-                prediction,
-                stopped,
-                procedure.is_proposed,
-                procedure.evidence,
+                title=title,
+                work=rollout,
+                node="",
+                cures=cures,
+                prediction=prediction,
+                intent=stopped,
+                is_proposed=procedure.is_proposed,
+                evidence=procedure.evidence,
             )
         if prediction.applies or not procedure.lines:
             lines = procedure.lines or _steps_after(prediction.way_forward, rollout)

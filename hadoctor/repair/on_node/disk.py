@@ -34,13 +34,13 @@ class ExistingFile(NamedTuple):
         """Returns the record of this file. `copy` is the name of its backup in the journal."""
         state = self.state
         return SavedFile(
-            self.digest,
-            stat.S_IMODE(state.st_mode),
-            state.st_uid,
-            state.st_gid,
-            state.st_mtime_ns,
-            self.attributes,
-            copy,
+            digest=self.digest,
+            mode=stat.S_IMODE(state.st_mode),
+            owner=state.st_uid,
+            group=state.st_gid,
+            modified=state.st_mtime_ns,
+            attributes=self.attributes,
+            copy=copy,
         )
 
 

@@ -93,12 +93,12 @@ class Executor:
             for n, path in enumerate(step.written_files)
         ]
         return RunRecord(
-            step.do,
-            step.undo,
-            step.done_query,
-            step.limit,
-            tuple(files),
-            step.link_folders,
+            do=step.do,
+            undo=step.undo,
+            done_query=step.done_query,
+            limit=step.limit,
+            written_files=tuple(files),
+            link_folders=step.link_folders,
             undo_is_harmless=step.undo_is_harmless,
         )
 

@@ -35,13 +35,13 @@ class AcceptedEffects(NamedTuple):
     def of(cls, job: Job) -> AcceptedEffects:
         losses, affected = _named(job.prediction.losses), job.prediction.affected
         return cls(
-            job.disruption,
-            tuple(sorted(losses)),
-            tuple(sorted(affected)),
-            job.preview,
-            job.intent,
-            job.prediction.risk,
-            tuple(item.why for item in job.prediction.not_predicted),
+            disruption=job.disruption,
+            losses=tuple(sorted(losses)),
+            affected=tuple(sorted(affected)),
+            prediction=job.preview,
+            intent=job.intent,
+            risk=job.prediction.risk,
+            not_predicted=tuple(item.why for item in job.prediction.not_predicted),
         )
 
     def cover(self, job: Job) -> bool:

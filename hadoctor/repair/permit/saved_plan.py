@@ -84,14 +84,17 @@ class SavedChange(NamedTuple):
     @classmethod
     def of(cls, job: Job, plan: RepairPlan, description: Sequence[str]) -> SavedChange:
         return cls(
-            job.title,
-            job.node,
-            tuple(description),
-            tuple(sorted(interrupted_by(job))),
-            job.stops_cluster,
-            (*job.cures, *(file.symptom for file in plan.proposals if job.work in file.transfers)),
-            AcceptedEffects.of(job),
-            work_digest(job),
+            title=job.title,
+            node=job.node,
+            description=tuple(description),
+            interrupts=tuple(sorted(interrupted_by(job))),
+            stops_cluster=job.stops_cluster,
+            cures=(
+                *job.cures,
+                *(file.symptom for file in plan.proposals if job.work in file.transfers),
+            ),
+            effects=AcceptedEffects.of(job),
+            work_digest=work_digest(job),
         )
 
     def has_work_of(self, job: Job) -> bool:

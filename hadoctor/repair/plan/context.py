@@ -52,16 +52,16 @@ class Context(NamedTuple):
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(
-            title,
-            symptoms,
-            steps,
-            disruption,
-            risk,
-            preview,
-            may_disconnect,
-            settle_seconds,
-            tuple(sorted(affected)),
-            is_proposed,
+            title=title,
+            cures=symptoms,
+            steps=steps,
+            disruption=disruption,
+            risk=risk,
+            preview=preview,
+            may_disconnect=may_disconnect,
+            settle_seconds=settle_seconds,
+            affected=tuple(sorted(affected)),
+            is_proposed=is_proposed,
             later_effect=later_effect,
             is_temporary=is_temporary,
         )

@@ -265,7 +265,14 @@ def _share(
     *actions: Action,
 ) -> Procedure:
     rollout = Rollout(names_of(observed.hosts), actions, cost, observed.unreached)
-    return Procedure(f"{title} on {rollout.nodes[0]}", cures, "", (), Urgency.FIRST, (rollout,))
+    return Procedure(
+        title=f"{title} on {rollout.nodes[0]}",
+        cures=cures,
+        why="",
+        lines=(),
+        urgency=Urgency.FIRST,
+        rollouts=(rollout,),
+    )
 
 
 def _rejections(findings: Sequence[Reported]) -> tuple[Reported, ...]:

@@ -125,12 +125,12 @@ def _collapsed_incident(number: int, history: History) -> Html:
 def _overview(history: History, shown: Sequence[int]) -> Html:
     marks = [
         EventMark(
-            Lane(incident.node) if incident.node else CLUSTER_LANE,
-            incident.start,
-            number,
-            words.headline(incident, history),
-            f"incident-{number}",
-            "decisive" if incident.fenced or incident.outages else "",
+            lane=Lane(incident.node) if incident.node else CLUSTER_LANE,
+            time=incident.start,
+            number=number,
+            title=words.headline(incident, history),
+            target=f"incident-{number}",
+            style="decisive" if incident.fenced or incident.outages else "",
         )
         for number, incident in enumerate(history.incidents, 1)
         if number in shown
@@ -168,7 +168,16 @@ def _full_incident(number: int, history: History) -> Html:
     for n, step in enumerate(incident.steps, 1):
         target, style = f"incident-{number}-{n}", "decisive" if step.shows_cause else ""
         title = f"{clock(step.time)} {step.node}: {step.text}"
-        marks.append(EventMark(Lane(step.node), step.time, n, title, target, style))
+        marks.append(
+            EventMark(
+                lane=Lane(step.node),
+                time=step.time,
+                number=n,
+                title=title,
+                target=target,
+                style=style,
+            )
+        )
         what = tag("span", tag("time", clock(step.time)), " ", tag("b", step.node), " ", step.text)
         lines = [*map(_quote_line, step.lines)] or [tag("p", "Concluded from the other steps.")]
         summary = tag("summary", _badge(n, style), what)

@@ -150,23 +150,25 @@ def predict_handover(
     )
     back = active_nodes(returned.state, pacemaker)
     return Handover(
-        before,
-        active_nodes(after.state, pacemaker),
-        stopped,
-        down,
-        _still_on(nodes, left),
-        frozenset(_interrupted(emptied, nodes)),
-        emptied.fenced | after.fenced,
-        emptied.finished,
-        moves_back,
-        tuple(
+        before=before,
+        after=active_nodes(after.state, pacemaker),
+        stopped=stopped,
+        down=down,
+        unmoved=_still_on(nodes, left),
+        restarted=frozenset(_interrupted(emptied, nodes)),
+        fenced=emptied.fenced | after.fenced,
+        settles=emptied.finished,
+        moves_back=moves_back,
+        restarted_on_return=tuple(
             id_
             for id_ in dict.fromkeys(_interrupted(returned, nodes))
             if id_ in left and {*left[id_].nodes} <= {*back[id_].nodes}
         ),
-        _unpredicted_attributes(pacemaker, cluster) if moves and not stopped else (),
-        moves,
-        frozenset(
+        unpredicted_attributes=_unpredicted_attributes(pacemaker, cluster)
+        if moves and not stopped
+        else (),
+        moves=moves,
+        affected=frozenset(
             without_instance_number(action.resource)
             for action in (*emptied.actions, *returned.actions)
             if action.node not in nodes or action.origin

@@ -48,7 +48,11 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
             needed = cluster.describe_resource(connection.id)
             text = f"the remote node {name} is {unavailable_state(node)}; it needs {needed}"
         return complete_answer(
-            search, WhyAnswer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
+            search,
+            WhyAnswer(
+                name=name, kind="node", state=state, text=text, well=False, notes=tuple(notes)
+            ),
+            [(claim, goal)],
         )
     services = [
         top
@@ -57,7 +61,12 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     ]
     if running := [top.id for top in services if name in nodes_of(top, cluster.outcome.now)]:
         text = f"{name} is online and runs {quoted(running, 8)}"
-        return complete_answer(search, WhyAnswer(name, "node", "online", text, True, tuple(notes)))
+        return complete_answer(
+            search,
+            WhyAnswer(
+                name=name, kind="node", state="online", text=text, well=True, notes=tuple(notes)
+            ),
+        )
     # A remote node cannot run the resource that another remote or guest node depends on.
     others = [
         top for top in services if node.type != "remote" or not any(map(remote_name, top.walk()))
@@ -73,12 +82,12 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     if goals[1:]:
         notes.append(sh("for one resource, with commands: hadoctor why RESOURCE --not-on {}", name))
     partial_answer = WhyAnswer(
-        name,
-        "node",
-        "idle",
-        f"{name} is online, but runs no service",
-        True,
-        tuple(notes[-MAX_NOTES:]),
+        name=name,
+        kind="node",
+        state="idle",
+        text=f"{name} is online, but runs no service",
+        well=True,
+        notes=tuple(notes[-MAX_NOTES:]),
     )
     return complete_answer(search, partial_answer, goals[:MAX_COMPARED], remedies=not goals[1:])
 

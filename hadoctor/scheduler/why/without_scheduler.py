@@ -45,7 +45,12 @@ def explain_resource_without_scheduler(
     )
     is_as_expected = state_word in ("running", "promoted")
     return WhyAnswer(
-        name, "resource", state_word, text, is_as_expected, (*failures, *_fallback_notes(error))
+        name=name,
+        kind="resource",
+        state=state_word,
+        text=text,
+        well=is_as_expected,
+        notes=(*failures, *_fallback_notes(error)),
     )
 
 
@@ -55,10 +60,10 @@ def explain_node_without_scheduler(state: ClusterState, name: str, error: str) -
         "unknown" if node is None else "online" if is_available(node) else unavailable_state(node)
     )
     return WhyAnswer(
-        name,
-        "node",
-        state_word,
-        f"the state of {name} is: {state_word}",
-        state_word == "online",
-        _fallback_notes(error),
+        name=name,
+        kind="node",
+        state=state_word,
+        text=f"the state of {name} is: {state_word}",
+        well=state_word == "online",
+        notes=_fallback_notes(error),
     )

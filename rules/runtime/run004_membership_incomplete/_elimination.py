@@ -201,12 +201,12 @@ class MissingNodeFacts(NamedTuple):
         weight = best.weight(signs)
         step = (best.step if weight >= HINTED_WEIGHT else DECIDING_STEP).format(node=listed(names))
         return AbsenceReason(
-            _describe_causes(signs, names),
-            f"{step}; {PROBE_HINT}" if self._probe_helps(result, signs) else step,
-            tuple(notes),
-            Alive(alive) if len(alive) == len(absent) else None,
-            _describe_cause(best, signs, names) if weight >= SUPPORTED_WEIGHT else "",
-            frozenset(peer.name for peer in absent)
+            why=_describe_causes(signs, names),
+            step=f"{step}; {PROBE_HINT}" if self._probe_helps(result, signs) else step,
+            notes=tuple(notes),
+            alive=Alive(alive) if len(alive) == len(absent) else None,
+            guess=_describe_cause(best, signs, names) if weight >= SUPPORTED_WEIGHT else "",
+            repeated=frozenset(peer.name for peer in absent)
             - {nodes[0][0].name for nodes in by_cause.values()},
             by_exclusion=True,
             is_local=best.is_local and weight >= SUPPORTED_WEIGHT,

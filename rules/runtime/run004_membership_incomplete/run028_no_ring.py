@@ -81,7 +81,15 @@ def no_ring(
         return
     from ._elimination import MissingNodeFacts
 
-    facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces, log)
+    facts = MissingNodeFacts(
+        running=running,
+        paths=paths,
+        pings=pings,
+        hosts=hosts,
+        key=key,
+        interfaces=interfaces,
+        log=log,
+    )
     nodes = other_nodes(
         running,
         None if isinstance(knet, Unknown) else knet,

@@ -104,7 +104,15 @@ def node_missing(
         names = ", ".join(peer.name for peer in absent)
         are = "is" if len(absent) == 1 else "are"
         forming_reason = still_forming_reason(running, log)
-        facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces, log)
+        facts = MissingNodeFacts(
+            running=running,
+            paths=paths,
+            pings=pings,
+            hosts=hosts,
+            key=key,
+            interfaces=interfaces,
+            log=log,
+        )
         fenced_reason = (
             None
             if facts.evidence_for(absent[0]).corosync_runs

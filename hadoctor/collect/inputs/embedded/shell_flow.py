@@ -301,14 +301,14 @@ class ShellFlow:
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
         self.recorded.append(
             Call(
-                callee,
-                line,
-                comment,
-                stdin,
-                outputs,
-                self.branches,
-                not self.uncertain_depth,
-                self.block_number,
+                program=callee,
+                text_with_prompt=line,
+                comment=comment,
+                input=stdin,
+                outputs=outputs,
+                branches=self.branches,
+                always_runs=not self.uncertain_depth,
+                block_number=self.block_number,
             )
         )
         if callee.name == "echo" and callee.arguments:

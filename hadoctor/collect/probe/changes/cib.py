@@ -81,13 +81,13 @@ def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> 
         text = f"the CIB was changed{', last' if gap and author else ''}{author}"
         version = f"{number[0]}.{number[1]}"
         yield Change(
-            NodeChangeKind.CIB,
-            time,
-            text,
-            version,
-            ChangeTopic.PACEMAKER,
-            tuple(about),
-            tuple(details),
+            kind=NodeChangeKind.CIB,
+            time=time,
+            text=text,
+            name=version,
+            topic=ChangeTopic.PACEMAKER,
+            about=tuple(about),
+            details=tuple(details),
         )
 
 

@@ -141,7 +141,14 @@ def _command_change(event: Event, dependencies: ResourceDependencies) -> Change 
         for used in (*dependencies.users_of_unit(word), *dependencies.users_of_file(word))
     )
     text = f"{event.values['user']} ran '{line}'"
-    return Change(NodeChangeKind.COMMAND, event.time, text, line, topic, tuple(about))
+    return Change(
+        kind=NodeChangeKind.COMMAND,
+        time=event.time,
+        text=text,
+        name=line,
+        topic=topic,
+        about=tuple(about),
+    )
 
 
 def _unit_changes(
@@ -177,7 +184,14 @@ def _unit_changes(
             if action in ("stopped", "restarted") and _was_noticed_by_monitor(
                 all_events, time, users
             ):
-                yield Change(NodeChangeKind.UNIT, time, f"{name} was stopped", name, topic, about)
+                yield Change(
+                    kind=NodeChangeKind.UNIT,
+                    time=time,
+                    text=f"{name} was stopped",
+                    name=name,
+                    topic=topic,
+                    about=about,
+                )
             # Three cases are automatic: Pacemaker starts and stops the units of its resources, systemd
             # restarts a unit that has failed, and systemd starts and stops Pacemaker's units together with
             # corosync.
@@ -195,12 +209,12 @@ def _unit_changes(
             if not automatic and (topic is not ChangeTopic.OTHER or users):
                 text = f"{name} was {action}"
                 yield Change(
-                    NodeChangeKind.UNIT,
-                    time,
-                    text,
-                    name,
-                    topic,
-                    about,
+                    kind=NodeChangeKind.UNIT,
+                    time=time,
+                    text=text,
+                    name=name,
+                    topic=topic,
+                    about=about,
                     applies_edits=action != "stopped",
                 )
 
@@ -271,5 +285,11 @@ def _package_changes(
         text = f"the {what} {verbs.pop() if len(verbs) == 1 else 'changed'}"
         time = min(event.time for event in run)
         yield Change(
-            NodeChangeKind.PACKAGE, time, text, names[0], topic_of(names[0]), about, details
+            kind=NodeChangeKind.PACKAGE,
+            time=time,
+            text=text,
+            name=names[0],
+            topic=topic_of(names[0]),
+            about=about,
+            details=details,
         )

@@ -117,12 +117,12 @@ def _tracking_state(fields: list[str]) -> Synchronization | Unknown:
     # chronyc's offset is positive if the system clock is behind the true time ("slow of NTP time" in the
     # plain output), so its sign is reversed here.
     return Synchronization(
-        " ".join(TRACKING),
-        ",".join(fields),
-        fields[_LEAP].strip() != "Not synchronised",
-        "" if fields[_REFERENCE] == "00000000" else fields[_ADDRESS],
-        stratum,
-        -offset,
+        command=" ".join(TRACKING),
+        line=",".join(fields),
+        synchronized=fields[_LEAP].strip() != "Not synchronised",
+        source="" if fields[_REFERENCE] == "00000000" else fields[_ADDRESS],
+        stratum=stratum,
+        offset=-offset,
     )
 
 

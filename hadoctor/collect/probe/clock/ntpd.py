@@ -53,13 +53,13 @@ def read_ntp_variables(output: str) -> Synchronization | Unknown:
         return Unknown("unexpected output of ntpq")
     leap = values.get("leap", "00")
     return Synchronization(
-        " ".join(NTPQ_VARIABLES),
-        " ".join(output.split()),
+        command=" ".join(NTPQ_VARIABLES),
+        line=" ".join(output.split()),
         # The leap indicator 3, in binary 11, means that the clock is not synchronised.
-        leap not in ("3", "11") and stratum < UNSYNCHRONIZED_STRATUM,
-        values.get("refid", ""),
-        stratum,
-        -offset,
+        synchronized=leap not in ("3", "11") and stratum < UNSYNCHRONIZED_STRATUM,
+        source=values.get("refid", ""),
+        stratum=stratum,
+        offset=-offset,
     )
 
 

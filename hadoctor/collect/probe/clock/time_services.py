@@ -58,15 +58,19 @@ def clock(world: World) -> Clock | Unknown:
         daemons = tuple(_with_skipped_start(ignoring_failures(world), item) for item in daemons)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
     return Clock(
-        daemons,
-        tuple(sorted(process for process in processes if process in OTHER_CLOCK_SETTERS)),
-        state if isinstance(state, Synchronization) else None,
-        state.why if isinstance(state, Unknown) else "",
-        find_clock_steps(
+        daemons=daemons,
+        other_setters=tuple(
+            sorted(process for process in processes if process in OTHER_CLOCK_SETTERS)
+        ),
+        state=state if isinstance(state, Synchronization) else None,
+        why_no_state=state.why if isinstance(state, Unknown) else "",
+        steps=find_clock_steps(
             best_effort(world),
             [daemon.kind for daemon in daemons if daemon.running or daemon.enabled],
         ),
-        min((world.now() - start for start in starts if start is not None), default=None),
+        daemon_age=min(
+            (world.now() - start for start in starts if start is not None), default=None
+        ),
         container=platform in CONTAINERS,
         virtual=platform not in ("none", "") and platform not in CONTAINERS,
         masked_units=() if kinds else tuple(_masked_units(best_effort(world), properties)),
@@ -138,17 +142,17 @@ def _time_daemons(
         if unit or is_running:
             daemons.append(
                 TimeDaemon(
-                    kind,
-                    unit,
-                    is_running,
-                    starts_at_boot(values.get("UnitFileState", "")) if unit else None,
-                    tuple(
+                    kind=kind,
+                    unit=unit,
+                    running=is_running,
+                    enabled=starts_at_boot(values.get("UnitFileState", "")) if unit else None,
+                    conflicts=tuple(
                         conflict
                         for conflict in values.get("Conflicts", "").split()
                         if conflict != "shutdown.target"
                     ),
-                    failed,
-                    chrony_config_error(world) if failed and kind == "chrony" else "",
+                    failed=failed,
+                    config_error=chrony_config_error(world) if failed and kind == "chrony" else "",
                     runs_outside_unit=is_running and stopped,
                 )
             )

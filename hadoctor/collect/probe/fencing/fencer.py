@@ -85,13 +85,13 @@ def fence_history(world: World) -> FenceHistory | Unknown:
 def read_history(root: Element) -> FenceHistory:
     events = [
         FenceEvent(
-            event.get("target") or "",
-            event.get("action") or "",
-            event.get("status") or "",
-            event.get("delegate") or "",
-            event.get("client") or "",
-            event.get("completed") or "",
-            event.get("exit-reason") or "",
+            target=event.get("target") or "",
+            action=event.get("action") or "",
+            status=event.get("status") or "",
+            delegate=event.get("delegate") or "",
+            client=event.get("client") or "",
+            completed=event.get("completed") or "",
+            reason=event.get("exit-reason") or "",
         )
         for event in root.walk()
         if event.tag == "fence_event"

@@ -186,7 +186,14 @@ class PlugSurvey:
         milliseconds = effective_timeout(self._pacemaker, device).milliseconds
         limit = min(milliseconds / 1000, MAX_SECONDS) if milliseconds else MAX_SECONDS
         return [
-            PlugQuestion(device.id, device.type, tuple(pairs.items()), node, plug, limit)
+            PlugQuestion(
+                device=device.id,
+                agent=device.type,
+                pairs=tuple(pairs.items()),
+                node=node,
+                plug=plug,
+                limit=limit,
+            )
             for plug in plugs
         ]
 

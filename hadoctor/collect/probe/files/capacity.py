@@ -39,14 +39,14 @@ def storage(world: World) -> Storage | Unknown:
         by_mount.setdefault(
             mount,
             Room(
-                path,
-                space.total,
-                space.free,
-                space.inodes,
-                space.inodes_free,
-                space.read_only,
-                mounts.get(mount) in ("tmpfs", "ramfs", "devtmpfs"),
-                mount,
+                path=path,
+                total=space.total,
+                free=space.free,
+                inodes=space.inodes,
+                inodes_free=space.inodes_free,
+                read_only=space.read_only,
+                in_memory=mounts.get(mount) in ("tmpfs", "ramfs", "devtmpfs"),
+                mount=mount,
             ),
         )
     return Storage(tuple(by_mount.values())) if by_mount else Unknown("no file system can be read")

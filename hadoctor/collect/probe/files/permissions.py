@@ -98,14 +98,16 @@ def cluster_files(world: World) -> ClusterFiles:
     ]
     shared_memory = stats[SHARED_MEMORY]
     return ClusterFiles(
-        tuple(states),
-        tuple(missing),
-        tuple(absent_paths),
-        _existing_accounts(world),
-        key_path,
-        None if isinstance(shared_memory, Unknown) else _file_state(SHARED_MEMORY, shared_memory),
-        pmxcfs(best_effort(world)),
-        _has_unused_authkey(best_effort(world)),
+        files=tuple(states),
+        missing=tuple(missing),
+        absent=tuple(absent_paths),
+        accounts=_existing_accounts(world),
+        remote_key=key_path,
+        shared_memory=None
+        if isinstance(shared_memory, Unknown)
+        else _file_state(SHARED_MEMORY, shared_memory),
+        pmxcfs=pmxcfs(best_effort(world)),
+        has_unused_authkey=_has_unused_authkey(best_effort(world)),
     )
 
 
@@ -164,16 +166,18 @@ def authkey(world: World) -> Authkey | Unknown:
     written, changed = times_since_start(world, path)
     # /etc/.git shows that /etc is under version control, as with etckeeper.
     return Authkey(
-        state,
-        None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
-        key.distinct_bytes,
-        key.printable,
-        entry is not None,
-        not isinstance(world.stat("/etc/.git"), Unknown),
-        written,
-        changed,
-        bool(written and key.digest and is_from_repair(best_effort(world), key.digest, written)),
-        0.0 if isinstance(stat, Unknown) else stat.modified,
+        file=state,
+        folder=None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
+        distinct_bytes=key.distinct_bytes,
+        is_printable=key.printable,
+        configured=entry is not None,
+        etc_in_git=not isinstance(world.stat("/etc/.git"), Unknown),
+        written_since_start=written,
+        changed_since_start=changed,
+        is_from_repair=bool(
+            written and key.digest and is_from_repair(best_effort(world), key.digest, written)
+        ),
+        modified=0.0 if isinstance(stat, Unknown) else stat.modified,
     )
 
 
@@ -208,4 +212,11 @@ def _summarize_key(world: World, path: str) -> tuple[FileState, KeySummary] | Un
 
 
 def _file_state(path: str, stat: FileStat) -> FileState:
-    return FileState(path, stat.kind, stat.mode, stat.owner, stat.group, stat.size)
+    return FileState(
+        path=path,
+        kind=stat.kind,
+        mode=stat.mode,
+        owner=stat.owner,
+        group=stat.group,
+        size=stat.size,
+    )

@@ -149,10 +149,10 @@ def read_actions(
 
 def service_logs(service: ServiceEntry, mounts: Mounts | Unknown) -> ServiceLogs:
     return ServiceLogs(
-        tuple(path for path in service.logs if path not in service.from_cib),
-        tuple(path for path in service.logs if path in service.from_cib),
-        service.config,
-        service.log_setting,
-        service.user,
-        () if isinstance(mounts, Unknown) else tuple(mounts.shared_mount_points),
+        usual_paths=tuple(path for path in service.logs if path not in service.from_cib),
+        paths_from_cib=tuple(path for path in service.logs if path in service.from_cib),
+        configs=service.config,
+        setting=service.log_setting,
+        users=service.user,
+        shared_mounts=() if isinstance(mounts, Unknown) else tuple(mounts.shared_mount_points),
     )

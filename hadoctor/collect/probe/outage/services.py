@@ -103,19 +103,19 @@ def _inspect(
     for resource, entry, unit, found in zip(resources, entries, units, processes, strict=False):
         restarts = unit.get("SubState", "").startswith("auto-restart")
         service = RunningService(
-            resource.id,
-            unit_by_resource.get(resource.id, ""),
-            "auto-restart" if restarts else unit.get("ActiveState", ""),
-            entry.processes if _has_usual_program(entry) else (),
-            found.process_count,
-            found.frozen,
-            round(found.age, 1),
-            bool(entry.processes or entry.ports),
-            tuple(map(int, entry.ports)),
-            bool(entry.ports and not entry.processes),
-            bool(entry.replication and resource.promotable),
-            found.listeners,
-            addresses.get(resource.outermost.id, ()),
+            resource=resource.id,
+            unit=unit_by_resource.get(resource.id, ""),
+            unit_state="auto-restart" if restarts else unit.get("ActiveState", ""),
+            programs=entry.processes if _has_usual_program(entry) else (),
+            processes=found.process_count,
+            frozen=found.frozen,
+            age=round(found.age, 1),
+            is_server=bool(entry.processes or entry.ports),
+            usual_ports=tuple(map(int, entry.ports)),
+            in_kernel=bool(entry.ports and not entry.processes),
+            replicates=bool(entry.replication and resource.promotable),
+            listeners=found.listeners,
+            addresses=addresses.get(resource.outermost.id, ()),
         )
         if service.is_down:
             service = _with_log(world, service)

@@ -76,7 +76,14 @@ def _link_setup(
         return LinkSetup(name, "NetworkManager")
     if name in stanzas:
         kind, path, line = stanzas[name]
-        return LinkSetup(name, "ifupdown", kind == "allow-hotplug", False, path, line)
+        return LinkSetup(
+            interface=name,
+            manager="ifupdown",
+            hotplug=kind == "allow-hotplug",
+            optional=False,
+            origin=path,
+            line=line,
+        )
     return LinkSetup(name)
 
 

@@ -64,14 +64,14 @@ def read_table_entry(line: str) -> RouteTableEntry:
     rejecting_type = words.pop(0) if words[0] in REJECTING_TYPES else ""
     options = dict(pairwise(words))
     return RouteTableEntry(
-        line,
-        rejecting_type,
-        words[0],
-        options.get("dev", ""),
-        options.get("via", ""),
-        options.get("scope", ""),
-        parse_unsigned(options.get("metric")),
-        "pref" in words,
+        line=line,
+        rejecting_type=rejecting_type,
+        destination=words[0],
+        interface=options.get("dev", ""),
+        gateway=options.get("via", ""),
+        scope=options.get("scope", ""),
+        metric=parse_unsigned(options.get("metric")),
+        has_preference="pref" in words,
     )
 
 

@@ -68,5 +68,12 @@ def _resolve_name(world: World, name: str) -> Answer:
     answer, seconds = (timed, 0.0) if isinstance(timed, Unknown) else timed
     if isinstance(answer, Unknown):
         timeout, unanswered = answer.kind is Missing.NO_ANSWER, answer.kind is Missing.NOT_RUNNING
-        return Answer(name, (), answer.why, seconds, timeout, unanswered)
+        return Answer(
+            name=name,
+            addresses=(),
+            why=answer.why,
+            seconds=seconds,
+            timeout=timeout,
+            unanswered=unanswered,
+        )
     return Answer(name, answer, "", seconds)

@@ -82,12 +82,12 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
             is_trusted = is_trusted and (info.st_gid == 0 or not info.st_mode & 0o020)
     kind = FILE if stat.S_ISREG(info.st_mode) else FOLDER if stat.S_ISDIR(info.st_mode) else OTHER
     return PathState(
-        kind,
-        "" if barrier else _access(current, info, ids),
-        barrier or _describe(current, info),
-        kind == FILE and not info.st_size,
-        is_trusted,
-        current,
+        kind=kind,
+        access="" if barrier else _access(current, info, ids),
+        detail=barrier or _describe(current, info),
+        is_empty=kind == FILE and not info.st_size,
+        is_trusted=is_trusted,
+        real_path=current,
     )
 
 

@@ -98,7 +98,12 @@ def read_process(pid: str, with_groups: bool) -> Process | None:
     if len(fields) < 20 or fields[0] == "Z":
         return None
     return Process(
-        int(fields[19]) / os.sysconf("SC_CLK_TCK"), pid, name, fields[0], groups, fields[1]
+        started=int(fields[19]) / os.sysconf("SC_CLK_TCK"),
+        pid=pid,
+        name=name,
+        state=fields[0],
+        groups=groups,
+        parent=fields[1],
     )
 
 

@@ -128,12 +128,12 @@ def _parse_replication(reply: bytes) -> RedisReplication | None:
 
     primary, history = fields["role"] == "master", fields.get("master_replid", "")
     return RedisReplication(
-        primary,
-        history if re.fullmatch(r"[0-9a-f]{40}", history) else "",
-        number("master_repl_offset" if primary else "slave_repl_offset"),
-        fields.get("master_link_status") == "up",
-        fields.get("master_sync_in_progress") == "1"
+        is_primary=primary,
+        replication_id=history if re.fullmatch(r"[0-9a-f]{40}", history) else "",
+        offset=number("master_repl_offset" if primary else "slave_repl_offset"),
+        linked=fields.get("master_link_status") == "up",
+        syncing=fields.get("master_sync_in_progress") == "1"
         or bool(re.search(",state=(?:wait|send)_", text)),
-        number("master_last_io_seconds_ago"),
-        {address: int(lag) for address, lag in _ONLINE_REPLICA.findall(text)},
+        silence=number("master_last_io_seconds_ago"),
+        online={address: int(lag) for address, lag in _ONLINE_REPLICA.findall(text)},
     )

@@ -80,7 +80,15 @@ def digest_settings(
             nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
             exact, neutral = short_digest(plain), short_digest(general)
             digests.append(
-                SettingDigest(name, place, exact, neutral, addresses, nodes, is_tuning(name, value))
+                SettingDigest(
+                    name=name,
+                    place=place,
+                    exact_digest=exact,
+                    neutral_digest=neutral,
+                    addresses=addresses,
+                    nodes=nodes,
+                    is_tuning=is_tuning(name, value),
+                )
             )
         unread = {path for path, is_read in files.items() if not is_read}
         unread.update(place.rpartition(":")[0] for _, _, place in lines[COMPARED_MAX:])

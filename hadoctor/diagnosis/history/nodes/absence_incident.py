@@ -79,12 +79,12 @@ def explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
         ] + steps[3:]
     sentence = f"{opening} {cause.conjunction} {cause.text}" if opening else cause.text
     incident = Incident(
-        cause.trigger,
-        sentence + failure_clause(record) + _closing_clause(case, cause),
-        None if cause.node_at_fault is None else cause.node_at_fault or node,
-        cause.start,
-        max([absence.end, *(step.time for step in steps)]),
-        tuple(steps),
+        trigger=cause.trigger,
+        cause=sentence + failure_clause(record) + _closing_clause(case, cause),
+        node=None if cause.node_at_fault is None else cause.node_at_fault or node,
+        start=cause.start,
+        end=max([absence.end, *(step.time for step in steps)]),
+        steps=tuple(steps),
         open_questions=cause.open_questions,
         logs_wanted_from=cause.logs_wanted_from,
         advice=(

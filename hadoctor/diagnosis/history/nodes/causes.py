@@ -40,7 +40,13 @@ def explain_crash(case: AbsenceCase) -> AbsenceCause | None:
         advice = (f"look for a crash dump in /var/crash on {node}",)
         text = f"the kernel {case.where} panicked{quote}"
         return AbsenceCause(
-            Trigger.CRASHED, text, panic.time, steps, (), advice, down_at=panic.time
+            trigger=Trigger.CRASHED,
+            text=text,
+            start=panic.time,
+            steps=steps,
+            open_questions=(),
+            advice=advice,
+            down_at=panic.time,
         )
     since, until = (
         case.onset - COMMAND_DELAY,
@@ -83,7 +89,14 @@ def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
         return None
     unknown = ("why it stood still; typical causes are a snapshot, a live migration or swapping",)
     steps = (step._replace(time=start), *signs)
-    return AbsenceCause(Trigger.STOOD_STILL, text, start, steps, unknown, tuple(advice))
+    return AbsenceCause(
+        trigger=Trigger.STOOD_STILL,
+        text=text,
+        start=start,
+        steps=steps,
+        open_questions=unknown,
+        advice=tuple(advice),
+    )
 
 
 def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
@@ -263,13 +276,13 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
         )
         unknown = ("why the fencing was ordered",)
         return AbsenceCause(
-            Trigger.UNKNOWN,
-            text,
-            poison_pill.time,
-            (),
-            unknown,
-            (),
-            logs_wanted_from,
+            trigger=Trigger.UNKNOWN,
+            text=text,
+            start=poison_pill.time,
+            steps=(),
+            open_questions=unknown,
+            advice=(),
+            logs_wanted_from=logs_wanted_from,
             conjunction="after",
         )
     signs = index.find(
@@ -283,7 +296,12 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
         steps = (disk.step("sbd could not read its disk", decisive=True),)
         advice = (f"check the path from {node} to the SBD disk, and add more disks",)
         return AbsenceCause(
-            Trigger.CRASHED, text, disk.time, steps, ("why the disk failed",), advice
+            trigger=Trigger.CRASHED,
+            text=text,
+            start=disk.time,
+            steps=steps,
+            open_questions=("why the disk failed",),
+            advice=advice,
         )
     probably = "" if last.kind == "watchdog-reset" else "probably "
     text = f"{case.name_or_it} was {probably}reset by its watchdog"
@@ -295,7 +313,12 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
     warning = [step] if signs[0].kind == "watchdog-warning" else []
     advice = (f"check the load and the storage of {node} at that time",)
     return AbsenceCause(
-        Trigger.CRASHED, text, step.time, (*warning, *signs_of_load), unknown, advice
+        trigger=Trigger.CRASHED,
+        text=text,
+        start=step.time,
+        steps=(*warning, *signs_of_load),
+        open_questions=unknown,
+        advice=advice,
     )
 
 
@@ -307,13 +330,13 @@ def _after_lost_quorum(case: AbsenceCase, reset: NodeEvent, text: str) -> Absenc
     if loss is None or index.logs_with(case.node, "minority", "ring", "corosync"):
         return None
     return AbsenceCause(
-        Trigger.CUT_OFF,
-        f"{text}, probably in the network outage in which {loss.node} lost quorum",
-        reset.time,
-        (loss.step("lost quorum", decisive=True),),
-        (f"whether {case.node} lost quorum too",),
-        ("check corosync's network at that time", _SECOND_LINK_ADVICE),
-        (case.node,),
+        trigger=Trigger.CUT_OFF,
+        text=f"{text}, probably in the network outage in which {loss.node} lost quorum",
+        start=reset.time,
+        steps=(loss.step("lost quorum", decisive=True),),
+        open_questions=(f"whether {case.node} lost quorum too",),
+        advice=("check corosync's network at that time", _SECOND_LINK_ADVICE),
+        logs_wanted_from=(case.node,),
     )
 
 
@@ -344,7 +367,14 @@ def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
         last, case.node, "last-line", "logged its last line, but nothing about the loss", ()
     )
     signs = suspects.overload_steps(case.events, case.node, split.onset, last)
-    return AbsenceCause(Trigger.STOOD_STILL, text, split.onset, (step, *signs), unknown, advice)
+    return AbsenceCause(
+        trigger=Trigger.STOOD_STILL,
+        text=text,
+        start=split.onset,
+        steps=(step, *signs),
+        open_questions=unknown,
+        advice=advice,
+    )
 
 
 def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
@@ -368,13 +398,13 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
             steps, unknown = (sign.step(description, decisive=True),), ("who or what reset it",)
             logs_wanted_from = tuple(sorted(case.events.peers(case.node) - case.events.logs.keys()))
             return AbsenceCause(
-                trigger,
-                text,
-                sign.time - stated_seconds(sign),
-                steps,
-                unknown,
-                (),
-                logs_wanted_from,
+                trigger=trigger,
+                text=text,
+                start=sign.time - stated_seconds(sign),
+                steps=steps,
+                open_questions=unknown,
+                advice=(),
+                logs_wanted_from=logs_wanted_from,
             )
     return None
 
@@ -424,14 +454,14 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     down_at = None if case.split else min(case.noticed_at, case.log_end)
     steps = (step, *signs)
     return AbsenceCause(
-        Trigger.WENT_SILENT,
-        text,
-        start,
-        steps,
-        tuple(unknown),
-        advice,
-        tuple(peers_without_logs),
-        down_at,
+        trigger=Trigger.WENT_SILENT,
+        text=text,
+        start=start,
+        steps=steps,
+        open_questions=tuple(unknown),
+        advice=advice,
+        logs_wanted_from=tuple(peers_without_logs),
+        down_at=down_at,
     )
 
 
@@ -471,13 +501,13 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         text, start = "a reason that these logs do not show", min(case.onset, case.absence.end)
         unknown: tuple[str, ...] = ("whether it failed first, or left because it was fenced",)
         return AbsenceCause(
-            Trigger.UNKNOWN,
-            text,
-            start,
-            (),
-            unknown,
-            (),
-            (*logs_wanted_from, *requester),
+            trigger=Trigger.UNKNOWN,
+            text=text,
+            start=start,
+            steps=(),
+            open_questions=unknown,
+            advice=(),
+            logs_wanted_from=(*logs_wanted_from, *requester),
             conjunction="for",
         )
     stated_reason = fencing.decision.get("cause") if fencing.decision else ""
@@ -499,7 +529,14 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         and (is_pair or all(view.quorum_loss for view in split.views))
     )
     cause = AbsenceCause(
-        Trigger.UNKNOWN, text, case.onset, (), unknown, (), logs_wanted_from, conjunction="after"
+        trigger=Trigger.UNKNOWN,
+        text=text,
+        start=case.onset,
+        steps=(),
+        open_questions=unknown,
+        advice=(),
+        logs_wanted_from=logs_wanted_from,
+        conjunction="after",
     )
     return (
         cause._replace(node_at_fault=None)

@@ -98,22 +98,22 @@ def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
     if trigger in (Trigger.CUT_OFF, Trigger.WENT_SILENT, Trigger.UNKNOWN):
         cause += _describe_consequence(group, fenced) + failure_clause(first.case.fencing)
     return Incident(
-        trigger,
-        cause,
-        node,
-        start,
-        max(incident.end for incident in incidents),
-        tuple(steps),
-        tuple(outage for incident in incidents for outage in incident.outages),
-        unknown,
-        tuple(
+        trigger=trigger,
+        cause=cause,
+        node=node,
+        start=start,
+        end=max(incident.end for incident in incidents),
+        steps=tuple(steps),
+        outages=tuple(outage for incident in incidents for outage in incident.outages),
+        open_questions=unknown,
+        logs_wanted_from=tuple(
             dict.fromkeys(wanted for incident in incidents for wanted in incident.logs_wanted_from)
         ),
-        advice,
-        fenced,
-        tuple(resource for incident in incidents for resource in incident.resources),
-        tuple(node for incident in incidents for node in incident.lost),
-        tuple(node for incident in incidents for node in incident.absent),
+        advice=advice,
+        fenced=fenced,
+        resources=tuple(resource for incident in incidents for resource in incident.resources),
+        lost=tuple(node for incident in incidents for node in incident.lost),
+        absent=tuple(node for incident in incidents for node in incident.absent),
     )
 
 

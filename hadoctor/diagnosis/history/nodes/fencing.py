@@ -133,14 +133,14 @@ def read_fencing(index: EventIndex, absence: Absence) -> FencingRecord:
     # With fencing levels, one device may succeed although the fencing fails.
     device_success = device_success if announcement or not absence.first("not fenced") else None
     return FencingRecord(
-        node,
-        decision,
-        reason,
-        request,
-        announcement,
-        device_success,
-        tuple(failures),
-        tuple(details),
+        target=node,
+        decision=decision,
+        reason=reason,
+        request=request,
+        announcement=announcement,
+        device_success=device_success,
+        failures=tuple(failures),
+        details=tuple(details),
     )
 
 

@@ -26,7 +26,14 @@ def explain_ordered_fencing(case: AbsenceCase) -> AbsenceCause | None:
     elif fencing.reason_field("unseen"):
         text = f"{case.name_or_it} was missing when the cluster started"
         advice = (f"start all nodes together, or find out why {node} did not join",)
-        return AbsenceCause(Trigger.UNKNOWN, text, time, (), (f"why {node} was missing",), advice)
+        return AbsenceCause(
+            trigger=Trigger.UNKNOWN,
+            text=text,
+            start=time,
+            steps=(),
+            open_questions=(f"why {node} was missing",),
+            advice=advice,
+        )
     elif fencing.reason_field("attribute"):
         return _describe_request(case, time, "its node attribute 'terminate' was set")
     elif fencing.client and not fencing.detail("fence-confirmed"):
@@ -58,7 +65,13 @@ def _describe_request(case: AbsenceCase, time: float, text: str) -> AbsenceCause
     logs_wanted_from = () if requester in ("", *case.events.logs) else (requester,)
     unknown = ("which person or program was behind the request",)
     return AbsenceCause(
-        Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), logs_wanted_from
+        trigger=Trigger.COMMAND,
+        text=text,
+        start=min(time, case.onset),
+        steps=(),
+        open_questions=unknown,
+        advice=(),
+        logs_wanted_from=logs_wanted_from,
     )
 
 
@@ -70,13 +83,13 @@ def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
     text = f"Pacemaker's controller {case.where} ended unexpectedly"
     logs_wanted_from = () if case.node in case.events.logs else (case.node,)
     return AbsenceCause(
-        Trigger.DAEMON_DIED,
-        text,
-        case.fencing.ordered_at,
-        (),
-        ("why the controller ended",),
-        (),
-        logs_wanted_from,
+        trigger=Trigger.DAEMON_DIED,
+        text=text,
+        start=case.fencing.ordered_at,
+        steps=(),
+        open_questions=("why the controller ended",),
+        advice=(),
+        logs_wanted_from=logs_wanted_from,
     )
 
 

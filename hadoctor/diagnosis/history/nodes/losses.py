@@ -67,12 +67,13 @@ def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
     is_alone = cause.trigger is Trigger.SHUT_DOWN or not (case.split or case.fencing.ordered_at)
     returned = absence.rejoin or (case.restart if is_alone else None)
     return NodeLoss(
-        incident,
-        case.node,
-        min(earliest, latest),
-        latest,
-        returned.time if returned else None,
-        case.fencing.ordered_at or (cause.start if cause.fencing_reason else None),
-        decision.get("cause") if decision else cause.fencing_reason,
-        (case.node,) if lost_node_view else (),
+        incident=incident,
+        node=case.node,
+        earliest=min(earliest, latest),
+        latest=latest,
+        rejoined_at=returned.time if returned else None,
+        fencing_ordered_at=case.fencing.ordered_at
+        or (cause.start if cause.fencing_reason else None),
+        reason=decision.get("cause") if decision else cause.fencing_reason,
+        minority_nodes=(case.node,) if lost_node_view else (),
     )

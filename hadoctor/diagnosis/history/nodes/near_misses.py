@@ -163,12 +163,12 @@ def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Inciden
         steps.append(minority.step("lost quorum"))
     steps.sort(key=lambda step: step.time)
     return Incident(
-        trigger,
-        f"{text}; {outcome}",
-        node if node and index.is_real_name(node) else None,
-        min(start, steps[0].time),
-        max(end, steps[-1].time),
-        tuple(steps),
+        trigger=trigger,
+        cause=f"{text}; {outcome}",
+        node=node if node and index.is_real_name(node) else None,
+        start=min(start, steps[0].time),
+        end=max(end, steps[-1].time),
+        steps=tuple(steps),
         open_questions=(unknown,),
         advice=tuple(all_advice),
     )

@@ -84,16 +84,25 @@ def guest_migrations(index: EventIndex) -> Iterator[Incident]:
         started = _find_guest_start(index, guest, move.time, move.time + GUEST_RECOVERY_WINDOW)
         if started and started.node == target:
             steps.append(started.step(f"started '{guest}'"))
-            outages.append(Outage(guest, move.time, started.time, started.time, task.node, target))
+            outages.append(
+                Outage(
+                    resource=guest,
+                    earliest_start=move.time,
+                    latest_start=started.time,
+                    end=started.time,
+                    node_before=task.node,
+                    node_after=target,
+                )
+            )
         yield Incident(
-            Trigger.COMMAND,
-            f"'{guest}' was moved to {target} because {task.get('user')} requested it"
+            trigger=Trigger.COMMAND,
+            cause=f"'{guest}' was moved to {target} because {task.get('user')} requested it"
             + ("; nothing failed" if index.has_all_lines else ""),
-            task.node,
-            task.time,
-            steps[-1].time,
-            tuple(steps),
-            tuple(outages),
+            node=task.node,
+            start=task.time,
+            end=steps[-1].time,
+            steps=tuple(steps),
+            outages=tuple(outages),
             resources=(guest,),
         )
 

@@ -134,7 +134,13 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     if beginning.kind != "corosync-ending" and (ending := absence.first("corosync-ending")):
         steps.append(ending.step("corosync stopped"))
     cause = AbsenceCause(
-        Trigger.SHUT_DOWN, text, start, tuple(steps), unknown, advised, logs_wanted_from
+        trigger=Trigger.SHUT_DOWN,
+        text=text,
+        start=start,
+        steps=tuple(steps),
+        open_questions=unknown,
+        advice=advised,
+        logs_wanted_from=logs_wanted_from,
     )
     return cause if case.early_events("corosync-lost") else cause._replace(conjunction="after")
 
@@ -182,10 +188,10 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
         steps.append(command.step())
     start = min(first.time, *(step.time for step in steps))
     return AbsenceCause(
-        Trigger.DAEMON_DIED,
-        text,
-        start,
-        tuple(steps),
-        (unknown,) if unknown else (),
-        (advice,) if advice else (),
+        trigger=Trigger.DAEMON_DIED,
+        text=text,
+        start=start,
+        steps=tuple(steps),
+        open_questions=(unknown,) if unknown else (),
+        advice=(advice,) if advice else (),
     )

@@ -121,12 +121,12 @@ def configuration_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
             verb = "granted" if event.get("value") == "true" else "revoked"
             text = f"the ticket '{event.get('ticket')}' was {verb}"
             yield LoggedChange(
-                LoggedChangeKind.TICKET,
-                event.time,
-                "",
-                text,
-                (event,),
-                frozenset([event.get("ticket")]),
+                kind=LoggedChangeKind.TICKET,
+                time=event.time,
+                node="",
+                text=text,
+                events=(event,),
+                names=frozenset([event.get("ticket")]),
             )
         elif _setting_name(event) not in _INTERNAL_PROPERTIES:
             pending[event.node].append(_with_owner(event, pending[event.node]))
@@ -160,14 +160,14 @@ def _change_of_diff(lines: list[NodeEvent], end: NodeEvent | None) -> Iterator[L
     }
     names |= {_setting_name(line) for line in lines} | {moved_resource(name) for name in names}
     yield LoggedChange(
-        LoggedChangeKind.CONFIGURATION,
-        lines[0].time,
-        end.get("where") if end else "",
-        text or "changed the configuration",
-        (*lines, end) if end else tuple(lines),
-        frozenset(names - {""}),
-        end.get("tool") if end else "",
-        end.get("version") if end else "",
+        kind=LoggedChangeKind.CONFIGURATION,
+        time=lines[0].time,
+        node=end.get("where") if end else "",
+        text=text or "changed the configuration",
+        events=(*lines, end) if end else tuple(lines),
+        names=frozenset(names - {""}),
+        tool=end.get("tool") if end else "",
+        version=end.get("version") if end else "",
     )
 
 
@@ -274,12 +274,12 @@ def _change_of_abort(event: NodeEvent) -> Iterator[LoggedChange]:
     if name not in _INTERNAL_PROPERTIES:
         names = frozenset({name, element, moved_resource(element)} - {""})
         yield LoggedChange(
-            LoggedChangeKind.CONFIGURATION,
-            event.time,
-            "",
-            text,
-            (event,),
-            names,
-            "",
-            event.get("version"),
+            kind=LoggedChangeKind.CONFIGURATION,
+            time=event.time,
+            node="",
+            text=text,
+            events=(event,),
+            names=names,
+            tool="",
+            version=event.get("version"),
         )

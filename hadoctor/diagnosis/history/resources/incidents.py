@@ -141,12 +141,12 @@ class IncidentFormatter:
         wanted = () if node in self.nodes_with_logs else (node,)
         time, suspect = first.end_time, clues[0].cause_text if clues else ""
         return Incident(
-            Trigger.FAILURE,
-            cause,
-            node,
-            time,
-            time,
-            (),
+            trigger=Trigger.FAILURE,
+            cause=cause,
+            node=node,
+            start=time,
+            end=time,
+            steps=(),
             logs_wanted_from=wanted,
             probable_reason=suspect,
         )
@@ -245,7 +245,9 @@ def _incident_of_change(
     start = change.command.time if change.command else change.time
     node = standby or (change.command.node if change.command else change.node)
     trigger = Trigger.COMMAND if by_person else Trigger.POLICY
-    return Incident(trigger, cause, node or None, start, start, ())
+    return Incident(
+        trigger=trigger, cause=cause, node=node or None, start=start, end=start, steps=()
+    )
 
 
 def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bool) -> Incident:
@@ -253,7 +255,9 @@ def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bo
     at the cause."""
     plan = chain.plans[0]
     effect = effect or _DEFAULT_EFFECT
-    incident = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
+    incident = Incident(
+        trigger=Trigger.UNKNOWN, cause=effect, node=None, start=plan.time, end=plan.time, steps=()
+    )
     disturbed = {action.resource: action for action in plan.actions if action.interrupts_service}
     notes = (note for later in chain.plans for note in later.notes)
     for note in (note for note in notes if note.get("resource") in disturbed):

@@ -96,12 +96,12 @@ class ServiceTimeline:
                 if not has_own_sign and sign.node == recovery.node:
                     del outages[key]
             outage = outages.get(key) or Outage(
-                sign.resource,
-                earliest,
-                sign.latest,
-                key[1],
-                sign.node,
-                recovery.node if recovery else "",
+                resource=sign.resource,
+                earliest_start=earliest,
+                latest_start=sign.latest,
+                end=key[1],
+                node_before=sign.node,
+                node_after=recovery.node if recovery else "",
             )
             # `key[1]` is the time of the recovery, if there was one.
             latest = min(outage.latest_start, sign.latest, key[1] or sign.latest)

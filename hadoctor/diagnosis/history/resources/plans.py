@@ -141,7 +141,15 @@ def _parse_action(event: NodeEvent) -> SchedulerAction | None:
     why, clone = event.get("why").removeprefix("due to "), bool(event.get("instance"))
     role = words[0] if words[0] in _ROLES else ""
     return SchedulerAction(
-        verb, event.get("resource"), source, target, why, clone, role, event, blocked
+        verb=verb,
+        resource=event.get("resource"),
+        source=source,
+        target=target,
+        due_to=why,
+        is_clone_instance=clone,
+        role=role,
+        scheduler_event=event,
+        blocked=blocked,
     )
 
 

@@ -158,7 +158,14 @@ def _failure_steps(
     elif operation.agent_messages and not logged:
         quoted = (message for message in operation.agent_messages if message.get("text") == reason)
         lines.append(next(quoted, operation.agent_messages[0]).line)
-    yield Step(operation.end_time, operation.node, "failed", text, tuple(lines), decisive)
+    yield Step(
+        time=operation.end_time,
+        node=operation.node,
+        kind="failed",
+        text=text,
+        lines=tuple(lines),
+        shows_cause=decisive,
+    )
 
 
 def _plan_step(plan: SchedulerPlan, calculated: NodeEvent, text: str, *, decisive: bool) -> Step:
@@ -170,7 +177,12 @@ def _plan_step(plan: SchedulerPlan, calculated: NodeEvent, text: str, *, decisiv
         calculated.line,
     )
     return Step(
-        plan.time, calculated.node, "planned", f"planned to {text} ({names})", lines, decisive
+        time=plan.time,
+        node=calculated.node,
+        kind="planned",
+        text=f"planned to {text} ({names})",
+        lines=lines,
+        shows_cause=decisive,
     )
 
 
@@ -211,11 +223,11 @@ def _success_steps(chain: CausalChain, services: ServiceTimeline) -> Iterator[St
         if names:
             lines = tuple(operation.best_event.line for operation in operations[:8])
             yield Step(
-                operations[-1].end_time,
-                node,
-                task,
-                describe_success(task, names),
-                lines,
+                time=operations[-1].end_time,
+                node=node,
+                kind=task,
+                text=describe_success(task, names),
+                lines=lines,
                 # The step is decisive if the chain has neither a trigger nor a plan to show.
-                not chain.root and not operations[0].plan_event,
+                shows_cause=not chain.root and not operations[0].plan_event,
             )

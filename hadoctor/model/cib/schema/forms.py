@@ -86,22 +86,22 @@ def _build_form(shape: Shape, schema: Release) -> ElementForm:
         if choice.since <= schema < choice.until
     )
     return ElementForm(
-        attributes,
-        tuple(spec.name for spec in attributes.values() if spec.required),
-        children,
-        tuple(spec for spec in children.values() if spec.least),
-        choices,
-        ranks,
-        shape.check,
-        shape.accepts_anything,
-        {
+        attributes=attributes,
+        required=tuple(spec.name for spec in attributes.values() if spec.required),
+        children=children,
+        required_children=tuple(spec for spec in children.values() if spec.least),
+        choices=choices,
+        ranks=ranks,
+        check=shape.check,
+        accepts_anything=shape.accepts_anything,
+        other_attributes={
             attribute.name: attribute
             for attribute in shape.attributes
             if attribute.name not in attributes
         },
-        {child.tag: child for child in shape.children if child.tag not in children},
-        "id" in attributes and attributes["id"].type is ID,
-        frozenset(spec.name for spec in attributes.values() if spec.type is IDREF),
+        other_children={child.tag: child for child in shape.children if child.tag not in children},
+        has_id="id" in attributes and attributes["id"].type is ID,
+        references=frozenset(spec.name for spec in attributes.values() if spec.type is IDREF),
     )
 
 

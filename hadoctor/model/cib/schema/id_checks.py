@@ -68,7 +68,12 @@ def check_duplicate_ids(
             note = Note(original.place("id"), f"<{original.tag}> with the same id")
             message = f"duplicate id '{text}'"
             yield ConfigRefusal(
-                RefusalStage.SCHEMA, message, element.place("id"), "", (note,), RefusalTopic.ID
+                stage=RefusalStage.SCHEMA,
+                message=message,
+                at=element.place("id"),
+                expected="",
+                notes=(note,),
+                about=RefusalTopic.ID,
             )
 
 

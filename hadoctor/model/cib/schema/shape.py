@@ -116,7 +116,14 @@ def child(
     until: str = "99",
 ) -> ChildSpec:
     """Returns a child element for a shape. `shape` names the child's own shape, and defaults to its tag."""
-    return ChildSpec(tag, shape or tag, least, most, release(since), release(until))
+    return ChildSpec(
+        tag=tag,
+        shape=shape or tag,
+        least=least,
+        most=most,
+        since=release(since),
+        until=release(until),
+    )
 
 
 MANY = 1 << 62

@@ -65,7 +65,15 @@ def _new_round_trip(
         context.crmsh, context.nodes, schema_values=schema_values(schema), keeps_roles=True
     )
     nodes = {item.identity: item.node for item in objects if item.node.tag == "node"}
-    return RoundTripState(context, dialect, resources, nodes, set(), {}, {})
+    return RoundTripState(
+        print_context=context,
+        dialect=dialect,
+        resources=resources,
+        nodes=nodes,
+        used_ids=set(),
+        references={},
+        first_list_ids={},
+    )
 
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")

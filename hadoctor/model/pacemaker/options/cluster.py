@@ -23,19 +23,19 @@ def _property(
 ) -> PacemakerOption:
     """Returns a row of the table: a property as the releases from `since` to just before `until` know it."""
     return PacemakerOption(
-        Place.PROPERTY,
-        name,
-        type,
-        meaning,
-        default,
-        words,
-        since,
-        until,
-        old_names,
-        warns_of_old_names,
-        deprecated_since,
-        is_set_by_cluster,
-        is_for_experts,
+        place=Place.PROPERTY,
+        name=name,
+        type=type,
+        meaning=meaning,
+        default=default,
+        words=words,
+        since=since,
+        until=until,
+        old_names=old_names,
+        warns_of_old_names=warns_of_old_names,
+        deprecated_since=deprecated_since,
+        is_set_by_cluster=is_set_by_cluster,
+        is_for_experts=is_for_experts,
         note=note,
     )
 

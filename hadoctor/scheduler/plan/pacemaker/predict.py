@@ -140,19 +140,19 @@ def predict(
         _simulate_losses(simulation, initial, old, judge).losses if fails_on_loss else None
     )
     prediction = PacemakerPrediction(
-        load_mode,
-        f"{CRM_SIMULATE} {version}".strip(),
-        tuple(simulation.commits),
-        deferred,
-        simulation.pending,
-        tuple(simulation.rejected),
-        tuple(dict.fromkeys(simulation.unknown)),
-        tuple(simulation.warnings),
-        tuple(
+        mode=load_mode,
+        program=f"{CRM_SIMULATE} {version}".strip(),
+        commits=tuple(simulation.commits),
+        effects_after_maintenance=deferred,
+        pending=simulation.pending,
+        rejected=tuple(simulation.rejected),
+        unknown=tuple(dict.fromkeys(simulation.unknown)),
+        warnings=tuple(simulation.warnings),
+        assumed=tuple(
             dict.fromkeys(simulation.assumed if simulation.commits or simulation.pending else ())
         ),
-        verdict,
-        None
+        verdict=verdict,
+        losses_survived_before=None
         if earlier_losses is None
         else frozenset(loss.node for loss in earlier_losses if loss.survived),
     )

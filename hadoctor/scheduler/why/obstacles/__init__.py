@@ -70,7 +70,15 @@ class Obstacle:
     def _factor(
         self, text: str, at: Span | None = None, id_: str = "", details: Sequence[str] = ()
     ) -> Factor:
-        return Factor(self.kind, text, at, self.resources, self.node, id_, tuple(details))
+        return Factor(
+            kind=self.kind,
+            text=text,
+            at=at,
+            resources=self.resources,
+            node=self.node,
+            id=id_,
+            details=tuple(details),
+        )
 
     def _lifting_option(self, text: str, *commands: Command) -> list[RemedyOption]:
         """Returns the single variant of a remedy whose commands have the same effect as `lift`."""
