@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-import time
-
 import pexpect
 
 from tests.docs.pages import blocks
 
 from .cluster import Cluster
 from .inside import ENVIRONMENT, Result
+from .polling import until
 from .production import PASSWORD
 from .terminal import LIMIT, rows_of
 
+_ANSIBLE_PAUSE = "Type yes to apply this plan:"
+_BACKSPACE, _CLEAR_LINE = "\x7f", "\x1b[K"
 _ANSWERS = {
     r"\[y/N\] ": "y",
     r"type its name \(lab\): ": "lab",
     r"Password for sudo on the nodes: |\[sudo\] password for \w+: |BECOME password: ": PASSWORD,
-    "Type yes to apply this plan:": "yes",
+    _ANSIBLE_PAUSE: "yes",
 }
 
 
@@ -30,6 +31,16 @@ def commands_of(page: str, words: str) -> list[str]:
     raise LookupError(f"{page} has no command with {words!r}")
 
 
+def _wait_until_ansible_reads(shell: pexpect.spawn) -> None:
+    """After its prompt, Ansible discards what has been typed. Once it reads, it answers a backspace."""
+
+    def clears_line() -> bool:
+        shell.send(_BACKSPACE)
+        return shell.expect_exact([_CLEAR_LINE, pexpect.TIMEOUT], timeout=0.2) == 0
+
+    assert until(clears_line, bool)
+
+
 def type_in(cluster: Cluster, command: str) -> Result:
     """Runs a command in the home folder. The user agrees to everything, and knows sudo's password."""
     program, *words = [*cluster.desk.enter(), "bash", "-c", f"cd; {command}"]
@@ -38,8 +49,8 @@ def type_in(cluster: Cluster, command: str) -> Result:
     with pexpect.spawn(program, words, env=ENVIRONMENT, encoding="utf-8", timeout=LIMIT) as shell:
         while (prompt := shell.expect([*_ANSWERS, pexpect.EOF])) < len(answers):
             sent += shell.before + shell.after
-            # After its prompt, Ansible discards what has been typed, and only then reads.
-            time.sleep(2 if "ansible" in command else 0)
+            if shell.after == _ANSIBLE_PAUSE:
+                _wait_until_ansible_reads(shell)
             shell.send(f"{answers[prompt]}\r")
         screen = "\n".join(rows_of(sent + shell.before))
         code = shell.wait()
