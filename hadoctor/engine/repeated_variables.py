@@ -52,7 +52,7 @@ def about_repeated_line(finding: Finding) -> Finding:
     return finding._replace(
         message="the loop gives every node this same value",
         notes=(finding.notes[0]._replace(text="in each round"),),
-        fix=guided("take the value from the loop's variable"),
+        fix=guided("use the loop's variable in the value"),
     )
 
 

@@ -27,16 +27,6 @@ Never.
 }}
 ```
 
-With `udpu`:
-
-```facts
-{"RunningMap": {"keys": {"totem.transport": "udpu"}},
- "Log": {"now": 10000.0, "stuck":
-  {"message": "75", "times": 108, "first": 9991.6, "last": 9999.9, "origin": "journalctl",
-   "line": "corosync: [TOTEM ] Retransmit List: 75 76"}
-}}
-```
-
 ## Good
 
 ```facts

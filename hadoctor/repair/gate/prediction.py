@@ -129,7 +129,7 @@ class Prediction(NamedTuple):
         settled = {item.why for item in self.unmet if item.question in answered}
         return self._replace(
             objections=tuple(why for why in self.objections if why not in settled),
-            unmet=tuple(item for item in self.unmet if item.why not in settled),
+            unmet=tuple(item for item in self.unmet if item.question not in answered),
         )
 
     def with_risks(self, risks: Iterable[Risk]) -> Prediction:

@@ -37,14 +37,18 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
     for action in actions:
         match action:
             case Require(need, nodes):
-                yield f"Check {listed(nodes, len(nodes))}, and go on only if {need.value}."
+                yield f"Check {listed(nodes, len(nodes))}, and continue only if {need.value}."
             case Expect(nodes, command, text):
                 yield from _on(nodes, sh("{}", command))
-                yield f"Go on only if that shows '{text}'." if text else "Go on only if that works."
+                yield (
+                    f"Continue only if that shows '{text}'."
+                    if text
+                    else "Continue only if that works."
+                )
             case Install():
                 yield from _install(action)
             case Reload(node):
-                yield "Go on only if all members have the same corosync.conf and the same key."
+                yield "Continue only if all members have the same corosync.conf and the same key."
                 yield from _on([node], "corosync-cfgtool -R")
             case Start(nodes, units):
                 yield from _start(nodes, units)
@@ -64,7 +68,7 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
                 yield "Leave the next step out if maintenance mode was on before."
                 yield from _set_property("maintenance-mode", "false")
             case OnStandby(node, inner):
-                yield f"Go on only if the other nodes can take over from {node}, with current data."
+                yield f"Continue only if the other nodes can take over from {node}, with current data."
                 yield from (*_on([node], "crm_standby --lifetime reboot -v on"), _WAIT_FOR_IDLE)
                 yield from (*steps_on_each_node(inner), _WHEN_ONLINE)
                 yield from _on([node], "crm_standby --lifetime reboot --delete")
