@@ -1,0 +1,1 @@
+"""The conditions under which a planner withholds or softens a change, each beside an allowed case."""
