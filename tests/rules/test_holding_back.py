@@ -14,14 +14,17 @@ from hadoctor.facts.host_setup import HostSetup, KeyStep
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.interface_health import SomeInterfaces
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
+from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.udp_sockets import Sockets
+from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
@@ -190,6 +193,8 @@ BROADCAST = "broadcast: yes\nmcastaddr: "
     "an invalid one is used": ("TOT003", udp("mcastaddr: 10.0.0.9"), V3, "error proposed"),
     "an invalid one beside broadcast": ("TOT003", udp(BROADCAST + "10.0.0.9"), V3, "warning guided"),
     "an invalid one with udpu": ("TOT003", udpu("mcastaddr: 10.0.0.9"), V3, "info safe"),
+    "an invalid one on an unused link":
+        ("TOT003", udp("ringnumber: 1\nmcastaddr: 10.0.0.9"), V2, "warning guided"),
     "a name may be valid": ("TOT003", udp("mcastaddr: group"), V3, ""),
     "broadcast replaces it": ("TOT004", udp(BROADCAST + "239.1.1.1"), V2, "warning safe"),
     "broadcast, IPv6 and corosync 2": ("TOT004", udp(BROADCAST + "ff15::1", IPV6), V2, "warning unsafe"),
@@ -260,6 +265,34 @@ def test_strangers_while_the_state_of_the_ring_is_unknown(members, flows, expect
     assert (
         verdict("NET353", MULTICAST, members, PacketPaths(foreign_flows=tuple(flows))) == expected
     )
+
+
+def apart(texts=(MULTICAST, MULTICAST), paths=UNKNOWN, *, simultaneous=True):
+    """Returns two nodes that answer each other's pings, but have a ring each."""
+    members = []
+    for number, name, other, text in zip(
+        (1, 2), ("alpha", "beta"), (BETA, ALPHA), texts, strict=True
+    ):
+        keys = ring(number, text=text).keys | {"runtime.votequorum.this_node_id": str(number)}
+        known = Identity(name), RunningMap(keys), Pings((Ping(0, other, 1500, True),)), paths
+        facts = facts_of(text).with_({type(fact): fact for fact in known})
+        members.append(Peer(name, name, facts, facts.get(Corosync)))
+    peers = Peers(members)
+    peers.simultaneous = simultaneous
+    return peers
+
+
+@table("arguments, expected", {
+    "the packets are unknown": ({}, "error proposed"),
+    "no multicast arrives": ({"paths": from_beta()}, "error proposed"),
+    "it does arrive": ({"paths": from_beta(multicast=True)}, ""),
+    "a stranger sends too": ({"paths": PacketPaths(foreign_flows=(STRANGER,))}, ""),
+    "the nodes use two groups": ({"texts": (MULTICAST, udp("mcastaddr: 239.1.1.1"))}, ""),
+    "they use broadcast": ({"texts": [udp("broadcast: yes")] * 2}, ""),
+    "they were seen at different times": ({"simultaneous": False}, "unchecked"),
+})  # fmt: skip
+def test_multicast_is_only_given_up_if_nothing_else_explains_two_rings(arguments, expected):
+    assert verdict("CLU024", MULTICAST, apart(**arguments)) == expected
 
 
 def quorum(*lines, nodes=2, provider="provider: corosync_votequorum"):
@@ -360,6 +393,10 @@ def test_another_script_may_set_the_mode_of_a_new_key():
     protecting = KeyStep(Source("b.sh", b"chmod 400").whole, 0o400)
     assert list(_in_files(HostSetup([copy], [copy])))
     assert not list(_in_files(HostSetup([copy], [copy, protecting])))
+
+
+def test_a_key_that_exists_is_not_missing():
+    assert verdict("SEC005", totem("secauth: on"), key()) == ""
 
 
 ENCRYPTED = totem("secauth: on")

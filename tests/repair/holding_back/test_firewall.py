@@ -108,6 +108,21 @@ def test_which_findings_an_opening_claims(firewall, expected):
     assert [cure.code for cure in repair.cures] == expected
 
 
+@table("rules, chains", {
+    "both are certain": (DROP + DROP_OUT, {"INPUT", "OUTPUT"}),
+    "only the outgoing one is": (SOMETIMES + DROP_OUT, {"OUTPUT"}),
+    "only the incoming one is": (DROP + SOMETIMES.replace("INPUT", "OUTPUT"), {"INPUT"}),
+})  # fmt: skip
+def test_which_of_two_rules_is_overridden(rules, chains):
+    assert {line.split()[5] for line in command_lines(opening(iptables(rules)))} == chains
+
+
+def test_each_program_that_would_restore_its_rule_gets_a_procedure():
+    plan = opening(with_legacy(in_chain("f2b-sshd"), in_chain("CROWDSEC_CHAIN")))
+    assert offered(plan) == "procedure procedure"
+    assert "cscli decisions delete --ip 10.0.0.2" in printed(plan)
+
+
 SAVED = {"files": {RULES: CLOSED.iptables}}
 NFT = Firewall(nft=text("nft-only-ssh.json"))
 CHAIN = "table ip filter {\n chain input {\n }\n}\n"
@@ -146,6 +161,7 @@ def test_whether_an_opening_outlasts_a_reboot(firewall, units, answers, lasts):
 def test_nft_tests_the_new_file():
     repair = only(opening(NFT, unit("nftables"), **nft_files(CHAIN)))
     assert repair.steps[-1].check == ("nft", "-c", "-f", "{file}")
+    assert repair.steps[-1].before == CHAIN.encode()
 
 
 @table("service, events", {
@@ -191,6 +207,7 @@ def service_plan(firewall=ZONE, code="FW001", service="pcsd", commands=PORTS, **
         ({"firewall": with_legacy(ZONE, in_chain("f2b-sshd"))}, ""),
     "the service is unknown": ({"commands": {}}, ""),
     "the service has the port for TCP": ({"commands": {INFO: "ports: 5405/tcp"}}, ""),
+    "the service has a higher port": ({"commands": {INFO: "ports: 5406/udp"}}, ""),
     "the service has it in a range": ({"commands": {INFO: "ports: 5404-5405/udp"}}, "proposal"),
 })  # fmt: skip
 def test_whether_the_whole_service_is_offered(arguments, expected):

@@ -3,7 +3,7 @@
 from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.defect import Drift
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
+from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.traffic import Capture, Flow, Traffic
@@ -38,7 +38,7 @@ from tests.repair.distribute.test_wanted_state import (
     with_link,
 )
 from tests.repair.planned import only
-from tests.repair.tables import table
+from tests.repair.tables import assert_reason, table
 
 from .planners import UNKNOWN, offered, plan_with, printed, reported
 
@@ -130,13 +130,16 @@ def test_a_change_of_the_file_keeps_a_good_key(old, new, key, is_created, is_com
     observed = assume_alike(node(1, old, runs=old), COMPLETE)
     first, *_ = corosync_files._with_key(world({AUTHKEY: key}), observed, Wanted(host(1, new).conf))
     assert (NewKey in installed([first.rollout])) is is_created
-    assert any(isinstance(action, Expect) for action in first.rollout.actions) is is_compared
+    comparison = Expect(COMPLETE.nodes, ("sha256sum", AUTHKEY), host(1).key.digest)
+    assert (comparison in first.rollout.actions) is is_compared
 
 
 def keyless(text=PAIR, **fields):
     return [node(number, text, key=None, **fields) for number in (1, 2)]
 
 
+UNLISTED = PAIR.partition(b"nodelist")[0]
+THREE_VOTES = UNLISTED + b"quorum {\nprovider: corosync_votequorum\nexpected_votes: 3\n}\n"
 FIRST, SECOND = keyless()
 PERSON, SCRIPT = Certainty.PROPOSED, Certainty.PROVEN
 
@@ -152,12 +155,28 @@ PERSON, SCRIPT = Certainty.PROPOSED, Certainty.PROVEN
     "all are down": (keyless(runs=None), PERSON, True),
     "all are down, in a script": (keyless(runs=None), SCRIPT, None),
     "one is down, in a script": ([FIRST, keyless(runs=None)[1]], SCRIPT, True),
+    "two hosts without a nodelist": (keyless(UNLISTED, runs=None), PERSON, True),
+    "only one such host": (keyless(UNLISTED, runs=None)[:1], PERSON, None),
+    "two that expect three votes": (keyless(THREE_VOTES, runs=None), PERSON, None),
     "encryption is off": (keyless(PLAIN), PERSON, False),
     "the key is in corosync.conf": (keyless(with_totem("key: " + "0f" * 128)), PERSON, False),
 })  # fmt: skip
 def test_whether_all_nodes_get_a_new_key(hosts, lowest, expected):
     wanted = choose(hosts, [reported("SEC005")], ["SEC005"], lowest)
     assert (wanted and wanted.new_key) is expected
+    if expected:
+        assert [cure.code for cure in wanted.cures] == ["SEC005"]
+
+
+def test_no_key_is_created_if_only_its_path_is_wrong():
+    hosts = keyless(
+        with_totem("keyfile: /etc/corosync/autkey"),
+        runs=None,
+        also=[ClusterFiles(has_unused_authkey=True)],
+    )
+    finding = on_host(hosts[0], "SEC005")._replace(severity=Severity.ERROR)
+    wanted = choose(hosts, [finding], ["SEC005"])
+    assert (wanted.conf.entry("totem.keyfile"), wanted.new_key) == (None, False)
 
 
 def test_no_key_is_created_for_a_finding_that_is_not_selected():
@@ -206,6 +225,19 @@ def test_a_copy_does_not_take_away_the_bindnetaddr_of_a_node(target, expected):
 
 
 READS_ANOTHER = Stack((Process("corosync", 7, "/srv/corosync.conf"),))
+
+
+@table("text, facts, why", {
+    "nothing speaks against it": (PAIR, [], ""),
+    "the node reads another file": (PAIR, [READS_ANOTHER], "another file"),
+    "the node would reject it": (conf((1, 2), version=3), [], "would reject"),
+    "it has the ID of one node": (with_totem("nodeid: 1"), [], "totem.nodeid"),
+})  # fmt: skip
+def test_whether_a_node_gets_the_file_of_its_peer(text, facts, why):
+    transfer = conf_transfer(node(1, text), node(2, NO_TWO_NODE, also=facts))
+    assert_reason(transfer.why if isinstance(transfer, Excluded) else "", why)
+
+
 LACKING = [node(number, NO_TWO_NODE, runs=NO_TWO_NODE) for number in (1, 2)]
 
 
@@ -214,6 +246,7 @@ LACKING = [node(number, NO_TWO_NODE, runs=NO_TWO_NODE) for number in (1, 2)]
     "a script": (LACKING[1:], SCRIPT, False),
     "the other node was not reached": ([], PERSON, False),
     "its file is unknown": ([without(CorosyncFile, LACKING[1])], PERSON, False),
+    "its file would be rejected": ([node(2, conf((1, 2), version=3), runs=NO_TWO_NODE)], PERSON, False),
     "its file would still differ": ([node(2, conf((1, 2), token=9000), runs=NO_TWO_NODE)], PERSON, False),
     "its corosync reads another file":
         ([node(2, NO_TWO_NODE, runs=NO_TWO_NODE, also=[READS_ANOTHER])], PERSON, False),

@@ -12,7 +12,7 @@ from hadoctor.repair.plan.planners.clock import NO_STEP, SLEW_RISK
 from hadoctor.repair.plan.planners.systemd import UnitState
 from hadoctor.repair.plan.planners.time_sources import correct_sources, set_sources_online
 from hadoctor.repair.plan.sound_peers import SoundPeers
-from hadoctor.repair.work.step import FINDS_TIME, Disruption
+from hadoctor.repair.work.step import FINDS_TIME, Disruption, WriteFile
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import world
 from tests.repair.planned import only
@@ -121,7 +121,14 @@ def test_the_steps_and_the_risk_of_a_start(fact, verbs, risk):
     "anything else": (2, "sever a\n# hadoctor: nonsense"),
 })  # fmt: skip
 def test_only_the_rejected_line_changes(line, expected):
-    assert written(only(start_plan(rejecting(line)))) == [expected]
+    edit = only(start_plan(rejecting(line))).steps[0]
+    assert edit == WriteFile(PATH, b"sever a\nnonsense", expected.encode())
+
+
+def test_a_mask_until_the_reboot_is_restored_as_such(monkeypatch):
+    monkeypatch.setattr(planners, "states", lambda _, unit: {unit: UnitState("masked-runtime")})
+    unmask = only(start_plan(clock(masked_units=("chrony",)))).steps[0]
+    assert unmask.undo == ("systemctl", "mask", "--runtime", "chrony")
 
 
 CHRONYD, COROSYNC = ProcessInfo("chronyd", 7), ProcessInfo("corosync", 8)
@@ -206,6 +213,13 @@ def makestep_plan(path=PATH, text=MAKESTEP, kinds=("makestep",), origin="", daem
 })  # fmt: skip
 def test_whether_makestep_is_limited(arguments, expected):
     assert offered(makestep_plan(**arguments)) == expected
+
+
+def test_the_limit_only_claims_the_findings_of_its_file():
+    findings = [reported("TIM004", origin=path) for path in (PATH, "/etc/crontab")]
+    fact = clock(steps=(ClockStep(PATH, 1, MAKESTEP, "makestep"),))
+    plan = plan_with(planners.prevent_jumps, findings, fact, files={PATH: MAKESTEP})
+    assert len(only(plan).cures) == 1
 
 
 @table("daemons, expected", {
@@ -317,3 +331,8 @@ def test_which_further_source_is_copied(kind, source, is_copied):
     )
     assert written(repair)[0].count("server ") == (2 if is_copied else 1)
     assert repair.risk == (SLEW_RISK if kind == "chrony" else "")
+
+
+def test_the_servers_that_timesyncd_tries_are_taken_without_its_file():
+    theirs = clock(running("timesyncd"), state=SYNCHRONISED._replace(candidates=("10.9.0.1",)))
+    assert written(only(sources_plan(theirs=theirs)))[0].endswith(GOOD)
