@@ -3,6 +3,7 @@
 from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.defect import Drift
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.changes import Change, Changes, NodeChangeKind
 from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.processes import Process, Stack
@@ -201,7 +202,43 @@ def test_a_usable_key_is_only_replaced_after_a_question(size, asks):
     assert (bool(transfer.why_confirm), transfer.order.mode) == (asks, 0o400)
 
 
+def test_a_copy_expects_the_keys_that_were_compared():
+    source, target = host(1), host(2, key=OTHER_KEY)
+    order = key_transfer(source, target).order
+    assert (order.path, order.origin) == (AUTHKEY, ("n1", AUTHKEY, ("192.0.2.1",)))
+    assert (order.before.digest, order.after.digest) == (target.key.digest, source.key.digest)
+
+
+OTHER_CLUSTER, ONE_NODE = conf((3, 4)), conf((3,))
+LINKED_KEY = Authkey(FileState("/srv/other", "file", 0o400, "root", "root"))
+
+
+@table("target, is_excluded", {
+    "it has quorum in another cluster": (host(3, OTHER_CLUSTER, runs=OTHER_CLUSTER), True),
+    "it has none there": (host(3, OTHER_CLUSTER, runs=OTHER_CLUSTER, members=(3,)), False),
+    "its file only lists itself": (host(3, ONE_NODE, runs=ONE_NODE), False),
+    "its key is a link to another file": (host(3, also=[LINKED_KEY]), True),
+})  # fmt: skip
+def test_a_key_that_may_have_another_use_stays(target, is_excluded):
+    assert isinstance(key_transfer(host(1), target), Excluded) is is_excluded
+
+
+@table("key, runs, expected", {
+    "the majority has a good key": (KEY[:128], None, ["n3"]),
+    "only the third node has quorum": (KEY, conf(), []),
+    "the majority's key is too short": (KEY[:127], None, []),
+})  # fmt: skip
+def test_whether_a_script_follows_the_majority_of_keys(key, runs, expected):
+    (proposal,) = proposals([host(1, key=key), host(2, key=key), host(3, key=OTHER_KEY, runs=runs)])
+    assert [copy.node for copy in proposal.transfers] == expected
+
+
+REWRITTEN = Changes((Change(NodeChangeKind.FILE, 9, "", AUTHKEY),))
+
+
 @table("hosts", {
+    "the other was written later": [alone(1, key=OTHER_KEY, also=[REWRITTEN]), alone(2)],
+    "the other is not random": [node(1, key=bytes(128)), node(2)],
     "the other may have been copied in": [node(1, key=OTHER_KEY, times=CHMOD), node(2)],
     "only its node has quorum": [alone(1, key=OTHER_KEY), alone(2, quorate=True, times=CHMOD)],
 })  # fmt: skip
