@@ -36,6 +36,7 @@ NOT_TYPED = {
     "plan.share._share": "it has no lines, only a rollout",
     "gate.jobs._node_job": "it has the steps of a repair that the gate has refused",
     "plan.script.rollout_procedure": "it has no lines, only a rollout",
+    "remainder._steps_to_follow": "it repeats the way forward of a refusal, after a no to its question",
     "plan.node_plan.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""

@@ -244,6 +244,7 @@ def fix(
         read_history=lambda _: RepairHistory({}, (), {}),
         read_local_runs=tuple,
         find_cautions=lambda *_: (),
+        force_new_connection=lambda _: "",
     )
     course = RepairCourse(
         lambda scope: planner(model, here, scope, can_ask=True),
