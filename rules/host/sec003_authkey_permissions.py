@@ -115,12 +115,14 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         return  # SEC014 reports a folder of the cluster.
     # 0o002: every user can write to the folder.
     if folder.owner != "root" or folder.mode & 0o002:
+        restrict = sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path)
+        move = "move the key to /etc/corosync, and correct keyfile in corosync.conf"
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"
             f" {folder.owner}:{folder.group}",
             at=evidence(sh("ls -ld -- {}", folder.path), folder.ls_line),
             why="with a key of their own they can impersonate a node",
-            fix=guided(sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path)),
+            fix=guided(restrict if key.has_own_folder else move),
         )
 
 

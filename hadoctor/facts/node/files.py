@@ -119,6 +119,12 @@ class Authkey(NamedTuple):
     """Whether corosync.conf sets its path."""
     etc_in_git: bool = False
     """Whether /etc is a Git working tree (etckeeper)."""
+
+    @property
+    def has_own_folder(self) -> bool:
+        """Returns whether the folder is corosync's. Others, such as /tmp or a home, have further uses."""
+        return self.folder is not None and "corosync" in self.folder.path.split("/")
+
     written_since_start: float = 0.0
     """The mtime of the file if it is later than the start of the running corosync; otherwise 0."""
     changed_since_start: float = 0.0

@@ -76,6 +76,19 @@ def test_only_what_exposes_the_key_is_restricted(file, folder, expected):
     assert repair.steps == tuple(steps[name] for name in expected)
 
 
+@table("path, folder, changed", {
+    "everybody's folder": ("/tmp", Access(0o1777), []),
+    "a home": ("/home/admin", Access(0o700, "admin"), []),
+    "a safe folder elsewhere": ("/srv", Access(0o755), ["/srv/key"]),
+})  # fmt: skip
+def test_a_folder_with_other_uses_is_left_alone(path, folder, changed):
+    key = Authkey(
+        FileState(f"{path}/key", "file", *Access(0o644)), FileState(path, "folder", *folder)
+    )
+    repairs = plan_with(restrict_key, [reported("SEC003")], key).repairs
+    assert [step.path for repair in repairs for step in repair.steps] == changed
+
+
 def installed(rollouts):
     actions = (action for rollout in rollouts for action in flatten(rollout.actions))
     return [type(action.content) for action in actions if isinstance(action, Install)]

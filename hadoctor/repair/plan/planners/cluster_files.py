@@ -30,6 +30,8 @@ KEY_FOLDER_ACCESS = Access(0o755)
 def restrict_key(context: Context, key: Authkey) -> Repairs:
     steps = list(access_steps(key.file, AUTHKEY_ACCESS))
     if key.folder is not None and (key.folder.owner != "root" or key.folder.mode & 0o002):
+        if not key.has_own_folder:
+            return  # A person must move the key.
         steps += access_steps(key.folder, KEY_FOLDER_ACCESS)
     yield context.repair(f"restrict {key.file.path} to root", *steps)
 
