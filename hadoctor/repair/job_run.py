@@ -37,7 +37,7 @@ from hadoctor.repair.verify.verification import Baseline, added_errors, unit_los
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import Execute, Rollout, flatten
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import ClusterEvent, Repair, Run
+from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
@@ -374,7 +374,12 @@ class JobRun:
 
     def _after_failed_job(self, result: JobResult) -> JobResult:
         """Every loss counts now, except the stops that the user has accepted."""
-        stops = Approval(affected=self._job.prediction.affected)
+        job = self._job
+        stops = Approval(affected=job.prediction.affected)
+        if job.clears_failures and job.disruption >= Disruption.FAILOVER:
+            # Nothing rolls a cleanup back, so its plan has said what moves if the start fails again.
+            moves = (LiveLoss(LossKind.MOVE, name, "") for name in stops.affected)
+            stops = stops._replace(losses=frozenset(moves))
         regressions = describe_losses(self._measure_losses(stops))
         try:
             regressions += added_errors(self._before, self._fresh_report())

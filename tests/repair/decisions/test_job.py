@@ -16,6 +16,7 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import Execute
@@ -447,6 +448,18 @@ def test_two_node_without_fencing_is_only_kept_if_that_was_accepted(is_accepted)
     job = repair(code="QUO001", prediction=Prediction(allows_split_brain=is_accepted))
     cluster = FakeCluster([Fault(job, new_error="QUO005")])
     assert job_run(cluster, job).carry_out(ask=True).verified == is_accepted
+
+
+@table("command, affected, is_worse", {
+    "a cleanup whose plan has named the move": (cleanup_command("web", "n1"), "db", False),
+    "its plan has named another": (cleanup_command("web", "n1"), "ip", True),
+    "any other repair": (("do", "a"), "db", True),
+})  # fmt: skip
+def test_a_move_after_a_failure(command, affected, is_worse):
+    job = repair("a", Disruption.FAILOVER, prediction=Prediction(affected=frozenset([affected])))
+    job = with_work(job, steps=(Run(command, NO_EVENT),))
+    _, result = carry_out(Fault(job, helps=False, scars=(MOVE,)))
+    assert bool(result.worse) == is_worse
 
 
 def test_a_key_that_does_not_arrive_changes_nothing():
