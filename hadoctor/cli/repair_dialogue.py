@@ -216,6 +216,10 @@ class RepairDialogue(Dialogue):
         """Returns whether the run works on several nodes, so that each repair is shown with its node."""
         return not self._scope.is_local
 
+    @property
+    def has_shown_causes(self) -> bool:
+        return bool(self._known_codes)
+
     def number(self, job: Job) -> int:
         """Returns the number of a job, which stays the same in later plans."""
         return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
@@ -245,6 +249,8 @@ class RepairDialogue(Dialogue):
             self.show(choices(made.plan))
         cleared = [cure for job in made.new_jobs if job.clears_failures for cure in job.cures]
         if not self.is_verbose:
+            if cleared:
+                self.summarize(made.diagnosis, [cure.code for cure in cleared])
             self.show(short_plan.advice_before_cleanup(made.diagnosis, cleared))
         self._show_jobs(made.new_jobs)
 

@@ -41,9 +41,9 @@ from hadoctor.repair.remainder import (
     remaining_outages,
 )
 from hadoctor.report import jobs
-from hadoctor.report.diagnosis import short_report_lines
+from hadoctor.report.diagnosis import advice_lines, short_report_lines
 from hadoctor.report.distribution import remaining_steps
-from hadoctor.report.job_result import announcement_lines, outage_lines, result_lines
+from hadoctor.report.job_result import announcement_lines, failure_state, outage_lines
 from hadoctor.report.joins import doubt_after_join
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
@@ -73,12 +73,21 @@ def print_ending(
     choices = [] if plan.jobs or outcome.failed else list(jobs.choice_lines(plan))
     if outcome.results:
         dialogue.say("")
-    extent = final_report(outcome, diagnosis, remainder, has_choices=bool(choices))
+    extent = final_report(
+        outcome,
+        diagnosis,
+        remainder,
+        has_choices=bool(choices),
+        has_shown_causes=dialogue.has_shown_causes,
+    )
     match extent:
         case FinalReport.FULL:
             dialogue.show_diagnosis(diagnosis)
         case FinalReport.ADVICE:
             dialogue.show(short_report_lines(diagnosis, with_advice=True))
+        case FinalReport.ONLY_ADVICE:
+            dialogue.summarize(diagnosis)
+            dialogue.show(advice_lines(diagnosis))
         case FinalReport.SHORT:
             dialogue.show(short_report_lines(diagnosis))
         case FinalReport.SERVICES:
@@ -98,6 +107,7 @@ def print_ending(
             f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
         )
     _print_announcements(outcome, dialogue)
+    had_no_work = extent in (FinalReport.FULL, FinalReport.ONLY_ADVICE)
     if lost := remainder.to_confirm:
         dialogue.say(
             f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
@@ -113,7 +123,7 @@ def print_ending(
         _print_step_beyond_this_node(remainder.referral, outcome, diagnosis, dialogue)
         if any(work.procedure.unmet for work in remainder.to_follow):
             dialogue.say("once each node has had its run, follow the steps above")
-    elif extent is FinalReport.FULL or lacks_next_step(outcome, diagnosis, remainder):
+    elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):
         _print_next_command(outcome, planner, dialogue)
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
@@ -173,7 +183,7 @@ def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
         title = name(result.job.title, result.job.node)
         if not (result.succeeded or result.resumed):
             dialogue.say(f"failed: {title}")
-            dialogue.say(f"  {next(result_lines(result))}")
+            dialogue.say(f"  {failure_state(result)}; the reason is above")
         elif result.awaited:
             dialogue.say(f"done as far as possible without {listed(result.awaited)}: {title}")
         elif result.job.is_temporary:
@@ -305,7 +315,7 @@ def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: Repair
     nodes = listed(referral.nodes)
     if referral.is_awaited:
         dialogue.say(f"this node continues automatically as soon as it sees {nodes}")
-    if referral.manual_fix and outcome.ssh_denied:
+    if referral.manual_fix and outcome.ssh_failed:
         dialogue.say(f"next, by hand: {referral.manual_fix}")
     elif referral.manual_fix:
         dialogue.say(f"next, with ssh: {as_typed(_FIX_WITH_SSH)}")
@@ -314,7 +324,7 @@ def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: Repair
         dialogue.say(f"next, on {nodes}: {as_typed(FIX_COMMAND)}")
     else:
         dialogue.say(f"next, on {nodes}, unless you have done so already: {as_typed(FIX_COMMAND)}")
-    if referral.may_need_ssh and not outcome.ssh_denied:
+    if referral.may_need_ssh and not outcome.ssh_failed:
         dialogue.say(f"if that does not help, with ssh: {as_typed(_FIX_WITH_SSH)}")
 
 

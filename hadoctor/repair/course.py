@@ -57,6 +57,7 @@ class RepairCourse:
         self._loops: list[RepairLoop] = []
         self._outage_codes: set[str] = set()
         self._silent_nodes: tuple[str, ...] = ()
+        self._ssh_failed = False
         self._ssh_denied = False
         self._approvals = Approvals(consent.approved) if consent.approved else None
         self.planner: RepairPlanner
@@ -73,7 +74,11 @@ class RepairCourse:
                 results=total.results + latest.results,
                 diagnoses_before=total.diagnoses_before + latest.diagnoses_before,
             )
-        return total._replace(silent_nodes=self._silent_nodes, ssh_denied=self._ssh_denied)
+        return total._replace(
+            silent_nodes=self._silent_nodes,
+            ssh_failed=self._ssh_failed,
+            ssh_denied=self._ssh_denied,
+        )
 
     def run(self, scope: Scope) -> RepairOutcome:
         """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
@@ -200,6 +205,7 @@ class RepairCourse:
         if is_alone and snapshots.unreachable and self._is_root:
             silent = [node for node in snapshots.unreachable if node.kind is ConnectionFailure.OFF]
             self._silent_nodes = tuple(node.name for node in silent)
+            self._ssh_failed = True
             self._ssh_denied = any(node.kind.is_denial for node in snapshots.unreachable)
             self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
             self._repair_own_share()

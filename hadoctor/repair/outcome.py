@@ -34,6 +34,8 @@ class RepairOutcome(NamedTuple):
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()
     """The nodes that did not answer on the network when the run tried ssh."""
+    ssh_failed: bool = False
+    """Whether ssh was tried, and reached no other node."""
     ssh_denied: bool = False
     """Whether a node has denied the login when the run tried ssh."""
     is_worse: bool = False

@@ -80,6 +80,8 @@ class FinalReport(Enum):
     """Only for a run that has nothing to do. After a change, it would push the result off the screen."""
     ADVICE = auto()
     """The short report, with what to do by hand about each cause."""
+    ONLY_ADVICE = auto()
+    """What to do by hand about the causes that the run has shown already."""
     SHORT = auto()
     """The services and the current problems."""
     SERVICES = auto()
@@ -89,7 +91,12 @@ class FinalReport(Enum):
 
 
 def final_report(
-    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, *, has_choices: bool
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+    remainder: Remainder,
+    *,
+    has_choices: bool,
+    has_shown_causes: bool,
 ) -> FinalReport:
     """`has_choices` says whether the user is asked to choose between the versions of a file."""
     if needs_cure_first(outcome, remainder):
@@ -108,7 +115,11 @@ def final_report(
     # Without a next step on this node, the user needs the advice of the whole diagnosis.
     plan = outcome.last_plan
     if not (plan.jobs or remainder.to_follow or has_choices):
-        return FinalReport.FULL
+        causes = diagnosis.report.causes
+        has_advice = bool(causes and causes[0].finding.finding.fix)
+        # Only another node could have added something to what was shown.
+        is_repetition = has_shown_causes and len(diagnosis.snapshots.members) == 1
+        return FinalReport.ONLY_ADVICE if has_advice and is_repetition else FinalReport.FULL
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
 
 

@@ -81,6 +81,14 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
             yield from (labelled(word, text) for word, text in labelled_alternatives(cause.fix))
 
 
+def advice_lines(diagnosis: Diagnosis) -> Lines:
+    """Yields what to do about the short causes, without repeating them."""
+    for cause in short_causes(diagnosis):
+        if cause.fix:
+            yield [("plain", f"for {cause.code}:")]
+            yield from (labelled(word, text) for word, text in labelled_alternatives(cause.fix))
+
+
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
     """Returns the message of each current problem, and of its suspects. If there is none, one finding stands
     in: the first with a code in `to_repair`, or else the first cause."""

@@ -30,8 +30,7 @@ _INTERRUPTED_TEXT = (
 
 
 def result_lines(result: JobResult) -> Iterator[str]:
-    work, worse = result.job.work, "; ".join(result.worse)
-    irreversible = not is_reversible(work)
+    worse = "; ".join(result.worse)
     if result.resumed:
         # The line does not say "verified": the stored run does not name the findings that it should
         # cure, so they were not checked.
@@ -43,15 +42,20 @@ def result_lines(result: JobResult) -> Iterator[str]:
             yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
     elif result.succeeded:
         yield "done" if worse else "done and verified"
-    elif result.state in (Status.UNDONE, RunState.UNDONE) and worse:
-        yield f"FAILED, and its steps were undone: {result.why}"
-    elif irreversible and result.state is Status.STUCK:
-        yield f"FAILED and cannot be undone: {result.why}"
     else:
-        yield f"{_FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)}: {result.why}"
+        yield f"{failure_state(result)}: {result.why}"
     if worse:
         yield f"the cluster is not as before: {worse}"
         yield "hadoctor changes nothing more"
+
+
+def failure_state(result: JobResult) -> str:
+    """Returns what has become of a change that did not succeed."""
+    if result.state in (Status.UNDONE, RunState.UNDONE) and result.worse:
+        return "FAILED, and its steps were undone"
+    if result.state is Status.STUCK and not is_reversible(result.job.work):
+        return "FAILED and cannot be undone"
+    return _FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)
 
 
 def outage_lines(outages: Sequence[Outage], diagnose_command: str) -> Iterator[str]:

@@ -470,3 +470,25 @@ def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity,
     monkeypatch.setattr("hadoctor.repair.remainder.judge_operation", lambda *_: Operation.WORKS)
     done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
     assert f"exit code 1: the repair has worked, {ending}" in done.stdout
+
+
+@table("typed, silent", {"ssh is declined": ("n\n", ()), "ssh fails": ("y\n", ("n2",))})
+def test_without_a_repair_the_cause_is_not_repeated(diagnose, monkeypatch, typed, silent):
+    missing = finding("RUN029")
+    cause = Cause(missing._replace(finding=missing.finding._replace(fix=guided("plug it in"))))
+    report, plain = diagnosed(NODE, cause).report, FakeCluster.diagnosis
+    monkeypatch.setattr(
+        FakeCluster, "diagnosis", lambda *words: plain(*words)._replace(report=report)
+    )
+    monkeypatch.setattr(
+        "hadoctor.repair.remainder._referral", lambda *_: Referral(ABSENT, may_need_ssh=True)
+    )
+    said = diagnose(FakeCluster(silent=silent), "--fix", typed).stdout
+    assert (said.count("RUN029 is wrong"), said.count("plug it in")) == (1, 1)
+    assert ("if that does not help, with ssh" in said) == (not silent)
+
+
+def test_the_reason_for_a_failure_is_said_once(diagnose):
+    said = diagnose(FakeCluster([Fault(repair(), helps=False)]), "--fix", "y\n").stdout
+    assert said.count("rolled back: still found") == 1
+    assert "rolled back; the reason is above" in said
