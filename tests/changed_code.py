@@ -52,7 +52,8 @@ def changed_functions(base):
 
 
 def module_name(path):
-    return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+    name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+    return f"hadoctor.{name}" if name.startswith("rules.") else name
 
 
 def nearby_tests(selections, base):

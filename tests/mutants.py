@@ -18,6 +18,7 @@ from collections import Counter, defaultdict
 from difflib import ndiff
 from fnmatch import fnmatchcase
 from hashlib import sha256
+from importlib import import_module
 from importlib.machinery import SourceFileLoader
 from importlib.util import spec_from_file_location
 from pathlib import Path
@@ -28,7 +29,6 @@ from _pytest.runner import runtestprotocol
 from mutmut.mutation.file_mutation import mutate_file_contents
 from mutmut.mutation.trampoline import set_mutant_under_test
 from mutmut.state import state
-from mutmut.utils.format_utils import get_mutant_name
 
 from tests.changed_code import changed_functions, module_name, nearby_tests
 
@@ -63,6 +63,17 @@ def chosen_lines(source, patterns):
     return lines
 
 
+def comment_out_registrations(source, lines):
+    """Turns each `@rule` and `@repairs` in the lines into a comment, and yields a call that replaces it."""
+    for function in ast.parse(source).body:
+        for decorator in getattr(function, "decorator_list", ()):
+            call = ast.unparse(decorator)
+            if call.startswith(("rule(", "repairs(")):
+                for index in range(decorator.lineno - 1, decorator.end_lineno):
+                    lines[index] = "#"
+                yield f"\n{function.name} = {call}({function.name})"
+
+
 def mutate(path, source, patterns):
     """Returns the code of a module in which each mutant can be switched on, and these mutants."""
     chosen = chosen_lines(source, patterns)
@@ -75,6 +86,7 @@ def mutate(path, source, patterns):
             lines[number - 1] = re.sub(
                 r"^( *)@(?:cached_)?(property|contextmanager)$", r"\1#@\2", line
             )
+    registrations = "".join(comment_out_registrations(source, lines))
     mutated = mutate_file_contents(path, "\n".join(lines), chosen)
     lines = [line.strip() for line in mutated.code.split("\n")]
 
@@ -89,8 +101,9 @@ def mutate(path, source, patterns):
         place = f"{path}:{mutated.source_span_by_mutant_name[name].start_line}"
         digest = sha256(repr((name, text(name))).encode()).hexdigest()
         description = "\n    ".join([place, *changes])
-        mutants.append((get_mutant_name(Path(path), name), description, digest))
-    return re.sub(r"#(@\w+\n *)(?=@_mutmut_mutated|def (?!x[_ǁ]))", r"\1", mutated.code), mutants
+        mutants.append((f"{module_name(path)}.{name}", description, digest))
+    code = re.sub(r"#(@\w+\n *)(?=@_mutmut_mutated|def (?!x[_ǁ]))", r"\1", mutated.code)
+    return code + registrations, mutants
 
 
 class MutatedModule(SourceFileLoader):
@@ -232,6 +245,10 @@ def main():
     print(*selections, sep="\n")
     modules = [MutatedModule(selection, options.survivors) for selection in selections]
     sys.meta_path[:0] = modules
+    for module in modules:
+        if module.name.startswith("hadoctor.rules."):
+            # The registry loads a rule from its file, unless it has been imported.
+            import_module(module.name)
     # Each mutant must get the same examples.
     os.environ.pop("HADOCTOR_EXAMPLES", None)
     flags = "-q --tb=native --assert=plain -p no:cacheprovider -o tmp_path_retention_policy=none"
