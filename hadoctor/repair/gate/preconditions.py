@@ -67,6 +67,11 @@ from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
 from hadoctor.scheduler.cib_xml import expected_members
 
+_RESTART_IF_ALL_ARE_SILENT = (
+    "If 'crm_mon -1' still fails on every node after a minute, no service can move. If you accept that"
+    " they may stop, run this on all nodes at once:",
+    "  systemctl restart pacemaker",
+)
 _FIX = "  hadoctor diagnose --fix"
 _FIND_CAUSE = ("Find out why, as root:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
 
@@ -443,8 +448,14 @@ def _stop(occasion: Occasion) -> Iterator[Unmet]:
     if COROSYNC in step.units:
         objections += proxmox_objections(access, status)
     objections += stop_objections(status, step, maintenance=occasion.in_maintenance)
-    ask = ("See what the stop needs:", sh("  hadoctor plan --stop {}", step.nodes[0]))
-    yield from _each(objections, ask)
+    plan = sh("  hadoctor plan --stop {}", step.nodes[0])
+    is_silent = status.running(PACEMAKER) and status.pacemaker(step.nodes) is None
+    if is_silent and PACEMAKER in step.units:
+        yield from _each(
+            objections, (*_RESTART_IF_ALL_ARE_SILENT, "Otherwise, where it works:", plan)
+        )
+    else:
+        yield from _each(objections, ("See what the stop needs:", plan))
 
 
 def _cib_change(occasion: Occasion) -> Iterator[Unmet]:

@@ -26,8 +26,10 @@ from hadoctor.repair.work.actions import (
     Need,
     Reload,
     Require,
+    Rollout,
     SetProperty,
 )
+from hadoctor.repair.work.step import Disruption
 from tests.repair.changes import (
     copy,
     edit,
@@ -412,3 +414,12 @@ def test_the_name_under_which_a_node_joins(uname, running_id, expected):
     state = resource_health(cluster.access, status)
     status = status._replace(nodes={**status.nodes, "n2": node})
     assert name_on_joining(status, "n2", state) == expected
+
+
+@table("cluster, command", {
+    "no Pacemaker answers": (silent(), "systemctl restart pacemaker"),
+    "a blocked resource": (Cluster().running(APP._replace(flags=BLOCKED)), "hadoctor plan --stop n1"),
+})  # fmt: skip
+def test_the_way_to_a_restart_needs_no_broken_daemon(cluster, command):
+    rollout = Rollout(tuple(cluster.nodes), (restart("1"),), Disruption.RESTART)
+    assert cluster.gate.rollout(rollout).way_forward[1].strip() == command
