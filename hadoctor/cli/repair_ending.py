@@ -28,6 +28,7 @@ from hadoctor.repair.remainder import (
     ManualWork,
     Referral,
     Remainder,
+    codes_left_on_other_nodes,
     final_report,
     has_worked,
     is_only_advice,
@@ -100,6 +101,9 @@ def print_ending(
     _print_steps(remainder, dialogue)
     _print_results(outcome, dialogue)
     _print_changes(outcome, diagnosis, dialogue)
+    if codes := codes_left_on_other_nodes(outcome, planner.scope):
+        command = _diagnose_command(dialogue, "--fix", "--select", ",".join(codes))
+        dialogue.say(f"before a failover, on each other node: {command}")
     _print_remainder(remainder, dialogue)
     print_left_out(outcome, dialogue)
     if exit_code and (outcome.failed or not outcome.why_no_changes):

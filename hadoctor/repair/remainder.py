@@ -29,6 +29,7 @@ from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import WITH_SSH
 
 _AGAIN = ("Then repair again here:", f"  {FIX_COMMAND}")
+_KERNEL_SETTING_CODES = ("RES028", "RES029")
 _DISAGREEMENT_CODES = ("RUN350",)
 """These rules find that two nodes have different settings. Only a node without quorum adopts those of the
 other, so its own run is the only one that can help."""
@@ -136,6 +137,13 @@ def has_worked(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
         return False
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
     return bool(outcome.results) and not outcome.failed and operation is Operation.WORKS
+
+
+def codes_left_on_other_nodes(outcome: RepairOutcome, scope: Scope) -> list[str]:
+    """Returns the rules whose repair a failover needs on every node, if the run has seen only this one."""
+    done = (result.job for result in outcome.results if result.succeeded)
+    cured = {symptom.code for job in done for symptom in job.cures}
+    return sorted(cured.intersection(_KERNEL_SETTING_CODES)) if scope.is_local else []
 
 
 def is_only_advice(reported: Reported) -> bool:

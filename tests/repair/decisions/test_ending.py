@@ -492,3 +492,15 @@ def test_the_reason_for_a_failure_is_said_once(diagnose):
     said = diagnose(FakeCluster([Fault(repair(), helps=False)]), "--fix", "y\n").stdout
     assert said.count("rolled back: still found") == 1
     assert "rolled back; the reason is above" in said
+
+
+@table("code, options, is_left", {
+    "a kernel setting": ("RES028", "--fix", True),
+    "all nodes were seen": ("RES028", "--all --fix", False),
+    "a fault of this node": ("SEC003", "--fix", False),
+})  # fmt: skip
+def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
+    cluster = FakeCluster([repair(code=code)])
+    said = diagnose(cluster, f"{options} --select {code}", "y\n").stdout
+    assert cluster.applied
+    assert (f"each other node: hadoctor diagnose --fix --select {code}" in said) == is_left
