@@ -243,6 +243,6 @@ def _records_of(
 
 _EMBEDDED_LINE = re.compile(
     r"\n(?<!:\n)| (?=nginx: (?:\[|configuration file)|\(\d{1,3}\)[A-Z][a-z]|Action '\w+' failed"
-    r"|AH00526: |2\d{3}[-/]\d\d[-/]\d\d \d\d:\d\d:\d\d)"
+    r"|AH00526: |(?:httpd|apache2): Syntax error|2\d{3}[-/]\d\d[-/]\d\d \d\d:\d\d:\d\d)"
 )
 """Matches where a line began in output that an agent has joined into one."""

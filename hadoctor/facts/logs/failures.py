@@ -93,6 +93,13 @@ def read_action(
     lines = (
         specific or last_words(by_unit, journal.origin, crashed=bool(ending)) or [*others, *errors]
     )
+    if not lines:
+        # What the agent logs as its error counts, even if the service has called it a warning.
+        lines = [
+            LoggedLine(message_of(line.text), cluster.origin, line.time)
+            for line in by_agent
+            if line.is_error and not line.is_stderr
+        ]
     if run or ended:
         # A running service survives many denials, so only the last ones explain a failed monitor.
         period = max(began, ended - FINAL_SECONDS) if severe else began, until

@@ -341,3 +341,17 @@ def test_a_stop_by_hand_in_the_same_second_as_the_recovery():
     )
     action = FailedAction("a", "monitor", 20.3, unit="a.service")
     assert read_action(action, cluster, unit).ending == STOPPED
+
+
+def test_an_error_of_the_agent_is_kept_although_it_begins_with_a_warning_of_the_service():
+    stamp = "[Sat Jan 02 14:06:26.974072 2027] [core:warn] [pid 2147:tid 2147]"
+    warning = "AH00111: Config variable ${APACHE_RUN_DIR} is not defined"
+    error = "httpd: Syntax error on line 80 of /etc/apache2/apache2.conf: no valid directory"
+
+    def quoted(line):
+        log = journal(*execution(10, 11, "start", "not installed", f"nginx(a)[7]: {line}"))
+        return texts(read_action(FailedAction("a", "start", 10), log, NO_LOG))
+
+    assert quoted(f"ERROR: {stamp} {warning} {error}") == (error,)
+    assert quoted(f"ERROR: {stamp} {warning}") == (warning,)
+    assert quoted(f"WARNING: {stamp} {warning}") == ()
