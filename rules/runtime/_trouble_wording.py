@@ -189,4 +189,15 @@ def _correction(trouble: ResourceTrouble) -> str:
         return f"correct the cause (on {trouble.failures[0].node}: {sh('journalctl -u {} -n 20', agent[-1])})"
     if trouble.failures and trouble.failures[0].status.lower() == "timed out":
         return f"correct the cause, or raise its {trouble.failures[0].task} timeout"
+    if lead and lead.task == "start" and not headline:
+        return f"correct the cause (on {lead.node}: {_start_log_command(trouble.instances.id)})"
     return "correct the cause"
+
+
+def _start_log_command(resource: str) -> str:
+    """Returns the command that shows what an agent has logged, and what it printed during its starts."""
+    return sh(
+        "grep -F -e {} -e {} /var/log/pacemaker/pacemaker.log",
+        f"({resource})",
+        f"{resource}_start_0[",
+    )

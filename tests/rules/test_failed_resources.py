@@ -91,3 +91,21 @@ def test_the_fix_names_all_nodes_where_the_start_failed():
     cluster = resources(WEB._replace(role="Stopped", nodes=()), failures=failures)
     (finding,) = (entry.finding for entry in found(cluster) if entry.code == "RUN044")
     assert "check the same on node2" in str(finding.fix)
+
+
+def advice_for_failed_start(**fields):
+    failure = Failure("web", "start", "node2", 1, "error")._replace(**fields)
+    reported = found(resources(WEB._replace(role="Stopped", nodes=()), failures=(failure,)))
+    (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN044")
+    return fix.title
+
+
+def test_a_failed_start_without_evidence_gets_a_command_that_shows_some():
+    assert "on node2: grep -F -e '(web)' -e 'web_start_0['" in advice_for_failed_start()
+    assert "grep" not in advice_for_failed_start(**LOGGED)
+
+
+def test_the_advice_for_a_status_page_needs_no_running_server():
+    advice = advice_for_failed_start(reason="Failed to access httpd status page.")
+    assert "Listen and SSLEngine" in advice
+    assert "curl" not in advice
