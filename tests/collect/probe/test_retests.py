@@ -56,12 +56,23 @@ def space(free=2**30, inodes_free=9, read_only=False):
 UNRESOLVED = {"beta": {"unknown": "beta does not resolve"}}
 
 
+def edited(address):
+    """Returns a node whose corosync.conf has got this address for 'beta' after the failure."""
+    return node(FAILED_AT + 1, {COROSYNC_CONF: CONF.replace("10.0.0.2", address)}, names=UNRESOLVED)
+
+
 @pytest.mark.parametrize(
     ("line", "machine", "holds", "words"),
     [
         (NAME, node(names={"beta": ("10.0.0.2",)}), False, "'beta' resolves now"),
         (NAME, node(names=UNRESOLVED), True, "still does not resolve"),
-        (NAME, node(FAILED_AT + 1, names=UNRESOLVED), True, "still does not resolve"),
+        (NAME, edited("beta"), True, "still does not resolve"),
+        (NAME, edited("10.0.0.2"), None, "has been changed since"),
+        (NAME, edited("10.0.0.2\n# ring0_addr: beta"), None, "has been changed since"),
+        (NAME, edited("beta.example.org"), None, "has been changed since"),
+        (NAME, edited("ring-beta"), None, "has been changed since"),
+        (NO_ADDRESS.format("10.0.0.9"), edited("10.0.0.9"), True, "still lacks"),
+        (NO_ADDRESS.format("10.0.0.9"), edited("10.0.0.90"), None, "has been changed since"),
         (NAME.replace("beta", "gamma"), node(FAILED_AT + 1), None, "has been changed since"),
         (NO_KEY, node(files={KEY: "key"}), False, "exists now"),
         (NO_KEY, node(), True, "is still missing"),

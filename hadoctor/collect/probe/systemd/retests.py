@@ -6,6 +6,7 @@ It can test names, addresses, files, permissions, ports, free space and librarie
 from __future__ import annotations
 
 import posixpath
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
@@ -31,6 +32,8 @@ MIN_FREE_BYTES = 1024 * 1024
 CONFIG_BYTES_MAX = 1024 * 1024
 ACCOUNTS = {"pacemaker": "hacluster", "corosync-qnetd": "coroqnetd"}
 """The users of the daemons that do not run as root."""
+_COMMENT_OR_LABEL = re.compile(r"(?m)^[ \t]*(?:#|(?:cluster_)?name[ \t]*:).*")
+"""Matches the lines that can have a name which the daemon does not need to resolve."""
 
 
 class _FailedStart(NamedTuple):
@@ -71,19 +74,29 @@ def _retest(world: World, unit: Service, facts: Mapping[type, Any]) -> Retest | 
 
 
 def _config_without_subject(world: World, start: _FailedStart) -> str:
-    """Returns a file of the daemon that was changed after the failure, if none of its files names the
+    """Returns a file of the daemon that was changed after the failure, if none of its files uses the
     subject. The daemon may then no longer need it."""
     name = start.unit.name
     paths = [*settings_files(name), *start.unit.drop_ins]
     if name in ("corosync", "corosync-qdevice"):
         paths.insert(0, COROSYNC_CONF)
     texts = (text for text in world.reads(paths, CONFIG_BYTES_MAX) if isinstance(text, bytes))
-    if any(start.need.subject.encode() in text for text in texts):
+    if any(_uses(text, start.need.subject) for text in texts):
         return ""
     if start.unit.needs_daemon_reload:
         return "its unit"
     states = zip(paths, world.stats(paths), strict=True)
     return next((path for path, state in states if _is_newer(state, start)), "")
+
+
+def _uses(config: bytes, subject: str) -> bool:
+    """Returns whether a setting has the whole name, address, path or port. An unknown one may be in use."""
+    if not subject:
+        return True
+    settings = _COMMENT_OR_LABEL.sub("", config.decode(errors="replace"))
+    # A path may directly follow an option, as in -c/etc/other.conf.
+    start = "" if subject.startswith("/") else r"(?<![\w.-])"
+    return bool(re.search(rf"{start}{re.escape(subject)}(?![\w.-])", settings))
 
 
 def _is_newer(state: FileStat | Unknown, start: _FailedStart) -> bool:
