@@ -2,7 +2,7 @@
 
 from hadoctor.facts.logs.events import read_events
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.log import FailedExit, Log
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Blocker, Retest, Service, Services
 from hadoctor.facts.node.votequorum import QdeviceState
@@ -102,3 +102,13 @@ def test_a_masked_pacemaker_is_named_while_corosync_is_down():
         )
         (down,) = found(Stack(), Services(units))
         assert down.finding.message.endswith("the unit of Pacemaker is masked") == is_named
+
+
+def test_only_the_error_of_the_last_run_is_quoted():
+    lines = ("Corosync built-in features: dbus", "failed to parse bindnet address 'n1'")
+    log = Log(failed_exit=FailedExit(lines, "journalctl", 100.0), corosync_running=False)
+    unit = Service("corosync", True, active_state="failed", last_lines=("Can't open logfile",))
+    (same_run,) = found(Stack(), log, Services((unit._replace(logged_at=100.5),)))
+    assert [note.at.text for note in same_run.finding.notes] == [lines[1]]
+    (later_run,) = found(Stack(), log, Services((unit._replace(logged_at=260.0),)))
+    assert later_run.finding.message.endswith('it logged "Can\'t open logfile"')

@@ -50,11 +50,12 @@ from collections.abc import Iterator
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
+from hadoctor.facts.logs.events import SAME_EVENT_SECONDS
 from hadoctor.facts.logs.quoting import strip_log_prefix
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import COROSYNC_CONF
-from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.services import Service, Services, unit_of
 from hadoctor.facts.node.unit_notes import log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -79,6 +80,9 @@ EXIT_CODES = {
 SETTING = r"(?m)^[ \t]*(COROSYNC_OPTIONS|COROSYNC_MAIN_CONFIG_FILE|OPTIONS)=(.*)"
 PATH = r"/[\w./+@-]*\w"
 
+BANNER = "Corosync built-in features"
+"""Corosync logs this at every start."""
+
 
 @rule(
     "RUN017",
@@ -96,6 +100,7 @@ def corosync_down(
 ) -> Findings:
     stack, why = daemons.stack, "this node is in no cluster: nothing fails over to it"
     about = (daemon("corosync"), file(COROSYNC_CONF), file("/var/lib/corosync"))
+    log = _without_earlier_exit(log, unit_of(services, "corosync"))
     # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
     # daemon is down.
     if stack is None:
@@ -127,6 +132,16 @@ def corosync_down(
         unit = unit_of(services, "corosync")
         is_over = unit is not None and unit.retest is not None and unit.retest.holds is False
         yield finding if is_over else _with_option_source(finding, defaults, start)
+
+
+def _without_earlier_exit(log: Log | Unknown, unit: Service | None) -> Log | Unknown:
+    """Returns the log without its failed exit, if the unit has run again since. A corosync that cannot open
+    its log file logs neither a start nor an exit."""
+    if isinstance(log, Unknown) or log.failed_exit is None or unit is None:
+        return log
+    exited = log.failed_exit.last
+    has_run_since = exited and unit.last_lines and unit.logged_at > exited + SAME_EVENT_SECONDS
+    return log._replace(failed_exit=None) if has_run_since else log
 
 
 def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, start: str) -> Finding:
@@ -170,4 +185,5 @@ def _start_failure_notes(log: Log | Unknown) -> Iterator[Note]:
             )
     if log.failed_exit and not has_notes:
         for line in log.failed_exit.lines:
-            yield log_note(log.failed_exit.origin, line)
+            if not line.startswith(BANNER):
+                yield log_note(log.failed_exit.origin, line)
