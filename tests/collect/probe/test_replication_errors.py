@@ -12,6 +12,7 @@ from hadoctor.facts.node.replication import CopyState, ReplicaReport
 REFUSED = "Error condition on socket for SYNC: Connection refused"
 FORKED = "new timeline 3 forked off current database system timeline 2"
 UNKNOWN = "Failed to write the received file: No space left on device"
+READY = "LOG:  database system is ready to accept read-only connections"
 REDIS, POSTGRESQL = "1305:S %d %b %Y %H:%M:%S.148 ", "%Y-%m-%d %H:%M:%S.275 [1016] "
 
 
@@ -29,6 +30,8 @@ REDIS, POSTGRESQL = "1305:S %d %b %Y %H:%M:%S.148 ", "%Y-%m-%d %H:%M:%S.275 [101
         ),
         (POSTGRESQL, {2: f"LOG:  {FORKED}", 1: "LOG:  restarted WAL streaming at 0/6"}, FORKED),
         (POSTGRESQL, {2: f"LOG:  {FORKED}", 1: "LOG:  started streaming WAL from primary"}, ""),
+        (POSTGRESQL, {1: READY}, ""),
+        (POSTGRESQL, {30: f"LOG:  {FORKED}", 1: READY}, FORKED),
         (POSTGRESQL, {1: 'ERROR:  invalid input syntax for type integer: "private"'}, ""),
     ],
 )
