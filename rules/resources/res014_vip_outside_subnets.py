@@ -59,6 +59,7 @@ nodelist {
 * the agent ocf:heartbeat:IPaddr2 and its findif.sh, resource-agents 4.12
 """
 
+from hadoctor.command import is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -138,7 +139,11 @@ def _advice(vip: FloatingAddress, interfaces: Interfaces) -> Fix:
     neighbours = interfaces.in_network_of(vip.literal) if vip.nic and vip.literal else []
     if not neighbours or (vip.length is not None and vip.length < neighbours[0].prefix_length):
         return FIX
-    return guided(f"remove nic, so that the agent takes {neighbours[0].interface} by its network")
+    advice = f"remove nic, so that the agent takes {neighbours[0].interface} by its network"
+    if not is_plain(vip.resource.id):
+        return guided(advice)  # XML changes the white space in such an ID.
+    remove = sh("crm_resource --resource={} --delete-parameter=nic", vip.resource.id)
+    return guided(f"{advice}; this restarts the address if it runs: {remove}")
 
 
 def _networks_of(interfaces: Interfaces) -> NetworkRoutes:
