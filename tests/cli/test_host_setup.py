@@ -150,6 +150,12 @@ def test_the_unchecked_host_is_named(cli, write):
         ),
         ("a.yml", "- command: pcs stonith update a fence_apc ip={{ a }}", "1 (not understood)"),
         ("corosync.conf.j2", "\n{% for a in b %}\n" + CONF, "'for' in line 2 is not closed"),
+        ("corosync.conf.j2", "{% for a in b %}\n{% endif %}\n" + CONF, "line 2 belongs to no open"),
+        (
+            "corosync.conf.j2",
+            CONF.replace("nodeid: 1", "nodeid: {{ a }\nx: {{ b }}"),
+            "is not closed",
+        ),
         ("corosync.conf.j2", "{% endif %}\n" + CONF, "line 1 belongs to no open block"),
     ],
 )
@@ -159,3 +165,16 @@ def test_a_gap_is_shown(cli, write, name, text, words):
     assert words in out
     assert "no problems found" not in out
     assert not json.loads(cli("check . --format json").out).get("dropped")
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "{{ {'a': 1}[b] }}",
+        "{{ a | replace('{{', '}') }}",
+        "{{ a }}\n# {% raw %}{{ a } }}{% endraw %}",
+    ],
+)
+def test_braces_in_a_sound_template(cli, write, value):
+    write({"corosync.conf.j2": CONF.replace("nodeid: 1", f"nodeid: {value}")})
+    assert cli("check corosync.conf.j2").code == 0

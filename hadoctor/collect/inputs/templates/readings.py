@@ -26,7 +26,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
     Role,
 )
 from hadoctor.collect.inputs.templates.stand_ins import StandIns
-from hadoctor.collect.inputs.templates.tags import Tag
+from hadoctor.collect.inputs.templates.tags import Tag, unclosed_tag
 from hadoctor.collect.inputs.templates.template_text import TemplateText, is_secret_word
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.input_facts import AlteredConf
@@ -66,9 +66,8 @@ def subject_of_template(
     text = TemplateText(source, kind, unknown, pasted=pasted)
     if not text.placeholder_words and (text.is_ready_to_load or not text.control_tags):
         return None
-    blocks = (
-        parse_blocks(text.tags, len(source.data)) if len(source.data) <= MAX_TEMPLATE_SIZE else None
-    )
+    is_readable = len(source.data) <= MAX_TEMPLATE_SIZE and not _is_rejected_by_jinja(text)
+    blocks = parse_blocks(text.tags, len(source.data)) if is_readable else None
     if not blocks and text.only_blanked:
         return None
     readings = []
@@ -93,6 +92,17 @@ def subject_of_template(
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(parsed, filled, included, stand_ins.names))
     return _template_subject(text, targets, readings, read, blocks or [])
+
+
+def _is_rejected_by_jinja(text: TemplateText) -> bool:
+    source = text.source
+    if source.file is not source or not text.is_declared_template:
+        return False
+    is_jinja = source.name.endswith((".j2", ".jinja", ".jinja2")) or "{%" in source.text
+    # In a raw block, or with other delimiters, what looks like a tag is plain text.
+    if not is_jinja or re.search(r"endraw|#jinja2:.*_string|<%", source.text):
+        return False
+    return bool(unclosed_tag(text.tags, source.text) or unmatched_tag(text.tags, source.text))
 
 
 def _without_limited_losses(subject: Subject, filled: DerivedSource, text: TemplateText) -> Subject:
@@ -293,10 +303,13 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
 
 
 def _why_unreadable(text: TemplateText) -> str:
-    tag = unmatched_tag(text.tags, text.source.text)
+    unclosed = unclosed_tag(text.tags, text.source.text)
+    tag = unclosed or unmatched_tag(text.tags, text.source.text)
     if tag is None:
         return "the template is too large, or nested too deeply"
     line = original_span(text.source.span(tag.start, tag.end)).line
+    if unclosed:
+        return f"the tag in line {line} is not closed"
     if tag.kind in ("elif", "else", "end"):
         return f"the tag in line {line} belongs to no open block"
     block = f"'{tag.kind}'" if tag.kind in ("if", "for") else "block"
