@@ -79,16 +79,23 @@ def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]
     return full_entry_lines([ShownFinding(reported)], columns)
 
 
+def is_ignored_value(reported: Reported) -> bool:
+    """Returns whether a finding is about a wrong value that has no effect."""
+    return (
+        reported.severity is Severity.INFO
+        and has_trait(reported, Trait.WRONG_BUT_IGNORED)
+        and not (reported.upgrade or reported.finding.blocks)
+        # The rule itself has found the value harmless, and not the user's settings.
+        and reported.finding.severity is Severity.INFO
+    )
+
+
 def ignored_value_lines(findings: Iterable[Reported]) -> Iterator[list[Piece]]:
     """Yields a line for each wrong value that has no effect, for reports that hide info findings."""
     ignored = {
         (reported.code, reported.finding.at.line, reported.finding.message): reported
         for reported in findings
-        if reported.severity is Severity.INFO
-        and has_trait(reported, Trait.WRONG_BUT_IGNORED)
-        and not (reported.upgrade or reported.finding.blocks)
-        # The rule itself has found the value harmless, and not the user's settings.
-        and reported.finding.severity is Severity.INFO
+        if is_ignored_value(reported)
     }
     for reported in ignored.values():
         yield [*_heading(reported, ()), ("plain", "; it has no effect")]

@@ -135,8 +135,11 @@ def _report_lines(
         "other findings:" if mistakes or advice else "": others,
     }
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
-    if not (infos or report.searched):
-        yield from ignored_value_lines((*findings, *report.uncounted_findings))
+    if not infos:
+        ignored = list(ignored_value_lines((*findings, *report.uncounted_findings)))
+        if ignored and (mistakes or advice) and not others:
+            yield [("warning", "other findings:")]
+        yield from ignored
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     if options.full:
         uncounted_in_full = len(visible_uncounted)

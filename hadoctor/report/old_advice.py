@@ -8,6 +8,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.hook import is_mistake
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.finding import Reported, Severity
+from hadoctor.report.entry import is_ignored_value
 from hadoctor.report.fold import fold, without_covered
 from hadoctor.report.text import plural
 
@@ -27,6 +28,7 @@ def without_old_advice(report: Report, stops_commit: Severity | None) -> tuple[R
     old = (*filterfalse(stays, report.findings), *filter(is_old, report.uncounted_findings))
     entries = fold(without_covered(old, findings))
     advice = sum(entry.reported.severity > Severity.INFO for entry in entries)
+    advice += sum(map(is_ignored_value, old))
     gaps = {file.path for file in report.unread} | {part.path for part in report.dropped}
     counts = [f"{plural(advice, 'piece')} of advice"] if advice else []
     if gaps := gaps & untouched:
@@ -55,4 +57,5 @@ def has_news(report: Report, lowest: Severity) -> bool:
     )
     answers = report.verdicts, report.upgrade, report.coverage, report.failed_actions
     leftovers = report.unused, report.baseline and report.baseline.gone
-    return any((*gaps, *answers, *leftovers)) or any(item.severity >= lowest for item in findings)
+    shows_finding = any(item.severity >= lowest or is_ignored_value(item) for item in findings)
+    return shows_finding or any((*gaps, *answers, *leftovers))

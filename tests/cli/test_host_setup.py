@@ -125,10 +125,11 @@ def test_the_key_beside_a_file(cli, write, folder, mode, content, expected):
     ("address", "codes"),
     [("192.168.5.0", ["NET006"]), ("192.168.0.255", ["NET001"]), ("192.168.0.0", [])],
 )
-def test_a_wrong_bindnetaddr_needs_no_option(cli, write, address, codes):
+@pytest.mark.parametrize("path", ["corosync.conf", "."])
+def test_a_wrong_bindnetaddr_needs_no_option(cli, write, path, address, codes):
     interface = f"totem {{\ninterface {{\nbindnetaddr: {address}\n}}"
     write({"corosync.conf": CONF.replace("totem {", interface)})
-    done = cli("check corosync.conf")
+    done = cli(f"check {path}")
     assert (done.code, [word for word in done.out.split() if word[:3] == "NET"]) == (0, codes)
 
 
@@ -178,3 +179,15 @@ def test_a_gap_is_shown(cli, write, name, text, words):
 def test_braces_in_a_sound_template(cli, write, value):
     write({"corosync.conf.j2": CONF.replace("nodeid: 1", f"nodeid: {value}")})
     assert cli("check corosync.conf.j2").code == 0
+
+
+@pytest.mark.real
+def test_the_hook_shows_a_wrong_bindnetaddr_once(cli, write):
+    interface = "totem {\ninterface {\nbindnetaddr: 192.168.5.0\n}"
+    write({"corosync.conf": CONF.replace("totem {", interface)})
+    subprocess.run("git init -q && git add .", shell=True, check=True)
+    done = cli("check --pre-commit")
+    assert (done.code, "NET006" in done.out) == (0, True)
+    commit = "git -c user.name=a -c user.email=a@example.com commit -qm a"
+    subprocess.run(f"{commit} && touch other && git add .", shell=True, check=True)
+    assert cli("check --pre-commit").out.startswith("outside this commit: 1 piece of advice")
