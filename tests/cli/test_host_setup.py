@@ -38,6 +38,8 @@ CASES = [
     ({"a.yml": "- ufw: rule=allow port=5404:5406"}, "FW004 mistake"),
     ({"a.yml": "- ufw: rule=allow port=5404:5406 proto=udp"}, ""),
     ({"a.yml": "- firewalld: port={{ item }}\n  loop: [5405/tcp]"}, "FW003 advice"),
+    ({"a.sh": "corosync-keygen\nchmod -R 755 /etc/corosync"}, "SEC003 mistake"),
+    ({"a.sh": "chmod -R 755 /etc/corosync\ncorosync-keygen"}, ""),
     ({"a.sh": TCP}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow OpenSSH"}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow from 192.168.0.0/24"}, ""),

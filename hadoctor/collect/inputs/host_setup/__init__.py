@@ -21,6 +21,7 @@ MAX_SIZE = 256 * 1024
 _SUFFIXES = {"", *DOCUMENTS, *".sh .bash .yml .yaml .txt .j2 .v4 .v6 .rules .nft .conf".split()}
 _FIREWALL_SIGNS = (b"ufw", b"firewall", b"iptables", b"dport", b"saddr")
 _MODE_SIGNS = (b"chmod", b"mode", b"dest", b"install -", b"cp ")
+_CHMOD_OF_FOLDER = rb"chmod .{1,200}/etc/corosync/?(?![\w/])"
 
 
 def setup_subjects(
@@ -36,7 +37,8 @@ def setup_subjects(
     if not sources:
         return ()
     signs = {b"authkey", b"5404", b"5405", b"5406", *_configured_ports(items)}
-    if not any(sign in source.data for source in sources for sign in signs):
+    has_sign = any(sign in source.data for source in sources for sign in signs)
+    if not (has_sign or any(re.search(_CHMOD_OF_FOLDER, source.data) for source in sources)):
         return ()
     from hadoctor.collect.inputs.host_setup.subjects import subjects_of
 

@@ -42,6 +42,12 @@ def in_command(program: str, words: Sequence[str], folder: str, at: Span) -> Ite
             yield KeyStep(at, None)
 
 
+def creates_key(program: str, words: Sequence[str]) -> bool:
+    """Returns whether a command writes a new key, which only root can read."""
+    is_setup = program in ("pcs", "crm") and re.search("cluster (?:setup|init)", " ".join(words))
+    return program == "corosync-keygen" or bool(is_setup)
+
+
 def in_task(
     module: str, values: Mapping[str, str], at: Span, *, is_mode_a_number: bool
 ) -> Iterator[KeyStep]:

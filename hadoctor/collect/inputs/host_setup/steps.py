@@ -9,7 +9,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.counting import CONFIGURATIONS, DOCUMENTS, PLAYBOOKS, SCRIPTS
 from hadoctor.collect.inputs.host_setup import key_modes, ports
-from hadoctor.facts.host_setup import Opening, Step
+from hadoctor.facts.host_setup import KeyStep, Opening, Step
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import Piece, joined_text, original_span, replace_ranges
 from hadoctor.syntax.suppression_comments import SuppressionComment
@@ -72,6 +72,7 @@ def _in_shell(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> Iterato
     from hadoctor.collect.inputs.embedded.shell_flow import Call
 
     flow, folder = follow_script(source, blocks), ""
+    key_steps: list[KeyStep] = []
     for call in flow.finish():
         if not isinstance(call, Call):
             continue
@@ -81,7 +82,10 @@ def _in_shell(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> Iterato
         if program == "cd":
             folder = "".join(words)
         yield from ports.in_command(program, words, at)
-        yield from key_modes.in_command(program, words, folder, at)
+        if key_modes.creates_key(program, words):
+            key_steps = [step for step in key_steps if step.protects]
+        key_steps += key_modes.in_command(program, words, folder, at)
+    yield from key_steps
 
 
 def _in_blocks(source: Source, blocks: Sequence[Sequence[Piece]]) -> Iterator[Step]:
@@ -111,7 +115,7 @@ def _without_root_prompts(block: list[Piece]) -> list[Piece]:
     text = joined_text(block)
     if re.search(rf"(?m)^(?:#!|\$ |{_PROGRAM})", text):
         return block
-    prompts = re.finditer(rf"(?m)^# (?={_PROGRAM})", text)
+    prompts = re.finditer(rf"(?m)^# (?={_PROGRAM}|corosync-keygen)", text)
     return replace_ranges(block, [(*prompt.span(), "") for prompt in prompts])
 
 
