@@ -40,6 +40,8 @@ CASES = [
     ({"a.yml": "- firewalld: port={{ item }}\n  loop: [5405/tcp]"}, "FW003 advice"),
     ({"a.sh": "corosync-keygen\nchmod -R 755 /etc/corosync"}, "SEC003 mistake"),
     ({"a.sh": "chmod -R 755 /etc/corosync\ncorosync-keygen"}, ""),
+    ({"a.sh": "firewall-cmd --add-port=2224/tcp 5405/udp"}, "FW004 mistake"),
+    ({"a.sh": "firewall-cmd --add-port=2224/tcp --add-port 5405/udp"}, ""),
     ({"a.sh": TCP}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow OpenSSH"}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow from 192.168.0.0/24"}, ""),

@@ -21,7 +21,8 @@ UFW_RULES = (
 )
 FIREWALLD_PORTS = (
     *("5405", "5404:5405/udp", "5404,5405/udp", "udp/5405", "5404/udp,5405/udp"),
-    *("5405/udp", "5404-5406/udp"),
+    *("5405/udp", "5404-5406/udp", "5404/udp --add-port 5405/udp"),
+    *("5404/udp 5405/udp", "2224/tcp, 5405/udp"),
 )
 COMMANDS = (
     *(f"ufw --dry-run allow {rule}" for rule in UFW_RULES),

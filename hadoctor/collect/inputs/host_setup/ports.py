@@ -16,6 +16,8 @@ _PROTOCOL = r"\b(?:udp|tcp|sctp|icmp|icmpv6|ipv6-icmp|igmp|vrrp)\b"
 _RANGE = r"(\d{1,5})(?:[-:](\d{1,5}))?"
 _LITERAL = r"(?=.*\d)(?:[\d,:/ -]|udp|tcp|sctp){1,200}"
 _UFW_PORTS = r"\d+(?::\d+)?(?:,\d+(?::\d+)?)*"
+_FIREWALLD_PORT = r"\d+(?:-\d+)?/(?:udp|tcp|sctp)"
+_SEVERAL_PORTS = rf"--add-port[= ]({_FIREWALLD_PORT}(?:,? {_FIREWALLD_PORT})+)(?!\S)"
 _OTHER_SERVICE = (
     r"(?i)(?:(?:open)?ssh|http|nginx|apache|ntp|dns|dhcp|nfs|mysql|postgres|cockpit)[\w /-]*"
 )
@@ -133,6 +135,13 @@ def _ufw(words: Sequence[str], at: Span) -> Iterator[Opening]:
 def _firewall_cmd(words: Sequence[str], at: Span) -> Iterator[Opening]:
     if "--direct" in words:
         yield from _iptables(["-A", "INPUT", *words], at)
+    elif several := re.search(_SEVERAL_PORTS, " ".join(words)):
+        ports = several[1].replace(", ", " ").split()
+        yield _with_protocol(several[1], at)._replace(
+            rejection=f"firewalld rejects the ports '{several[1]}'",
+            correction=" ".join(f"--add-port={port}" for port in ports),
+        )
+        words = several.string.replace(several[0], "").split()
     for word, following in pairwise((*words, "")):
         option, _, value = word.partition("=")
         if option.startswith(("--add-", "--set-", "--zone")):
