@@ -195,3 +195,8 @@ def test_the_hook_shows_a_wrong_bindnetaddr_once(cli, write):
     commit = "git -c user.name=a -c user.email=a@example.com commit -qm a"
     subprocess.run(f"{commit} && touch other && git add .", shell=True, check=True)
     assert cli("check --pre-commit").out.startswith("outside this commit: 1 piece of advice")
+
+
+def test_the_hint_for_a_task_is_in_yaml(cli, write):
+    write({"a.yml": "- ufw: {rule: allow, port: 5404-5406, proto: udp}"})
+    assert 'write port: "5404:5406" and proto: udp' in cli("check a.yml").out

@@ -53,7 +53,8 @@ def in_task(module: str, values: Mapping[str, str], at: Span) -> Iterator[Openin
             "app": first("name", "app"),
         }
         words = (word for pair in options.items() if pair[1] for word in pair)
-        yield from _ufw(["allow", first("direction") or "in", "to", "any", *words], at)
+        rule = ["allow", first("direction") or "in", "to", "any", *words]
+        yield from _ufw(rule, at, long_form='port: "{}" and proto: {}')
     elif module == "iptables":
         options = {
             "-A": first("chain"),
@@ -102,7 +103,8 @@ def _range_texts(opening: Opening, dash: str) -> list[str]:
     return [f"{ports[0]}{dash}{ports[-1]}" if ports[1:] else str(ports[0]) for ports in joined]
 
 
-def _ufw(words: Sequence[str], at: Span) -> Iterator[Opening]:
+def _ufw(words: Sequence[str], at: Span, long_form: str = "port {} proto {}") -> Iterator[Opening]:
+    """Yields what a rule opens. `long_form` is how a correction names the ports and the protocol."""
     words = list(takewhile(lambda word: word != "comment", words))
     action = next((word for word in words if word in ("allow", "limit")), None)
     if action is None or not {"delete", "route", "out", "outgoing", "routed"}.isdisjoint(words):
@@ -121,7 +123,7 @@ def _ufw(words: Sequence[str], at: Span) -> Iterator[Opening]:
         target = " ".join(rule).partition("to " + after.get("to", "\n"))[2].partition(" from ")[0]
         text = ports = target.partition(" port ")[2].partition(" proto ")[0]
         opening = _opening(ports or after.get("app", ""), after.get("proto", ""), at)
-        form = "port {} proto {}"
+        form = long_form
     has_protocol = bool(opening.protocol) or "proto" in rule or re.search(_UNKNOWN, " ".join(rule))
     is_valid = ports.isdecimal() or (has_protocol and re.fullmatch(_UFW_PORTS, ports))
     if re.fullmatch(_LITERAL, text) and not is_valid:
