@@ -23,6 +23,7 @@ NFT = (
     "table inet f {\nchain i {\nct state established accept\ntcp dport { 22, 5405 } accept\n}\n}\n"
 )
 PORT_TASK = "- ansible.posix.firewalld:\n    port: 5404-5405/udp\n    state: enabled\n"
+DEFAULTS = "- module_defaults: {ufw: {proto: udp}}\n  block:\n"
 CASES = [
     ({"notes": REJECTED}, "FW004 mistake"),
     ({"a.sh": REJECTED}, "FW004 mistake"),
@@ -42,6 +43,10 @@ CASES = [
     ({"a.sh": "chmod -R 755 /etc/corosync\ncorosync-keygen"}, ""),
     ({"a.sh": "firewall-cmd --add-port=2224/tcp 5405/udp"}, "FW004 mistake"),
     ({"a.sh": "firewall-cmd --add-port=2224/tcp --add-port 5405/udp"}, ""),
+    ({"a.yml": DEFAULTS + "  - ufw: rule=allow port=5404:5406"}, ""),
+    ({"a.yml": DEFAULTS + "  - ufw: rule=allow port=5404-5406"}, "FW004 mistake"),
+    ({"a.md": f"```\n$ {REJECTED}ERROR: Wrong number of arguments\n```"}, ""),
+    ({"a.md": f"```\n$ {REJECTED}$ ufw x\nERROR: Invalid syntax\n```"}, "FW004 mistake"),
     ({"a.sh": TCP}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow OpenSSH"}, "FW003 advice"),
     ({"a.sh": TCP + "ufw allow from 192.168.0.0/24"}, ""),

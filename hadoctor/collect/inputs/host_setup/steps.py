@@ -27,6 +27,7 @@ _SHELL_LANGUAGES = (
     "terminal",
     "command",
 )
+_ERROR_BELOW = r".*\n[\s#>]*(?:ERROR|Error|usage|firewall-cmd: error): "
 _INCLUDES = {"roles", "include", "include_role", "import_role", "include_tasks", "import_tasks"}
 _COMMENT = r"(?m)^[ \t]*# *(hadoctor:[^\r\n]*)(?=((?:\s*\n[ \t]*#.*){0,20}\s*)((?:.*\\\n)*.*))"
 """A comment, what is between it and the next command, and that command."""
@@ -107,7 +108,15 @@ def _in_guide(source: Source) -> FileSteps:
         if block.language in _SHELL_LANGUAGES
     ]
     comments = tuple(comments_above_blocks(source, places))
-    return FileSteps(DOCUMENTS, tuple(_in_blocks(source, commands)), comments)
+    steps = (step for step in _in_blocks(source, commands) if not _is_shown_failing(step))
+    return FileSteps(DOCUMENTS, tuple(steps), comments)
+
+
+def _is_shown_failing(step: Step) -> bool:
+    """Returns whether a guide has the program's error below a rejected command, and so warns of it."""
+    if not (isinstance(step, Opening) and step.rejection):
+        return False
+    return bool(re.compile(_ERROR_BELOW).match(step.at.source.text, step.at.end - 1))
 
 
 def _without_root_prompts(block: list[Piece]) -> list[Piece]:
@@ -124,7 +133,7 @@ def _in_playbook(source: Source) -> FileSteps:
     from hadoctor.collect.inputs.embedded.playbook import comments_above_tasks
     from hadoctor.syntax.yaml import Scalar, YamlMapping, items_at, text_at
 
-    def in_module(task: ansible.Task) -> Iterator[Step]:
+    def in_module(task: ansible.Task, *, has_defaults: bool) -> Iterator[Step]:
         nodes = {name: node for name, (_, node) in task.parameters.entries.items()}
         places: dict[str, Span] = {name: node.at for name, node in nodes.items()}
         mode = task.parameter("mode")
@@ -138,6 +147,8 @@ def _in_playbook(source: Source) -> FileSteps:
                 )
                 for name, node in nodes.items()
             }
+            if has_defaults:
+                values.setdefault("protocol", "{{ unknown }}")
             at = next((places[key] for key in ("port", "mode", "dest") if key in places), task.at)
             yield from ports.in_task(task.module, values, at)
             yield from key_modes.in_task(task.module, values, at, is_mode_a_number=is_number)
@@ -145,13 +156,14 @@ def _in_playbook(source: Source) -> FileSteps:
     roots = ansible.yaml_roots(source)
     commands = ansible.equivalent_commands(ansible.file_tasks(roots), _MAX_COMMANDS_SIZE) or ()
     steps = list(_in_blocks(source, [command.pieces for command in commands]))
-    for task, _ in (nested for root in roots for nested in ansible.nested_tasks(root)):
+    for task, inherited in (nested for root in roots for nested in ansible.nested_tasks(root)):
         if not isinstance(task, YamlMapping):
             continue
         for key, (_key, value) in task.entries.items():
             module = key.rpartition(".")[2]
             if module in (*ports.MODULES, *key_modes.MODULES):
-                steps += in_module(ansible.Task(task.at, module, value, task))
+                call = ansible.Task(task.at, module, value, task)
+                steps += in_module(call, has_defaults="module_defaults" in inherited)
     # A list of includes alone excuses nothing: the search reads the included files too.
     keys = (ansible.keys_of(task) for root in roots for task, _ in ansible.nested_tasks(root))
     if steps and any(_INCLUDES & names for names in keys):
