@@ -12,7 +12,7 @@ from hadoctor.engine.registry import rule_of
 from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Certainty, Input, Subject
+from hadoctor.facts.subject import PACEMAKER, SETUP, Certainty, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported, Severity
@@ -57,7 +57,9 @@ def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Drop
     gaps = [gap for script in scripts for gap in _never_understood(script)]
     gaps += _undefined_names(report, {script.input.path for script in scripts}, subjects)
     has_run = report.checked or (report.uncounted and report.uncounted.checked)
-    if subjects and not (has_run or report.findings or report.cut_off):
+    inputs = (*report.inputs, *(report.uncounted.inputs if report.uncounted else ()))
+    has_input = subjects or any(item.kind == SETUP for item in inputs)
+    if has_input and not (has_run or report.findings or report.cut_off):
         gaps.append(Dropped("", NO_RULE_RAN))
     return merge_dropped(gaps)
 

@@ -70,7 +70,8 @@ def _about_this_node(reported: Reported, host: Subject, *, is_in_file: bool) -> 
 
 
 def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
-    """Returns the report with the files that set up a host, if they were named or have a finding."""
+    """Returns the report with the files that set up a host, if they were named, have a finding, or are all
+    that was read."""
     optional = report.uncounted or Report(
         version=report.version,
         targets=report.targets,
@@ -84,10 +85,11 @@ def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     )
     faulty = {reported.finding.at.source.name for reported in report.findings}
     counted, uncounted = list(report.inputs), list(optional.inputs)
+    are_only_inputs = not (counted or uncounted)
     for host in hosts:
         inputs, path = uncounted if host.uncounted_notations else counted, host.input.path
-        is_listed = host.scope != HOST and (host.search_root is None or path in faulty)
-        if is_listed and all(item.path != path for item in inputs):
+        is_listed = are_only_inputs or host.search_root is None or path in faulty
+        if host.scope != HOST and is_listed and all(item.path != path for item in inputs):
             inputs.append(host.input)
     if uncounted or any(reported.finding.is_in_optional_input for reported in report.findings):
         report = report._replace(uncounted=optional._replace(inputs=tuple(uncounted)))

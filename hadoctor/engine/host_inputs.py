@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import CONF
-from hadoctor.engine.registry import HOST_TOPICS, RuleSelection
+from hadoctor.engine.registry import HOST_TOPICS, KEY_MODE, RuleSelection
 from hadoctor.engine.results import HostCheck, Report, Skipped
 from hadoctor.facts import NEEDS_NODE, Facts
 from hadoctor.facts.input_facts import AuthkeyFile
@@ -53,5 +53,9 @@ def host_check(report: Report, hosts: Sequence[Subject], rules: RuleSelection) -
     paths = [item.path for item in inputs if item.kind in (CONF, SETUP) and not item.error]
     if not paths or any(item.kind == NODE for item in inputs):
         return HostCheck()
-    names = ((code, name) for code, name in rules.names(NODE) if code in HOST_TOPICS)
+    codes = set(HOST_TOPICS)
+    # A wrong mode is an answer, whereas a wrong port says little about the whole firewall.
+    if any(HOST_TOPICS.get(reported.code) == KEY_MODE for reported in report.findings):
+        codes = {code for code in codes if HOST_TOPICS[code] != KEY_MODE}
+    names = ((code, name) for code, name in rules.names(NODE) if code in codes)
     return HostCheck(False, tuple(Skipped(*name, NEEDS_NODE, paths[0]) for name in names))

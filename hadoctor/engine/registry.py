@@ -39,10 +39,11 @@ _LOADING = threading.RLock()
 thread may see a module that is half loaded."""
 SITE_PACKAGE = "hadoctor_site"
 """The package of the site rules, if any were loaded. Its attributes are the rules, by code."""
+KEY_MODE = "key's mode"
 TIME_SYNC = "time sync"
 HOST_TOPICS = {
     **dict.fromkeys(("FW001", "FW003", "FW004", "FW008"), "firewall"),
-    **dict.fromkeys(("SEC003", "SEC006"), "key's mode"),
+    **dict.fromkeys(("SEC003", "SEC006"), KEY_MODE),
     **dict.fromkeys(("TIM002", "TIM005", "TIM006", "TIM007", "TIM008"), TIME_SYNC),
 }
 """The rules about a node that `check` runs on it, each with its topic."""

@@ -233,7 +233,7 @@ def _counts(
         return [
             HANG,
             ("warning", f"{no} errors or warnings in the checked part of {checked}"),
-            ("dim", f" (target: {targets})"),
+            ("dim", targets and f" (target: {targets})"),
         ]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [

@@ -128,6 +128,7 @@ def test_the_key_beside_a_file(cli, write, folder, mode, content, expected):
     (root / folder / "authkey").chmod(mode)
     done = cli(f"check {folder}")
     assert (done.code, "SEC003" in done.out) == expected
+    assert ("key's mode" in done.out) != ("SEC003" in done.out)
 
 
 @pytest.mark.parametrize(
@@ -205,3 +206,18 @@ def test_the_hook_shows_a_wrong_bindnetaddr_once(cli, write):
 def test_the_hint_for_a_task_is_in_yaml(cli, write):
     write({"a.yml": "- ufw: {rule: allow, port: 5404-5406, proto: udp}"})
     assert 'write port: "5404:5406" and proto: udp' in cli("check a.yml").out
+
+
+@pytest.mark.real
+def test_the_hook_says_that_it_has_read_sound_steps(cli, write):
+    write({"a.sh": "ufw allow 5405/udp"})
+    subprocess.run("git init -q && git add .", shell=True, check=True)
+    done = cli("check --pre-commit")
+    assert (done.code, "read 1 file: ports and key" in done.out) == (0, True)
+
+
+def test_no_selected_rule_is_about_the_steps(cli, write):
+    write({"a.sh": "ufw allow 5405/udp"})
+    done = cli("check --select QUO a.sh")
+    assert (done.code, "no problems" in done.out) == (0, False)
+    assert "no problems" in cli("check --select FW a.sh").out
