@@ -28,6 +28,19 @@ _BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
 _WORDING = re.compile(r"[a-z]+|\d+")
 _TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")
 """Matches a word, or a time that a fix gives to an operation."""
+_INSTALL_OPTIONS = (
+    rb"(?:\$ )?(?:sudo )?install(?: +(?:-[Dpv]|(?:-D?m ?|--mode[= ])[0-7]{3,4}"
+    rb"|(?:-[og] ?|--(?:owner|group)[= ])(?:root|hacluster|haclient))){1,9}"
+)
+_NFT_PORTS = (
+    rb"(?:ip6? [sd]addr [\da-f.:/]+ |ct state new |iif(?:name)? [\w\".-]+ ){0,4}"
+    rb"(?:tcp|udp|sctp) dport [\d{}, -]{1,200}(?:ct state new )?(?:counter )?accept"
+)
+_HARMLESS_STEP = rb"(?m)^(?<!\\\n)(?<!\\\r\n)[ \t]*(?:%s|%s)(?![^\s;])" % (
+    _INSTALL_OPTIONS,
+    _NFT_PORTS,
+)
+"""Matches the start of a line that sets a mode or opens ports, as far as no word can be a secret."""
 
 
 def redact_finding(finding: Finding) -> Finding:
@@ -80,7 +93,8 @@ def without_arguments(source: Source) -> bytes:
     programs, any of which may be a password. In any file, this also masks the secrets in comments. Positions
     stay valid."""
     data = source.data
-    places = list(comment_places(data))
+    in_comments = tuple(comment_places(data))
+    places = list(in_comments)
     is_script = data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
     has_commands = is_script or re.search(rb"(?:pcs|crm|PCS|CRM)[ }\"]", data)
     # Evidence is the output of a command rather than a file.
@@ -95,7 +109,11 @@ def without_arguments(source: Source) -> bytes:
         steps = Parser(source.text, (0, len(data)), re.compile(r"(?!)")).parse_steps()
         functions = re.findall(rb"(?m)^[ \t]*(?:function +([\w-]+)|([\w-]+) ?\(\))", data)
         places += _argument_places(data, steps, {b"".join(names) for names in functions})
-    return starred(data, places)
+    shown = bytearray(starred(data, places))
+    if b"install -" in data or b" dport " in data:
+        for step in re.finditer(_HARMLESS_STEP, starred(data, in_comments)):
+            shown[step.start() : step.end()] = step[0]
+    return bytes(shown)
 
 
 def _argument_places(

@@ -221,3 +221,21 @@ def test_no_selected_rule_is_about_the_steps(cli, write):
     done = cli("check --select QUO a.sh")
     assert (done.code, "no problems" in done.out) == (0, False)
     assert "no problems" in cli("check --select FW a.sh").out
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "shown"),
+    [
+        ("a.sh", f"install -o root -m 644 a {KEY}; tool -m 644 medlar", "install -o root -m 644 "),
+        (
+            "nftables.conf",
+            "#!/usr/sbin/nft -f\n" + NFT.replace("} accept", "} accept comment medlar"),
+            "tcp dport { 22, 5405 } accept",
+        ),
+    ],
+)
+def test_only_the_harmless_words_of_a_step_are_shown(cli, write, name, text, shown):
+    write({name: text})
+    out = cli(f"check {name}").out
+    assert shown in out
+    assert "medlar" not in out
