@@ -83,6 +83,16 @@ _LIKELY_PASSWORD = (
 """Matches the value of an option with which clients take a password, unless it is a path, a variable, a port
 or an address. `-A` and `-X` have the pass phrases of SNMP, which are at least eight characters long. Java's
 `-Xmx1024m` is none."""
+_ARGUMENTS = rb"(?:%s|(?!\s[|&]|;\s).)*" % QUOTED_STRING
+_SECRET_OPTIONS = (
+    (rb"\bsnmp(?:bulk)?(?:get|getnext|walk|set|trap|inform|table|status)(?=\s)", b"AXc"),
+    (rb"\A(?=\s*-)(?=.*(?<!\S)-(?:v ?3|l ?auth(?:No)?Priv|a ?(?:SHA|MD5)|x ?[AD]ES)\b)", b"AX"),
+    (rb"\A(?=\s*-)(?=.*(?<!\S)-v ?2c\b)", b"c"),
+    (rb"\bipmitool(?=\s)", b"Pky"),
+)
+"""How a client or a list of its options begins, and the letters of the options that take a secret. Other
+programs use these letters for ordinary options."""
+_OPTION_WITH_VALUE = rb"(?<!\S)-[%s] {0,9}(?![\"']?[-$])(?:'([^']+)'|\"([^\"]+)\"|([^\s\"'\\]+))"
 _WORKING_FOLDER = rb"\s-w [a-z]+"
 """Matches an option of containers, whose agents take options without a program."""
 _ARGUMENT_PUNCTUATION = (
@@ -106,6 +116,7 @@ def with_plain_arguments(text: bytes) -> bytes:
 def likely_password_places(command: bytes) -> Iterator[tuple[int, int]]:
     """Yields those of the `quoted_argument_places` that look like a password. The other arguments of a
     command in a configuration must stay, as rules read them and repairs write them back."""
+    yield from _secret_option_places(command)
     if re.match(rb"\s*--?[A-Za-z]", command):
         # These are only options, so the program is unknown. The pattern needs a blank before the first.
         for match in re.finditer(_LIKELY_PASSWORD, b" " + command):
@@ -118,6 +129,16 @@ def likely_password_places(command: bytes) -> Iterator[tuple[int, int]]:
             start, end = match.span(match.lastindex or 0)
             if b"*" in hidden[start:end]:
                 yield start, end
+
+
+def _secret_option_places(command: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets of SNMP and IPMI, however short they are."""
+    if b" -" not in command:
+        return
+    for start, letters in _SECRET_OPTIONS:
+        for client in re.finditer(start + _ARGUMENTS, command):
+            options = re.compile(_OPTION_WITH_VALUE % letters).finditer(command, *client.span())
+            yield from (option.span(option.lastindex or 0) for option in options)
 
 
 def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
