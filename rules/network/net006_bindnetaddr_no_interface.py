@@ -114,7 +114,7 @@ def _compare_with_host(
     if isinstance(interfaces, Unknown) or interfaces.in_network_of(bind.address):
         return None
     message = f"bindnetaddr '{bind.address}' is not in any network of this host"
-    fix = _network_fix(corosync, interfaces, bind.link)
+    fix = _network_fix(corosync, interfaces, bind)
     used_links = interfaces.bindnetaddr_entries(corosync) or ()
     if bind.link in used_links and bind.address.family in corosync.families:
         return Finding(
@@ -220,8 +220,9 @@ def _mark_ignored(corosync: Corosync, finding: Finding) -> Finding:
     )
 
 
-def _network_fix(corosync: Corosync, interfaces: Interfaces, link: int) -> Fix | None:
+def _network_fix(corosync: Corosync, interfaces: Interfaces, bind: _Bindnetaddr) -> Fix | None:
     """Proposes the network of the host's address in the nodelist, or else the host's only network."""
+    link = bind.link
     entries = (node.addresses[link] for node in corosync.nodes if link in node.addresses)
     own = [local for entry in entries if (local := interfaces.find_address(parse(entry.text)))]
     if not own and link == 0:
@@ -231,6 +232,8 @@ def _network_fix(corosync: Corosync, interfaces: Interfaces, link: int) -> Fix |
             if not (local.literal.loopback or local.literal.link_local)
         ]
     if len({local.network for local in own}) != 1:
+        return None
+    if own[0].literal.family != bind.address.family:
         return None
     subnet = own[0].network
     return proposed(

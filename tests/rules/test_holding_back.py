@@ -139,6 +139,7 @@ PASTED = SomeInterfaces(OWN.interfaces)
     "it has two addresses there":
         (bind("10.9.0.0"), V2, host("10.0.0.1/24", "10.0.0.9/24"), "error proposed"),
     "it has two networks": (bind("10.9.0.0"), V2, host("10.0.0.1/24", "10.1.0.1/24"), "error guided"),
+    "it has only IPv6": (bind("10.9.0.0"), V2, host("fd00::1/64"), "error guided"),
     "it has only loopback": (bind("10.9.0.0"), V2, host("127.0.0.1/8"), "error guided"),
     "the second link needs another network": (bind("10.9.0.0", CONF, 1), V2, OWN, "error guided"),
     "corosync 2 uses the nodelist": (bind("10.9.0.0", CONF), V2, OWN, "warning proposed"),
