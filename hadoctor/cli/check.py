@@ -253,6 +253,8 @@ def run_check(options: Options) -> NoReturn:
         fixing.say_what_was_fixed()
     if streamed:
         streamed.finish(report)
+    elif fixer and options.format == "human":
+        write_report(fixer.without_refused_fixes(report), options, stream)
     else:
         write_report(report, options, stream)
     if options.paths is DEFAULT_PATHS and options.format == "human" and repository_root():

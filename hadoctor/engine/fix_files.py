@@ -18,10 +18,11 @@ from hadoctor.engine.fix import (
     without_unused_suppressions,
 )
 from hadoctor.engine.registry import RuleSelection, has_trait
+from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
-from hadoctor.finding import Applicability, Severity
+from hadoctor.finding import Applicability, Reported, Severity, guided
 from hadoctor.rule import Trait
 from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.safe_write import ChangedError, replace
@@ -75,6 +76,22 @@ class Fixer:
         """The previews, and notes that name each fix, or say why it was not applied."""
         self.stdin_text: bytes | None = None
         """The text from standard input, fixed or as it was."""
+        self._refused: set[tuple[str, object]] = set()
+        """The path and identity of each finding whose fix was refused."""
+
+    def without_refused_fixes(self, report: Report) -> Report:
+        """Returns a report that does not offer the fixes that this run has refused."""
+
+        def revised(reported: Reported) -> Reported:
+            finding = reported.finding
+            if finding.fix and (finding.at.source.name, reported.identity) in self._refused:
+                return reported._replace(finding=finding._replace(fix=guided(finding.fix.title)))
+            return reported
+
+        # Causes refer to the findings as they are.
+        if not self._refused or report.causes:
+            return report
+        return report._replace(findings=tuple(map(revised, report.findings)))
 
     def fix_files(self, subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
         """Fixes the subjects, writes the fixes to their files, and yields each subject as it is
@@ -108,6 +125,7 @@ class Fixer:
             return subject
         fixed = self._fix_text(subject, path, data)
         self.log += self._why_not_fixed(path, fixed)
+        self._refused.update((path, reported.identity) for reported in fixed.dropped)
         if fixed.data == data:
             return subject
         if self.options.preview:
