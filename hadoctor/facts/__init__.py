@@ -4,7 +4,8 @@ all rules that need it.
 
 * `node` has the kinds that only a node can supply. `input_facts`, `pacemaker_file`, `interfaces`,
   `hosts_file`, `host_setup` and `templates` have those that files supply. `understood` says which
-  resources are known in full. `nodelist_corrections` has the addresses and names that rules propose.
+  resources are known in full. `nodelist_corrections` has the addresses and names that rules propose,
+  and `gratuitous_arp` the command that announces an address.
 * `subject` is one input with its facts, and `subject_streams` filters the subjects of a run. `groups`
   decides which are checked together, with `pairing` for a CIB and its corosync.conf.
 * `conf_fleet` combines all corosync.conf files of a run, and `peers` the nodes of one cluster. `compared`

@@ -105,6 +105,9 @@ def test_an_address_on_a_node_without_pacemaker(cli):
     report = cli(f"diagnose {SERVICES}/address-left-behind").out
     assert "error RUN007 on n1: n1 and n2 both have the address 10.0.0.101" in report
     assert "on n1: ip addr del 10.0.0.101/24 dev eth0" in report
+    assert "on n2, so that clients find it: crm_resource --force-check -r vip" in " ".join(
+        report.split()
+    )
     assert "services may also run on n1" in report
 
 

@@ -9,21 +9,14 @@ from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
+from hadoctor.facts.gratuitous_arp import announce_command, can_announce
 from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.work.step import Argv
-
-_OLD_AGENT = "ocf:heartbeat:IPaddr"
-_AGENTS = ("ocf:heartbeat:IPaddr2", _OLD_AGENT)
-_IPADDR2 = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
-_REFRESH = ("arp_count_refresh=2", "arp_bg=false")
-"""With these parameters, a monitor of IPaddr2 announces its address."""
-_SEND_UA = '. /usr/lib/ocf/lib/heartbeat/ocf-directories; $HA_BIN/send_ua "$@"'
 
 
 class Announcement(NamedTuple):
@@ -65,27 +58,13 @@ def due_announcements(
             )
             # On any other node, the agent has just started the address, and so announced it.
             if node in old and (len(old) > 1 or has_met_rival):
-                yield Announcement(text, node, _command(address, copy))
+                yield Announcement(text, node, announce_command(address, copy))
         elif len(old) > 1 or _has_unseen_node(before):
             node = _reported_holder(address, after)
             # A node that ran the package's sample has never shared its resources with the others.
             was_new = any(cmap.is_package_sample for cmap in _running_maps(before))
             if node or (_has_unseen_node(after) and not was_new):
-                yield Announcement(text, node, _command(address, old[min(old)]))
-
-
-def _command(address: FloatingAddress, copy: HostAddress) -> Argv:
-    """Many nodes have no arping, so this uses the agent's own senders. They send nothing on a node that
-    lacks the address."""
-    if copy.literal.family == 6:
-        where = (str(copy.literal), str(copy.prefix_length), copy.interface)
-        return ("sh", "-c", _SEND_UA, "sh", *where)
-    if is_agent(address.resource, _OLD_AGENT):
-        parameters = (f"ip={copy.literal}", f"cidr_netmask={copy.prefix_length}", *_REFRESH)
-        variables = (f"OCF_RESKEY_{parameter}" for parameter in parameters)
-        return ("env", "OCF_ROOT=/usr/lib/ocf", *variables, _IPADDR2, "monitor")
-    # --force-check would take a parameter right after it for its own optional value.
-    return ("crm_resource", "--force-check", "-r", address.resource.id, *_REFRESH)
+                yield Announcement(text, node, announce_command(address, old[min(old)]))
 
 
 def _single_addresses(snapshots: Snapshots) -> dict[str, FloatingAddress]:
@@ -96,7 +75,7 @@ def _single_addresses(snapshots: Snapshots) -> dict[str, FloatingAddress]:
         if not isinstance(pacemaker, Pacemaker):
             continue
         for service in pacemaker.services:
-            if service.clone or not any(is_agent(service, agent) for agent in _AGENTS):
+            if service.clone or not can_announce(service):
                 continue
             address = FloatingAddress(service)
             if address.literal:
