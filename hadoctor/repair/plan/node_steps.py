@@ -17,6 +17,7 @@ from hadoctor.repair.work.actions import (
     Expect,
     InMaintenance,
     Install,
+    Need,
     NewKey,
     OnStandby,
     PeerCopy,
@@ -36,6 +37,9 @@ _WHEN_ONLINE = "Wait until 'crm_mon -1' shows all nodes again."
 def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
     for action in actions:
         match action:
+            case Require(Need.OUTSIDE, nodes):
+                names = listed(nodes, len(nodes))
+                yield f"Continue only if corosync on {names} has no other node as a member."
             case Require(need, nodes):
                 yield f"Check {listed(nodes, len(nodes))}, and continue only if {need.value}."
             case Expect(nodes, command, text):
