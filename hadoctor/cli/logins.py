@@ -12,6 +12,7 @@ from hadoctor.cli.prompts import is_yes, read_answer
 from hadoctor.collect.remote.masters import MASTERS, default_account
 from hadoctor.collect.remote.route import SshRoute, is_destination
 from hadoctor.collect.remote.survey import Survey
+from hadoctor.collect.sudo_user import sudo_account
 from hadoctor.phrase import listed
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
@@ -51,7 +52,8 @@ class LoginDialogue:
         """Offers to log in to the nodes that have denied a survey. Returns whether any login was tried."""
         if not (self.may_ask and survey.denied) or self._is_declined:
             return False
-        reasons = {node.name: node.why for node in survey.unreachable}
+        whose = " (tried with root's ssh)" if sudo_account() else ""
+        reasons = {node.name: node.why + whose for node in survey.unreachable}
         pending = dict(survey.denied)
         has_tried = False
         with progress_paused():

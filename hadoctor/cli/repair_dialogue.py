@@ -16,6 +16,7 @@ from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.facts.unreachable import Unreachable
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RolloutRun
@@ -154,9 +155,7 @@ class RepairDialogue(Dialogue):
             case events.ScopeEntered(scope):
                 self._scope = scope
             case events.NoOtherNodeReached(nodes):
-                for node in nodes:
-                    hint = f" ({node.hint})" if node.hint else ""
-                    self.say(f"no ssh to {node.name}: {node.why}{hint}")
+                self.say_unreached(nodes)
             case events.PlanMade():
                 self._show_plan(event)
             case events.CautionsFound(cautions):
@@ -193,6 +192,11 @@ class RepairDialogue(Dialogue):
             case events.InterruptedRunRefused(job, run, why):
                 self.say(f"- {job.title}: {why}")
                 self._say_undo(run)
+
+    def say_unreached(self, nodes: Sequence[Unreachable]) -> None:
+        for node in nodes:
+            hint = f" ({node.hint})" if node.hint else ""
+            self.say(f"no ssh to {node.name}: {node.why}{hint}")
 
     def show_diagnosis(self, diagnosis: Diagnosis) -> None:
         if self.human:

@@ -95,6 +95,9 @@ def print_ending(
             dialogue.show(iter([services_line(service_overview(diagnosis.snapshots))]))
         case FinalReport.NEWS:
             dialogue.summarize(diagnosis)
+    if extent is not FinalReport.FULL:
+        unreached = diagnosis.snapshots.unreachable
+        dialogue.say_unreached([node for node in unreached if node.kind.is_denial])
     dialogue.show(iter(choices))
     if planner.scope is Scope.FILES:
         _print_activation(outcome, planner, dialogue)

@@ -134,6 +134,12 @@ def test_allow_answers_the_question_about_an_outage(diagnose):
     assert applied(cluster) == ["c"]
 
 
+def test_a_script_is_told_of_a_denied_login(diagnose):
+    cluster = FakeCluster([A], silent=("n2",))
+    cluster.ssh_failure = ConnectionFailure.LOGIN
+    assert diagnose(cluster, "--fix-cluster --yes").stdout.count("no ssh to n2: ") == 1
+
+
 def test_if_ssh_reaches_nobody_this_node_does_its_share(diagnose):
     cluster = FakeCluster([A, RESTART], silent=("n2",))
     done = diagnose(cluster, "--fix", "y\ny\n")
