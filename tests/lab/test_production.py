@@ -7,6 +7,7 @@ import base64
 import re
 import time
 from collections.abc import Iterator
+from itertools import permutations
 
 import pytest
 
@@ -32,6 +33,8 @@ pytestmark = pytest.mark.lab
 ON = ("--on", f"{ADMIN}@n1,{ADMIN}@n2")
 FIX = ("diagnose", *ON, "--fix")
 MOST_LOGINS = 6
+SLOW_LOGIN = 15
+"""Seconds that a login must take to count as slow."""
 FIREWALL_CMD = "/usr/bin/firewall-cmd"
 LOCKS_OUT = f"""\
 #!/bin/sh
@@ -123,6 +126,29 @@ def test_two_small_repairs_take_few_logins(cluster: Cluster) -> None:
     sh(node, f"test $(stat -c %a {KEY}) = 400", "chronyc waitsync 30 0 0 1")
     # The first login to each node only shows that sudo needs the password.
     assert 0 < len(logins(cluster, began)) <= MOST_LOGINS + len(cluster.nodes)
+
+
+@pytest.mark.exhaustive
+def test_a_login_that_waits_for_dead_name_servers(cluster: Cluster) -> None:
+    """sudo looks up the name of its host, which only DNS knows here."""
+    files = "/etc/hosts /etc/resolv.conf /etc/nsswitch.conf"
+    everywhere(cluster, f"mkdir -p /root/names; cp {files} /root/names")
+    try:
+        cluster.switch.drop("udp dport 53")
+        for node, other in permutations(cluster.nodes):
+            servers = (cluster.desk.address(), other.address())
+            node.write("/etc/resolv.conf", "".join(f"nameserver {ip}\n" for ip in servers))
+            sh(node, "sed -i /node/d /etc/hosts", "sed -i 's/^hosts:.*/& dns/' /etc/nsswitch.conf")
+        sh(cluster["n2"], f"chmod 644 {KEY}")
+        began = time.monotonic()
+        cluster.desk.run("ssh", f"{ADMIN}@n1", "sudo", "true", timeout=LIMIT, check=True)
+        assert time.monotonic() - began > SLOW_LOGIN
+        ran = in_a_script(cluster.desk, "diagnose", *ON)
+    finally:
+        everywhere(cluster, f"cp /root/names/* /etc; chmod 400 {KEY}")
+        cluster.switch.heal()
+    assert ran.code == 1
+    assert "SEC003 on node2" in ran.out
 
 
 def test_a_script_gives_the_password_and_a_wrong_one_is_tried_once(cluster: Cluster) -> None:
