@@ -117,3 +117,43 @@ def test_a_new_node_on_which_the_service_runs_already(lab: Lab) -> None:
         screens = obey(cluster, one, lambda: is_whole(cluster), policy=WITHOUT_SSH, patience=5)
         assert 5 not in [screen.code for screen in screens]
         assert [node.run("pidof", "nginx").code for node in (one, two)].count(0) == 1
+
+
+@pytest.mark.exhaustive
+def test_an_address_with_a_wrong_nic(lab: Lab) -> None:
+    with lab.cluster(**PAIR) as cluster:
+        one = cluster["n1"]
+        sh(one, "crm_resource -r vip -p target-role -v Stopped --meta", "crm_resource --wait")
+        sh(one, "crm_resource -r vip -p nic -v ens192", "crm_resource -r vip -d target-role --meta")
+        sh(one, "crm_resource --wait")
+        remove = r"(crm_resource --resource=vip --delete-parameter=nic)"
+        advice = InWords(remove, lambda words: sh(one, words[1]))
+        obey(cluster, one, lambda: serves(cluster), advice, policy=WITHOUT_SSH, patience=10)
+
+
+@pytest.mark.exhaustive
+def test_a_start_after_an_unknown_name_was_corrected(lab: Lab) -> None:
+    cluster = lab.shared(**PAIR)
+    two = cluster["n2"]
+    sound = two.read(CONF)
+    sh(two, "cp /etc/hosts /root", "sed -i /n2/d /etc/hosts")
+    starts_after(edit(f"s/ring0_addr: {two.address()}/ring0_addr: n2/"))(cluster, two)
+    two.write(CONF, sound)
+    try:
+        obey(cluster, two, lambda: serves(cluster), policy=WITHOUT_SSH)
+    finally:
+        sh(two, "cp /root/hosts /etc")
+
+
+@pytest.mark.exhaustive
+def test_a_log_folder_that_is_missing_after_another_failed_start(lab: Lab) -> None:
+    with lab.cluster(**PAIR) as cluster:
+        two = cluster["n2"]
+        sound = two.read(CONF)
+        starts_after(edit("s/token: .*/token: 5s/"))(cluster, two)
+        two.write(CONF, sound.replace("/var/log/corosync/", "/var/log/cluster/"))
+        # The logs must keep the two attempts apart.
+        sh(two, "sleep 10", START)
+        screens = obey(cluster, two, lambda: serves(cluster), policy=WITHOUT_SSH)
+        assert "/var/log/cluster" in screens[0].text
+        assert "5s" not in screens[0].text

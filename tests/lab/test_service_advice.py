@@ -7,6 +7,7 @@ import re
 import pytest
 
 from . import by_hand
+from .client import keep_arp_cache, reaches, sends_to
 from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
@@ -123,9 +124,21 @@ def test_an_address_that_a_crash_has_left_behind(lab: Lab) -> None:
         assert until(lambda: new in holders(), bool, LIMIT)
         run(new, "crm_resource --wait")
         run(old, "systemctl stop pacemaker; systemctl unmask --runtime corosync")
+        keep_arp_cache(cluster)
+        assert reaches(cluster, NGINX.address)
+        run(new, "while pgrep -x send_arp; do sleep 0.2; done")
+        run(old, f"arping -U -c 2 -I eth0 {NGINX.address}")
+
+        def remove_and_announce(advice: re.Match[str]) -> None:
+            run(old, advice[1])
+            assert sends_to(cluster, NGINX.address, old)
+            run(new, advice[2])
+
         remove = rf"on {old.name}: (ip addr del \S+ dev \w+)"
-        words = InWords(remove, lambda advice: run(old, advice[1]))
+        announce = rf"on {new.name}, so that clients find it: (crm_resource .*? arp_bg=false)"
+        words = InWords(f"{remove}; then, {announce}", remove_and_announce)
         obey(cluster, new, lambda: holders() == [new] and NGINX.answers(cluster), words, first=ALL)
+        assert reaches(cluster, NGINX.address)
 
 
 @pytest.mark.exhaustive
