@@ -16,6 +16,7 @@ from hadoctor.cli.output import write_outputs, write_report
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report, Wait
+from hadoctor.engine.results import empty_report
 from hadoctor.facts.subject import Input
 from hadoctor.report import DIAGNOSIS_FORMATS
 from hadoctor.report.nagios import PluginState, plugin_state
@@ -71,17 +72,7 @@ def _wait_until_ready(
             result = diagnosis = collector.poll(progress=True)
         except NoNodeAnswers as error:
             hosts = tuple(Input(host.name, "node", host.why) for host in error.unreachable)
-            result = Report(
-                version=__version__,
-                targets=DEFAULT_TARGETS,
-                inputs=hosts,
-                findings=(),
-                skipped=(),
-                broken=(),
-                passed=0,
-                suppressed=0,
-                unused=(),
-            )
+            result = empty_report(__version__, DEFAULT_TARGETS)._replace(inputs=hosts)
             missing = tuple(map(wait_conditions.unreachable_node, error.unreachable))
             unchecked: tuple[str, ...] = ()
         else:

@@ -12,7 +12,7 @@ from collections.abc import Container
 from functools import partial
 from itertools import filterfalse
 
-from hadoctor.engine.results import Report
+from hadoctor.engine.results import Report, empty_report
 from hadoctor.finding import FindingKind, Reported
 
 
@@ -39,17 +39,7 @@ def divided(report: Report, *, is_hook: bool, scripts_and_notes: Container[str] 
     is_counted = partial(counts, is_hook=is_hook, scripts_and_notes=scripts_and_notes)
     counted = tuple(filter(is_counted, report.findings))
     others = tuple(filterfalse(is_counted, report.findings))
-    optional = report.uncounted or Report(
-        version=report.version,
-        targets=report.targets,
-        inputs=(),
-        findings=(),
-        skipped=(),
-        broken=(),
-        passed=0,
-        suppressed=0,
-        unused=(),
-    )
+    optional = report.uncounted or empty_report(report.version, report.targets)
     optional = optional._replace(findings=others)
     if not is_hook:
         return report._replace(findings=counted, uncounted=optional if report.uncounted else None)

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from hadoctor.engine.hook import as_optional
 from hadoctor.engine.ignored import without_ignored
 from hadoctor.engine.registry import HOST_TOPICS, TIME_SYNC
-from hadoctor.engine.results import Report, location_key
+from hadoctor.engine.results import Report, empty_report, location_key
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
 from hadoctor.facts.subject import HOST, Subject
@@ -72,17 +72,7 @@ def _about_this_node(reported: Reported, host: Subject, *, is_in_file: bool) -> 
 def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     """Returns the report with the files that set up a host, if they were named, have a finding, or are all
     that was read."""
-    optional = report.uncounted or Report(
-        version=report.version,
-        targets=report.targets,
-        inputs=(),
-        findings=(),
-        skipped=(),
-        broken=(),
-        passed=0,
-        suppressed=0,
-        unused=(),
-    )
+    optional = report.uncounted or empty_report(report.version, report.targets)
     faulty = {reported.finding.at.source.name for reported in report.findings}
     counted, uncounted = list(report.inputs), list(optional.inputs)
     are_only_inputs = not (counted or uncounted)

@@ -256,3 +256,17 @@ class Report(NamedTuple):
 
     def count(self, severity: Severity) -> int:
         return sum(reported.severity is severity for reported in self.findings)
+
+
+def empty_report(version: str, targets: Targets) -> Report:
+    return Report(
+        version=version,
+        targets=targets,
+        inputs=(),
+        findings=(),
+        skipped=(),
+        broken=(),
+        passed=0,
+        suppressed=0,
+        unused=(),
+    )
