@@ -31,7 +31,7 @@ def host_subjects(
         if isinstance(key, AuthkeyFile) and key.is_exposed and conf.source:
             from hadoctor.facts.host_setup import HostSetup, KeyCopy
 
-            # This key is not in Git, so it is no part of a commit.
+            # This key is not in Git, so it must not stop a commit.
             is_in_etc = os.path.abspath(conf.companion_folder).endswith("/etc/corosync")
             is_installed = is_in_etc and not is_hook
             copy = KeyCopy(key.source.whole, key.mode, conf.source.file.span(0, 0), is_installed)

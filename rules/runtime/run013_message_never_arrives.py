@@ -11,7 +11,7 @@ hangs while all nodes are online.
 
 `udp` and `udpu` do not notice it. knet measures the MTU, which takes up to some minutes.
 
-With `udpu`, a stateful firewall that was turned on later has the same effect. It takes the token for a reply,
+With `udpu`, a stateful firewall that was turned on later has the same effect. It accepts the token as a reply,
 but drops the messages, which come from another port.
 
 ## When to ignore it

@@ -129,7 +129,7 @@ class Connections:
                 errors[route] = outcome
             start_others.set()
         # `ConnectionFailure` lists the stages of a login in order, so this is the route that got furthest.
-        # Among equals, it is the most direct one.
+        # If several got equally far, the most direct one counts.
         in_order = sorted(errors.items(), key=lambda item: routes.index(item[1].route))
         return max(in_order, key=lambda item: list(ConnectionFailure).index(item[1].kind))
 
