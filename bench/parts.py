@@ -277,10 +277,10 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     table("the repair of a wrong key", wall, repair.TYPED, "s     ")
     table("its CPU time on all nodes", used, repair.TYPED)
     table("its ssh logins", logins, repair.TYPED, "logins")
-    share = used[repair.FIX] / used[repair.RELEASED_FIX]
+    ratio = used[repair.FIX] / used[repair.RELEASED_FIX]
     return [
         Aim("logins for the repair of a key", logins[repair.FIX], 6),
-        Aim(f"its CPU time / that of {released.RELEASE}", share, 2 / 3),
+        Aim(f"its CPU time / that of {released.RELEASE}", ratio, 1.1),
     ]
 
 

@@ -18,8 +18,8 @@ from tests.lab.faults import KEY
 from tests.lab.plan import Plan
 from tests.lab.released import on_lab_nodes
 
-RELEASE = "73a6a789"
-"""This is 0.5.0."""
+RELEASE = "1133e4eb"
+"""This is 0.6.0."""
 CURRENT = "this checkout"
 Times = dict[str, dict[str, float]]
 """For each command, the seconds of `CURRENT` and of `RELEASE`."""
