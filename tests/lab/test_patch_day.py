@@ -53,12 +53,12 @@ def is_on_standby(node: Node) -> bool:
     return f"{host(node)}: standby" in node.run("crm_mon", "-1", check=True).out
 
 
-def logged_drills(node: Node) -> list[tuple[str, str]]:
-    """Returns the result and the user of each standby in the node's system log."""
+def logged_drills(node: Node) -> list[tuple[str, str, str]]:
+    """Returns the fields `result`, `user` and `drill` of each standby in the node's system log."""
     log = node.sh("journalctl --sync; journalctl -t hadoctor -o cat", check=True).out
     print(log)
     assert PASSWORD not in log
-    return re.findall(r'id="\S+" result="(.*)" user="(.*)" title=".*standby', log)
+    return re.findall(r'id="\S+" result="(.*)" user="(.*)" title=".*standby.* drill="(.*)"', log)
 
 
 def patch(site: Cluster, node: Node) -> None:
@@ -87,7 +87,8 @@ def test_a_node_is_only_emptied_if_the_other_one_serves(site: Cluster) -> None:
     assert (type_in(site, empty).code, is_on_standby(first)) == (0, True)
     assert (NGINX.active(site), NGINX.answers(site)) == (second, True)
     first.sh(f"crm_attribute -N {host(first)} -n standby --lifetime reboot --delete", check=True)
-    assert logged_drills(first)[earlier:] == [("rolled back", ADMIN), ("done", ADMIN)]
+    logged = [("rolled back", ADMIN, "failed"), ("done", ADMIN, "passed")]
+    assert logged_drills(first)[earlier:] == logged
 
 
 @pytest.fixture
@@ -154,7 +155,7 @@ def test_the_nodes_end_a_drill_if_the_workstation_vanishes(site: Cluster, mishap
     site.wait_sound(LIMIT)
     assert NGINX.answers(site)
     assert configuration(node) == before
-    assert logged_drills(node)[earlier:] == [("rolled back", ADMIN)]
+    assert logged_drills(node)[earlier:] == [("rolled back", ADMIN, "aborted")]
 
 
 @pytest.mark.exhaustive

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import installed_targets
@@ -25,7 +25,7 @@ from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.run_record import RolloutRun, merge_records
 from hadoctor.repair.observe.status import NodeAccess, in_parallel
-from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.agent_result import DrillResult, Result, Status
 from hadoctor.repair.on_node.apply import CONFIRM_TIMEOUT
 from hadoctor.repair.on_node.journal import JournalEntry, Unreadable
 from hadoctor.repair.on_node.rollback import EntryInfo
@@ -51,10 +51,12 @@ class NodeSession:
     """Holds a node's journal lock. Raises RefusedError if another run has it, ConnectionLostError if
     unreachable."""
 
-    def __init__(self, route: SshRoute) -> None:
+    def __init__(self, route: SshRoute, *, for_drill: bool = False) -> None:
         self.connection = connect(route, AGENT)
         self._limit = UNDO_LIMIT
-        answer = _call(self.connection, tuple[JournalEntry, ...] | str, "lock", limit=UNDO_LIMIT)
+        answer = _call(
+            self.connection, tuple[JournalEntry, ...] | str, "lock", for_drill, limit=UNDO_LIMIT
+        )
         if isinstance(answer, str):
             self.connection.close()
             raise RefusedError(answer)
@@ -98,6 +100,11 @@ class NodeSession:
     def undo(self, identity: str) -> Result:
         """Undoes a repair. The status is UNCHANGED if refused; a partial undo is UNDONE with a `why`."""
         return self._result("undo", identity, limit=UNDO_LIMIT)
+
+    def end_drill(self, result: DrillResult) -> None:
+        """Lets the node log the drill's changes. A node that is out of reach logs them as aborted."""
+        with suppress(ConnectionLostError):
+            _call(self.connection, Any, "end_drill", result.value, limit=STEP_LIMIT)
 
     def _result(self, call: str, *arguments: Any, limit: float) -> Result:
         try:

@@ -10,6 +10,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.requests import Outcome, Requests
 from hadoctor.repair.drill.drill_failures import OwnFailure
+from hadoctor.repair.on_node.agent_result import DrillResult
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.stopped import DownResource
 
@@ -99,3 +100,9 @@ class DrillOutcome(NamedTuple):
     @property
     def passed(self) -> bool:
         return not (self.aborted or self.refused or self.stuck or self.problems)
+
+    @property
+    def result(self) -> DrillResult:
+        if self.aborted:
+            return DrillResult.ABORTED
+        return DrillResult.PASSED if self.passed else DrillResult.FAILED

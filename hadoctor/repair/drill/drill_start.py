@@ -177,7 +177,7 @@ def start_drill(
             examination=_known(plan.examine()), confirm_working=operator.confirm_working
         )
     try:
-        session = NodeSession(world.route or SshRoute())
+        session = NodeSession(world.route or SshRoute(), for_drill=True)
     except (RefusedError, ConnectionLostError) as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     with session:
@@ -186,7 +186,9 @@ def start_drill(
             operator.tell_step(f"interrupted earlier, {result}: {entry.title}")
         if session.recovered:
             raise NotReadyError("nothing was changed: try again when the cluster has settled")
-        return drill.run_drill(world, session, plan, operator.tell_step)
+        outcome = drill.run_drill(world, session, plan, operator.tell_step)
+        session.end_drill(outcome.result)
+        return outcome
 
 
 def _check_destinations(world: World, pacemaker: Pacemaker, request: DrillRequest) -> None:

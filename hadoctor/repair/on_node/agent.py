@@ -19,7 +19,7 @@ from hadoctor.collect.remote.agent import questions
 from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
 from hadoctor.repair.on_node import disk
-from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.agent_result import DrillResult, Result, Status
 from hadoctor.repair.on_node.apply import apply
 from hadoctor.repair.on_node.fallback import (
     arm,
@@ -69,7 +69,7 @@ class RepairRunner:
         self._waiting = False  # whether a repair waits for `decide`
         self._busy = threading.Lock()
 
-    def lock(self) -> list[JournalEntry] | str:
+    def lock(self, for_drill: bool = False) -> list[JournalEntry] | str:
         """Locks the journal until the agent ends. Returns the recovered entries, or why it cannot lock."""
         with self._busy, ExitStack() as held:
             try:
@@ -78,6 +78,8 @@ class RepairRunner:
             except RefusedError as error:
                 return str(error)
             self._journal_lock = held.pop_all()
+        if for_drill:
+            self.journal.system_log.begin_drill()
         return list(map(_redacted, recovered))
 
     def listing(self) -> list[EntryInfo | Unreadable]:
@@ -144,10 +146,14 @@ class RepairRunner:
             except RefusedError as error:
                 return Result(Status.UNCHANGED, _masked(str(error)), identity)
 
+    def end_drill(self, result: str) -> None:
+        self.journal.system_log.end_drill(result)
+
     def finish(self) -> None:
         self._decisions.put(None)
         # Waits for the rollback. Never released, so that no repair starts while the process ends.
         self._busy.acquire()
+        self.end_drill(DrillResult.ABORTED.value)
         if self._journal_lock is not None:
             self._journal_lock.close()
 
@@ -319,7 +325,7 @@ _STEPS += [_rollout_log.note_change, _rollout_log.log_result]
 _STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
-_REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]
+_REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo, _runner.end_drill]
 # The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
     **questions.QUESTIONS,

@@ -25,3 +25,11 @@ class Result(NamedTuple):
     """The ID of the repair in the node's journal."""
     backup: str = ""
     """The path of the journal's copy of the first replaced file."""
+
+
+class DrillResult(Enum):
+    """The values of the field `drill` in the system log."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    ABORTED = "aborted"

@@ -10,7 +10,6 @@ from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry
 from hadoctor.repair.on_node.rollback import undo_or_stuck
 from hadoctor.repair.on_node.rollback_timer import RollbackTimer
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
-from hadoctor.repair.on_node.system_log import log_change
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Repair
 
@@ -57,7 +56,7 @@ def apply(
                     entry = journal.get(entry.identity) or entry
                     if not why and entry.state is EntryState.APPLIED:
                         entry = journal.save(entry._replace(state=EntryState.KEPT))
-                        log_change(entry.identity, entry.title, "done")
+                        journal.system_log.write(entry.identity, entry.title, "done")
                         return ApplyResult(entry)
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)

@@ -17,6 +17,7 @@ from typing import NamedTuple
 from hadoctor.facts.serialize import dump, load
 from hadoctor.repair.on_node.disk import FileAttributes, os_errors, put_file
 from hadoctor.repair.on_node.records import Record
+from hadoctor.repair.on_node.system_log import ChangeLog
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import CuredSymptom, Repair
 from hadoctor.util.formats import JOURNAL
@@ -71,6 +72,7 @@ class Journal:
     def __init__(self, base: str = STATE_DIR) -> None:
         self.base = base
         self.folder = os.path.join(base, "repairs")
+        self.system_log = ChangeLog()
 
     def begin(self, repair: Repair) -> JournalEntry:
         with os_errors(self.folder):

@@ -14,7 +14,6 @@ from hadoctor.repair.on_node.executor import Executor
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.records import Record
 from hadoctor.repair.on_node.reversibility import Reversibility, current_reversibility
-from hadoctor.repair.on_node.system_log import log_change
 from hadoctor.repair.work.refusal import RefusedError
 
 _QUERY_TIMEOUT = 5.0
@@ -73,7 +72,7 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
 def _end(journal: Journal, entry: JournalEntry, result: str, why: str = "") -> JournalEntry:
     # Without records, it was refused before its first step.
     if entry.records:
-        log_change(entry.identity, entry.title, result, why)
+        journal.system_log.write(entry.identity, entry.title, result, why)
     return _try_save(journal, entry)
 
 

@@ -34,9 +34,8 @@ def _masked(text: str) -> str:
     return Masks(()).line(text)[:_MAX_TEXT]
 
 
-def log_change(identity: str, title: str, result: str, why: str = "") -> None:
+def _send(line: str) -> None:
     """Never fails, and waits only briefly. Python's `syslog` would let a hung logger block a rollback."""
-    line = change_line(identity, title, result, acting_user(), why)
     message = f"<{_PRIORITY}>hadoctor[{os.getpid()}]: {line}\n"
     # Some setups of syslog-ng listen on a stream socket.
     for kind in (socket.SOCK_DGRAM, socket.SOCK_STREAM):
@@ -45,6 +44,29 @@ def log_change(identity: str, title: str, result: str, why: str = "") -> None:
             log.connect(LOG_SOCKET)
             log.sendall(message.encode())
             return
+
+
+class ChangeLog:
+    """Logs each change when it ends. The lines of a drill wait for its result, which is only known once
+    the cluster has settled after the standby."""
+
+    def __init__(self) -> None:
+        self._drill_lines: list[str] | None = None
+
+    def write(self, identity: str, title: str, result: str, why: str = "") -> None:
+        line = change_line(identity, title, result, acting_user(), why)
+        if self._drill_lines is None:
+            _send(line)
+        else:
+            self._drill_lines.append(line)
+
+    def begin_drill(self) -> None:
+        self._drill_lines = []
+
+    def end_drill(self, result: str) -> None:
+        lines, self._drill_lines = self._drill_lines or [], None
+        for line in lines:
+            _send(f"{line} drill={json.dumps(result)}")
 
 
 class RolloutLog:
@@ -59,4 +81,4 @@ class RolloutLog:
     def log_result(self, result: str) -> None:
         while self._titles:
             identity, title = self._titles.popitem()
-            log_change(identity, title, result)
+            _send(change_line(identity, title, result, acting_user()))

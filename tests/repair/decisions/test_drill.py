@@ -59,7 +59,7 @@ class Scene(AbstractContextManager):
         self.recovered, self.outcome, self.failing = (), {}, {}
         self.nodes = NODES
         vars(self).update(changes)
-        self.plans, self.is_locked = [], False
+        self.plans, self.logged, self.is_locked = [], [], False
 
     @property
     def cluster(self):
@@ -102,11 +102,16 @@ class Scene(AbstractContextManager):
         places = ({"ip0": ActiveNodes((name,))} for name in ("n2", "n1"))
         return given_preview(cluster, node, Handover(*places)._replace(**self.preview), kind)
 
-    def lock(self, _route):
+    def lock(self, _route, *, for_drill):
+        assert for_drill
         if error := self.failing.get("lock"):
             raise error
         self.is_locked = True
         return self
+
+    def end_drill(self, result):
+        assert self.is_locked
+        self.logged.append(result.value)
 
     def __exit__(self, *_):
         self.is_locked = False
@@ -281,3 +286,18 @@ def test_a_node_that_is_on_standby_already_is_only_judged(run):
     nodes = (NODES[0]._replace(standby=True), *NODES[1:])
     node, done = run(Scene(nodes=nodes), "--keep-standby")
     assert (node, done.returncode) == ("", Exit.CLEAN)
+
+
+@table(
+    "outcome, logged",
+    {
+        "a pass": ({}, "passed"),
+        "a service was down": ({"problems": ("'web' is down",)}, "failed"),
+        "the standby remains": ({"stuck": "no answer"}, "failed"),
+        "a signal": ({"aborted": "SIGINT", "problems": ("'web' is down",)}, "aborted"),
+    },
+)
+def test_the_node_logs_whether_it_passed(run, outcome, logged):
+    scene = Scene(outcome=outcome)
+    run(scene, "--yes")
+    assert scene.logged == [logged]

@@ -159,6 +159,24 @@ def test_each_change_leaves_one_line(file, journal, node, log):
         log.recv(999)
 
 
+@pytest.mark.parametrize(
+    ("end", "expected"),
+    [(lambda node: node.end_drill("passed"), "passed"), (lambda _: None, "aborted")],
+    ids=["hadoctor gives the result", "hadoctor is gone"],
+)
+def test_the_line_of_a_drill_has_its_result(file, journal, log, end, expected):
+    node = RepairRunner(journal)
+    node.lock(for_drill=True)
+    node.install(order(file), NEW)
+    identity = node.decide("over").entry
+    end(node)
+    node.finish()
+    released = f'id="{identity}" result="rolled back" user="admin" title="install" why="over"'
+    assert log.recv(999).decode().endswith(f': {released} drill="{expected}"\n')
+    with pytest.raises(BlockingIOError):
+        log.recv(999)
+
+
 def test_a_name_stays_text_and_a_secret_stays_out():
     title = 'start x" user="other\nsshd: \x1b[2J'
     line = system_log.change_line("1", title, "done", "admin")
