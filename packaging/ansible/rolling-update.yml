@@ -32,6 +32,8 @@
     - name: Join the cluster, if that is safe and has not happened at boot
       local_action: >-
         command hadoctor diagnose {{ node_options }} --fix-cluster --yes
-        --allow failover --select RUN017,RUN018,RUN020,RUN021
+        --allow failover --select RUN017,RUN018,RUN020,RUN021 --format json-summary
+      register: join
+      changed_when: join.stdout | default('') != '' and (join.stdout | from_json).changed
       failed_when: false  # The next task judges the result.
     - *wait

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import shutil
 from collections.abc import Iterator
@@ -165,7 +166,13 @@ def test_all_nodes_are_updated(site: Cluster) -> None:
     # The playbook has to start this node, while the other joins at boot.
     sh(site["n2"], "pcs cluster disable")
     boots = {node.pid for node in site.nodes}
-    assert with_askpass(site, play).code == 0
+    ran = with_askpass(site, play)
+    assert ran.code == 0
+    # On each node, the drill, the stop, the update and the reboot are changes. Only node2 is started.
+    assert re.findall(r"(node\d) +: ok=\d+ +changed=(\d+)", ran.out) == [
+        ("node1", "4"),
+        ("node2", "5"),
+    ]
     for node in site.nodes:
         assert node.pid not in boots
         assert node.read("/etc/updated") == "-y upgrade\n"
