@@ -116,11 +116,18 @@ def _step_for_faulty_resource(
     if not after_fix and (code := _repairable_suspect(diagnosis)):
         # Without --select, a repair of the configuration waits until the current problem is gone.
         return NextCommand(sh("hadoctor diagnose --fix {}", (*options, "--select", code)))
-    if not after_fix and any(remedy.is_automatic for remedy in remedies):
+    has_offer = any(remedy.is_automatic for remedy in remedies) or _is_in_maintenance(diagnosis)
+    if has_offer and not after_fix:
         options = ("--fix", *options)
     elif not (options or ssh_denied) and causal_role(root).is_peer_symptom:
         options = ("--all",)
     return NextCommand(sh("hadoctor diagnose {}", options).strip(), purpose=_AFTER_CORRECTION)
+
+
+def _is_in_maintenance(diagnosis: Diagnosis) -> bool:
+    """`--fix` offers to end it, although it is not among the remedies: a colleague may have set it."""
+    roots = (cause.finding.finding for cause in diagnosis.report.causes)
+    return any(intent.unwatched for root in roots for intent in root.intents)
 
 
 def _unexamined_node_with_log(root: Reported, diagnosis: Diagnosis) -> str:

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 
+from hadoctor.defect import Intent
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.engine import Cause
@@ -150,6 +151,22 @@ def test_a_live_node_gives_the_advice_of_its_saved_facts():
 )
 def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, step):
     assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix) == step
+
+
+@pytest.mark.parametrize(
+    ("unwatched", "after_fix", "command"),
+    [
+        (True, False, FIX_COMMAND),
+        (True, True, "hadoctor diagnose"),
+        (False, False, "hadoctor diagnose"),
+    ],
+)
+def test_the_repair_is_named_if_maintenance_keeps_a_fault(unwatched, after_fix, command):
+    diagnosis, state = failed_on_n2("on n2"), found("PCM004")
+    intents = (Intent("id", "maintenance", unwatched),)
+    cause = Cause(state._replace(finding=state.finding._replace(intents=intents)))
+    report = diagnosis.report._replace(causes=(*diagnosis.report.causes, cause))
+    assert next_command(diagnosis._replace(report=report), after_fix=after_fix).command == command
 
 
 def test_a_symptom_leads_to_the_node_that_ssh_does_not_reach():
