@@ -132,6 +132,21 @@ def test_the_key_beside_a_file(cli, write, folder, mode, content, expected):
 
 
 @pytest.mark.parametrize(
+    ("folder", "mode", "finding"),
+    [
+        ("etc/corosync", 0o644, "error SEC003 every user can read the key (mode 0644)"),
+        ("web", 0o666, "warning SEC003 every user can change the key (mode 0666)"),
+    ],
+)
+def test_what_is_said_about_the_key_beside_a_file(cli, write, folder, mode, finding):
+    root = write({f"{folder}/corosync.conf": CONF, f"{folder}/authkey": "secret"})
+    (root / folder / "authkey").chmod(mode)
+    report = cli(f"check {folder} --count all").out
+    assert finding in report
+    assert f"fix: chmod 0400 {folder}/authkey" in report
+
+
+@pytest.mark.parametrize(
     ("address", "codes"),
     [("192.168.5.0", ["NET006"]), ("192.168.0.255", ["NET001"]), ("192.168.0.0", [])],
 )

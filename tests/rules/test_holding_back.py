@@ -16,7 +16,7 @@ from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.interface_health import SomeInterfaces
-from hadoctor.facts.node.links import KnetLinks, LinkState
+from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.proxmox_ve import Proxmox
@@ -25,10 +25,12 @@ from hadoctor.facts.node.services import Service
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Unchecked
+from hadoctor.finding import Severity, Unchecked
 from hadoctor.model.corosync import Corosync
+from hadoctor.rule import Condition
 from hadoctor.source import Source
 from hadoctor.target import COROSYNC_2, DEFAULT_COROSYNC
+from hadoctor.thing import option
 from tests.collect.probe.worlds import CONF
 from tests.repair.holding_back.planners import UNKNOWN
 from tests.repair.holding_back.test_firewall import (
@@ -152,11 +154,25 @@ PASTED = SomeInterfaces(OWN.interfaces)
     "those say nothing for corosync 3": (bind("10.9.0.0"), V3, PASTED, ""),
     "only the nodelist speaks against it": (bind("192.168.0.0", CONF), V2, UNKNOWN, "warning without a fix"),
     "a wide mask would fit the nodelist": (bind("10.9.0.0", CONF), V2, UNKNOWN, ""),
+    "the host's mask does not fit the nodelist":
+        (bind("10.9.0.0", CONF), V2, host("10.9.0.7/24"), "warning without a fix"),
+    "only the second link has one":
+        (totem("interface {", "ringnumber: 0", "}", text=bind("10.9.0.0", CONF, 1)), V2, OWN, "error guided"),
     "the nodelist has names": (bind("192.168.0.0", BY_NAME), V3, UNKNOWN, ""),
     "the mask of IPv6 is unknown": (bind("fd09::", nodelist("fd00::1", "fd00::2")), V3, UNKNOWN, ""),
 })  # fmt: skip
 def test_a_foreign_bindnetaddr(text, release, interfaces, expected):
     assert verdict("NET006", text, interfaces, release=release) == expected
+
+
+@table("text, interfaces, expected", {
+    "the first link": (bind("10.9.0.0"), OWN, Condition.CUT_OFF),
+    "the second link": (bind("10.9.0.0", CONF, 1), OWN, Condition.LINK_DOWN),
+    "pasted interfaces": (bind("10.9.0.0"), PASTED, Condition.CUT_OFF),
+})  # fmt: skip
+def test_the_outage_that_a_foreign_bindnetaddr_explains(text, interfaces, expected):
+    (finding,) = answers("NET006", text, interfaces, release=V2)
+    assert finding.causes == expected
 
 
 TWICE = host("10.0.0.1/24", "10.0.0.9/24")
@@ -250,6 +266,7 @@ def test_whether_a_node_follows_the_packets_of_its_peer(text, flow, unknown, exp
 
 
 STRANGER = Flow("10.0.0.8", 5404, "239.1.1.9", 5405, 2)
+DISRUPTED = Condition.CUT_OFF | Condition.RING_UNSTABLE
 
 
 @table("members, flows, expected", {
@@ -266,6 +283,22 @@ def test_strangers_while_the_state_of_the_ring_is_unknown(members, flows, expect
     assert (
         verdict("NET353", MULTICAST, members, PacketPaths(foreign_flows=tuple(flows))) == expected
     )
+
+
+@table("state, severity, causes", {
+    "the ring works": (Ring(), Severity.WARNING, Condition.NONE),
+    "corosync suspects a firewall": (Ring(firewall_suspected=True), None, DISRUPTED),
+    "the token is long overdue": (Ring(token_age=60_000), None, DISRUPTED),
+})  # fmt: skip
+def test_strangers_only_explain_an_outage_of_a_complete_ring_if_it_is_stuck(
+    state, severity, causes
+):
+    members = ring(1, 2)
+    members = RunningMap({**members.keys, "runtime.config.totem.token": "3000"})
+    (finding,) = answers(
+        "NET353", MULTICAST, members, PacketPaths(foreign_flows=(STRANGER,)), state
+    )
+    assert (finding.severity, finding.causes) == (severity, causes)
 
 
 def apart(texts=(MULTICAST, MULTICAST), paths=UNKNOWN, *, simultaneous=True):
@@ -342,6 +375,22 @@ DEVICE = "device {\nmodel: net\nvotes: 1\n}"
 def test_the_change_of_two_node(text, expected):
     codes = ("QUO001", "QUO002", "QUO003", "QUO004", "QUO007")
     assert {code: said for code in codes if (said := verdict(code, text))} == expected
+
+
+@table("text, known, expected", {
+    "it is missing": (quorum(), (), "without two_node: 1"),
+    "it is off": (quorum("two_node: 0"), (), "with two_node: 0"),
+    "Proxmox VE": (quorum(), (Proxmox(present=True),), "without a quorum device"),
+})  # fmt: skip
+def test_what_a_pair_of_nodes_lacks(text, known, expected):
+    (finding,) = answers("QUO001", text, *known)
+    assert finding.message == f"two-node cluster {expected}"
+    assert finding.about == (option("quorum.two_node"),)
+
+
+def test_corosync_2_counts_the_nodes_of_a_nodelist():
+    text = quorum("expected_votes: 2", nodes=1)
+    assert verdict("QUO001", text, release=V2) == ""
 
 
 def test_proxmox_does_not_get_two_node():
