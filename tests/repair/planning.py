@@ -46,6 +46,8 @@ def planned(
     conf: Change = same,
     cib: Change = same,
     commands: Mapping[str, str | tuple[int, str, str]] = {},
+    *,
+    has_ssh: bool = True,
 ) -> Plan:
     """`conf`, `cib`: changes of these texts; the cluster has already reacted to the changed CIB."""
     answers = json.loads((FOLDER / f"cluster-{name}.json").read_text(encoding="utf-8"))
@@ -58,14 +60,14 @@ def planned(
         (key, said) for key, said in answers["run"].items() if key.startswith("cibadmin")
     ]:
         answers["run"][key] = code, (cib(out) if cib is same else settled(cib(out))), err
-    return diagnosed(Frozen(answers))[1]
+    return diagnosed(Frozen(answers), has_ssh=has_ssh)[1]
 
 
-def diagnosed(world: Frozen) -> tuple[Diagnosis, Plan]:
+def diagnosed(world: Frozen, *, has_ssh: bool = True) -> tuple[Diagnosis, Plan]:
     asked = node.probe_node(world).node
     targets = installed_targets(asked)
     looked = alone(asked, targets=targets)
-    made = plan_node(looked.report, looked.facts, world, targets, lambda _: True)
+    made = plan_node(looked.report, looked.facts, world, targets, lambda _: True, has_ssh=has_ssh)
     assert made.broken == ()
     check_plan(made, looked.report, looked.facts, world, targets)
     return looked, made

@@ -99,6 +99,21 @@ def test_after_a_power_cut_all_others_are_waited_for() -> None:
     last = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
     assert "cancel_wait_for_all" in procedure.lines[last + 1]
     assert all("--confirm" not in line for line in procedure.lines[:last])
+    assert "(wait_for_all)" in procedure.lines[last - 1]
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("has_ssh", [True, False])
+def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh) -> None:
+    (procedure,) = [
+        p for p in planned("waiting", has_ssh=has_ssh).procedures if "missing" in p.title
+    ]
+    steps = "\n".join(procedure.lines)
+    assert ("ssh " in steps, "--all" in steps, "$ cksum " in steps) == (
+        has_ssh,
+        has_ssh,
+        not has_ssh,
+    )
 
 
 @pytest.mark.real

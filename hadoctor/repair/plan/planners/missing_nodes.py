@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
@@ -50,7 +50,7 @@ def find_missing_nodes(
         yield context.procedure(
             f"use the same key and crypto settings as {' and '.join(cluster.missing)}",
             "hadoctor cannot know which node has the right ones",
-            *(line for name in cluster.missing for line in _compare_lines(name, corosync)),
+            *(line for name in cluster.missing for line in _compare_lines(name, corosync, cluster)),
             cures=cures,
         )
         return
@@ -71,7 +71,7 @@ def find_missing_nodes(
         f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # Only one node and one link are shown, so that the procedure fits on a screen.
-        *_inspect_lines(cluster.missing[0], corosync),
+        *_inspect_lines(cluster.missing[0], corosync, cluster),
         *(_link_test_lines(peer_routes[0], corosync) if peer_routes else ()),
         *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
         *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
@@ -79,25 +79,33 @@ def find_missing_nodes(
     )
 
 
-def _compare_lines(name: str, corosync: Corosync) -> Iterator[str]:
-    key = corosync.text("totem.keyfile") or AUTHKEY
-    yield "Compare the files. These commands print nothing if they are the same:"
-    yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_SSH_TIMEOUT), CONF)
-    if corosync.crypto.is_enabled:
-        yield sh(
-            "$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_SSH_TIMEOUT), key
-        )
+def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
+    keys = [corosync.text("totem.keyfile") or AUTHKEY] if corosync.crypto.is_enabled else []
+    if cluster.has_ssh:
+        yield "Compare the files. These commands print nothing if they are the same:"
+        yield sh("$ {} | diff {} -", _on_peer(sh("cat {}", CONF), name), CONF)
+        for key in keys:
+            yield sh("$ {} | cmp -- {} -", _on_peer(sh("cat -- {}", key), name), key)
+    else:
+        yield f"Compare the files. This must print the same here and on {name}:"
+        yield sh("$ cksum -- {}", [CONF, *keys])
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
-def _inspect_lines(name: str, corosync: Corosync) -> Iterator[str]:
+def _inspect_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
+    if not cluster.has_ssh:
+        yield f"If {name} is switched on, run 'hadoctor diagnose --fix' there."
+        yield from _compare_lines(name, corosync, cluster)
+        return
     yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
-    yield "$ " + remote(
-        sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_SSH_TIMEOUT
-    )
-    yield from _compare_lines(name, corosync)
+    yield "$ " + _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
+    yield from _compare_lines(name, corosync, cluster)
     yield "Compare everything else:"
     yield "$ hadoctor diagnose --all"
+
+
+def _on_peer(command: Command, name: str) -> Command:
+    return remote(command, name, timeout=_SSH_TIMEOUT)
 
 
 def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -> Iterator[Route]:
@@ -139,8 +147,11 @@ def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -
     if quorum.quorate:
         return
     names = " and ".join(dead)
+    only_waits = quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags
+    if only_waits:
+        yield f"There are enough votes, but corosync waits until it has seen {names} once (wait_for_all)."
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
-    if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:  # enough votes
+    if only_waits:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
     elif cluster.proxmox:
         yield "  pvecm expected 1"
