@@ -165,6 +165,9 @@ def _correction(trouble: ResourceTrouble) -> str:
         and headline.is_logged
         and not trouble.instances.is_fencing
     ):
+        by_agent = lead and headline_of(lead._replace(logged=(), by_service=False, ending=""))
+        if by_agent and by_agent.advice:
+            return f"correct what was logged, or else {by_agent.advice}"
         return "correct the cause"
     if nodes_without_agent := [
         failure.node for failure in trouble.failures if lacks_agent(failure)

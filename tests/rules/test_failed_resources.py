@@ -109,3 +109,10 @@ def test_the_advice_for_a_status_page_needs_no_running_server():
     advice = advice_for_failed_start(reason="Failed to access httpd status page.")
     assert "Listen and SSLEngine" in advice
     assert "curl" not in advice
+
+
+def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_reason():
+    logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
+    advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
+    assert advice.startswith("correct what was logged, or else on node2, read")
+    assert advice_for_failed_start(**logged).startswith("correct the cause")
