@@ -114,6 +114,8 @@ def question_about(job: Job, number: int) -> str:
             f"The CIB is the cluster's configuration. Drop the copy on {job.node}, and use that of"
             " the other nodes?"
         )
+    if job.clears_failures:
+        stakes.append("only helps if you have corrected the cause")
     sentences = (f"Change {number} {'. It '.join(stakes)}.", join_warning([job]))
     return " ".join((*filter(None, sentences), *(decisions or ["Go on?"])))
 

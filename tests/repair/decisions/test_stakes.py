@@ -5,8 +5,11 @@ from types import SimpleNamespace
 
 from hadoctor.repair.gate.prediction import Join, Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import Run
+from hadoctor.report.short_plan import question_about
 from tests.repair.tables import table
 
 from .fakes import FakeCluster, repair
@@ -34,6 +37,15 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
     done = diagnose(cluster, f"--fix-cluster {options}", typed)
     assert bool(cluster.orders) is is_applied
     assert (job.intent or "no scheduler") in " ".join(done.stdout.split())
+
+
+@table(
+    "command, is_said",
+    {"a cleanup": (cleanup_command("db", "n1"), True), "other": (("true",), False)},
+)
+def test_the_question_about_a_cleanup_says_that_it_corrects_nothing(command, is_said):
+    job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))
+    assert ("only helps if you have corrected the cause" in question_about(job, 1)) is is_said
 
 
 @table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})
