@@ -145,7 +145,8 @@ class GuidedCommand(TyperCommand):
     def invoke(self, ctx: Any) -> Any:
         """Runs the command. One that may use ssh can offer logins, which end with it."""
         asks_for_ssh = any(map(ctx.params.get, ("on", "all_", "fix", "fix_cluster")))
-        if "on" not in ctx.params or not asks_for_ssh:
+        # A drill always examines the other nodes.
+        if "on" not in ctx.params or not (asks_for_ssh or self.name == "drill"):
             return super().invoke(ctx)
         from hadoctor.cli.logins import LOGINS
 

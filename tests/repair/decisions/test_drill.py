@@ -9,6 +9,7 @@ import pytest
 
 from hadoctor.cli import collector
 from hadoctor.cli.exit import Exit
+from hadoctor.cli.logins import LOGINS
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
 from hadoctor.collect.snapshots import Snapshots, make_member
@@ -301,3 +302,11 @@ def test_the_node_logs_whether_it_passed(run, outcome, logged):
     scene = Scene(outcome=outcome)
     run(scene, "--yes")
     assert scene.logged == [logged]
+
+
+@table("options, may_ask", {"a person": ("", True), "--yes": ("--yes", False)})
+def test_a_drill_on_a_node_may_offer_a_login(run, options, may_ask):
+    scene, seen = Scene(), []
+    scene.poll = lambda **_: seen.append(LOGINS.may_ask) or Scene.poll(scene)
+    run(scene, options, "y\n")
+    assert set(seen) == {may_ask}
