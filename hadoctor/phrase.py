@@ -55,6 +55,10 @@ def listed(words: Iterable[str], most: int = 5) -> str:
     return " and ".join([", ".join(items[:-1]), items[-1]]) if len(items) > 1 else "".join(items)
 
 
+def have_joined(nodes: Sequence[str]) -> str:
+    return f"{listed(nodes)} {'has' if len(nodes) == 1 else 'have'} joined"
+
+
 def quoted(names: Sequence[str], most: int = 3) -> str:
     """Returns the names as a quoted list, e.g. `'a', 'b' and 5 more`."""
     return listed((f"'{name}'" for name in names), most)

@@ -12,7 +12,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
-from hadoctor.phrase import listed
+from hadoctor.phrase import have_joined, listed
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
 from hadoctor.repair.gate.handover import blind_promotions, handover_objections, predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
@@ -326,7 +326,7 @@ class Simulation:
         live = self._state_for_join() if strays and not self._stays_in_maintenance else None
         if live is None:
             return []
-        when = f"once {listed(list(strays))} has joined"
+        when = f"once {have_joined(list(strays))}"
         earlier = len(self._objections)
         named = {
             name_on_joining(self._status, node, live): running for node, running in strays.items()
@@ -574,9 +574,7 @@ class Simulation:
             self._isolated |= {node for node in nodes if not self.membership.joined(node)}
         outside = [node for node in nodes if not self._unames([node]) or self._is_unprobed(node)]
         if PACEMAKER in action.units and outside and self._main_partition:
-            self._lines.append(
-                f"once {listed(outside)} has joined, resources may start or move there"
-            )
+            self._lines.append(f"once {have_joined(outside)}, resources may start or move there")
             # Pacemaker goes on running through a Start, and stays down on a node that does not join.
             restarts = isinstance(action, WhileStopped)
             joining = {
