@@ -42,7 +42,7 @@ CONSEQUENCE = re.compile(
 )
 """Messages that only report the consequence of an earlier one."""
 _ERROR_WORDS = re.compile(
-    r"(?i)\b(?:unknown|unrecognized|syntax error|bad directive|wrong|illegal|not allowed|unexpected)\b"
+    r"(?i)\b(?:unknown|unrecognized|syntax error|bad|wrong|illegal|not allowed|unexpected)\b"
 )
 CRASH = re.compile(
     r"(?i)code=(?:killed|dumped)|(?:got|by|on) signal|oom.kill|out of memory|segfault|segmentation fault"

@@ -355,3 +355,9 @@ def test_an_error_of_the_agent_is_kept_although_it_begins_with_a_warning_of_the_
     assert quoted(f"ERROR: {stamp} {warning} {error}") == (error,)
     assert quoted(f"ERROR: {stamp} {warning}") == (warning,)
     assert quoted(f"WARNING: {stamp} {warning}") == ()
+
+
+def test_redis_calls_a_damaged_file_bad():
+    stamp = "6494:M 02 Jan 2027 17:55:21.377"
+    error = "Bad file format reading the append only file appendonly.aof.1.incr.aof"
+    assert first_errors([f"{stamp} # Server initialized", f"{stamp} # {error}"]) == (error,)
