@@ -331,6 +331,21 @@ def test_an_entry_that_firewalld_has_only_once(is_only_at_runtime, reported_zone
     assert all(repair.may_disconnect for repair in plans[0].repairs)
 
 
+@table("ports, expected", {
+    "only corosync's port": ("5405/udp", ("repair", False)),
+    "its neighbours too": ("5404-5412/udp", ("repair", True)),
+    "a wide range": ("1024-65535/udp", ("proposal", True)),
+})  # fmt: skip
+def test_a_permanent_entry_needs_consent_if_it_opens_more_than_corosync(ports, expected):
+    units = FirewallUnits(runtime=(Zone("dmz", ports=(ports,)),), permanent=(Zone("dmz"),))
+    findings = [reported("FW005", ZoneDifference("dmz", f"port {ports}", True))]
+    plan = plan_with(planners.make_permanent, findings, units, COROSYNC)
+    (repair,) = plan.repairs
+    assert (offered(plan), bool(repair.later_effect)) == expected
+    (step,) = repair.steps
+    assert step.undo == ("firewall-cmd", "--permanent", "--zone=dmz", f"--remove-port={ports}")
+
+
 def open_to_all(ports):
     return iptables(f"-A INPUT -p udp -m udp --dport {ports} -j ACCEPT\n-A INPUT -j DROP\n")
 

@@ -61,6 +61,10 @@ def start_plan(fact, stack=RUNS):
     )
 
 
+def test_a_running_service_is_only_enabled():
+    assert command_lines(start_plan(clock(running(enabled=False)))) == ["systemctl enable chrony"]
+
+
 @table("fact, expected", {
     "it runs, but is disabled": (clock(running(enabled=False)), "repair"),
     "it runs, and may be enabled": (clock(running(enabled=None)), ""),
