@@ -107,8 +107,13 @@ def test_a_replica_whose_timeline_has_forked(lab: Lab) -> None:
 
         steps = r"(crm_resource --ban [^;]*);.*pg_basebackup.*(crm_resource --clear \S+ --node=n\d)"
         words = InWords(f"fix: .*?{steps}", rebuild)
-        obey(cluster, new, lambda: PAF.replicas(cluster), words, patience=LIMIT)
-        assert PAF.read(cluster, old) == {"kept"}
+
+        def has_caught_up() -> bool:
+            """The primary lists even a forked replica for a moment, whenever that tries again."""
+            return PAF.ask(cluster, "SELECT value FROM writes", old).out.split() == ["kept"]
+
+        obey(cluster, new, has_caught_up, words, patience=LIMIT)
+        assert until(lambda: PAF.replicas(cluster), bool)
 
 
 def test_an_address_that_a_crash_has_left_behind(lab: Lab) -> None:
