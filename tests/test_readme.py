@@ -13,7 +13,7 @@ import pytest
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
 from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
-from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT, SIMPLE_OUTPUT
+from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT
 from tests.packages.built import origin
 
 __all__ = ["origin"]
@@ -41,12 +41,13 @@ INSTALL, *FIRST_SCREEN = (
 )
 
 
-def test_the_first_screen_has_the_three_uses() -> None:
+def test_the_first_screen_has_the_main_uses() -> None:
     assert FIRST_SCREEN == [
         "hadoctor check corosync.conf cluster.crm",
         "hadoctor check --pre-commit",
-        "hadoctor diagnose --on admin@n1",
-        "hadoctor diagnose --on admin@n1 --fix",
+        "sudo hadoctor diagnose --fix",
+        "hadoctor diagnose --on admin@n1,admin@n2",
+        "hadoctor generate",
         "make demo",
         "make test",
     ]
@@ -63,9 +64,9 @@ def test_the_command_that_installs_it(origin: Path, tmp_path: Path) -> None:
     assert f"{tmp_path}/.venv/bin/hadoctor\nhadoctor " in printed
 
 
-def test_the_answers_are_whole_and_need_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
-    ((diagnosis,),) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
-    assert "…" not in diagnosis.shown + SIMPLE_OUTPUT
+def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
+    _, (diagnosis,) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
+    assert "…" not in diagnosis.shown
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     printed = hadoctor(*diagnosis.text.split()[1:], cwd=ROOT).stdout
     # Without the scheduler, one more item is not checked.

@@ -13,5 +13,5 @@ def _repair(page: str) -> tuple[str, str]:
     return command, output
 
 
-SIMPLE_COMMAND, SIMPLE_OUTPUT = _repair("README.md")
+CUT_OFF_COMMAND, CUT_OFF_OUTPUT = _repair("README.md")
 REPAIR_COMMAND, REPAIR_OUTPUT = _repair(TOUR)

@@ -10,18 +10,25 @@ import pytest
 
 from tests import old_python
 from tests.docs.pages import shows
-from tests.docs.readme import SIMPLE_COMMAND, SIMPLE_OUTPUT
+from tests.docs.readme import CUT_OFF_COMMAND, CUT_OFF_OUTPUT
 from tests.packages.built import archive
 from tests.stacks.stack import HOST
 
-from .everyday import KNET
+from .by_hand import install
+from .everyday import NFTABLES
 from .faults import KEY
 from .fixtures import lab
 from .inside import ENVIRONMENT
+from .layout import everywhere
+from .mishaps import starts_after
 from .polling import until
+from .record_demo import FIREWALL
+from .services import NGINX, options
+from .state import at_rest
 from .terminal import on_a_terminal
 from .test_packages import BLOCK
 from .test_remote import wait_for_sshd
+from .tutorial import PASSWORD_ACCOUNT
 
 __all__ = ["archive", "lab"]
 pytestmark = pytest.mark.lab
@@ -36,13 +43,19 @@ rm /run/hadoctor-*-linux-*.tar.xz
 
 def test_the_repair_of_the_readme(lab):
     """If it fails, it prints the text for the README."""
-    with lab.cluster(**KNET) as cluster:
-        cluster["n1"].run("chmod", "644", KEY, check=True)
-        session = on_a_terminal(cluster["n1"], *SIMPLE_COMMAND.split()[1:])
-    # The ID of the repair and the node that runs the service differ from run to run.
-    expected = re.sub(r"\d{8}T\d{6}Z|(?<=run on n)\d", "…", SIMPLE_OUTPUT)
-    assert shows(expected, session.screen), f"the README differs from:\n{session}"
-    assert session.height == len(SIMPLE_OUTPUT.splitlines()), session
+    with lab.cluster(**options(NGINX) | {"links": 1}) as cluster:
+        everywhere(cluster, PASSWORD_ACCOUNT)
+        node = cluster["n2"]
+        install(node)
+        node.write(NFTABLES, FIREWALL)
+        starts_after("systemctl enable --now nftables")(cluster, node)
+        at_rest(cluster)
+        assert cluster.sound() != []
+        session = on_a_terminal(node, *CUT_OFF_COMMAND.split())
+        print(session)
+        assert (cluster.sound(), NGINX.answers(cluster)) == ([], True)
+    # The ID of the repair differs from run to run.
+    assert shows(re.sub(r"\d{8}T\d{6}Z", "…", CUT_OFF_OUTPUT), session.screen)
 
 
 @pytest.fixture(scope="module")

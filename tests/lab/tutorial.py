@@ -21,7 +21,7 @@ from .terminal import ADMIN, PASSWORD
 HOSTS = ["primary", "secondary"]
 _OPTIONS = {"links": 2, "chrony": True, "fencing": False}
 """chrony stands in for the tutorial's ntp."""
-_ACCOUNT = f"""
+PASSWORD_ACCOUNT = f"""
 useradd --create-home --shell /bin/bash --groups sudo {ADMIN}
 echo {ADMIN}:{PASSWORD} | chpasswd
 rm -f /root/.ssh/*
@@ -72,7 +72,7 @@ def site_plan() -> Plan:
 
 def set_up_site(cluster: Cluster) -> None:
     """Makes the site from the running hosts of `site_plan`."""
-    everywhere(cluster, _ACCOUNT)
+    everywhere(cluster, PASSWORD_ACCOUNT)
     for node in cluster.nodes:
         install(node)
     follow_the_tutorial(cluster)
