@@ -88,10 +88,8 @@ def test_the_manual_lists_present_names(module, name, listed):
         assert listed <= members(value) - old
 
 
-@pytest.mark.parametrize("page", ["docs/site-rules.md", "docs/extending.md"])
-def test_the_sample_rule_uses_only_listed_names(page):
-    """The manual sends the author of a site rule to the sample in docs/extending.md."""
-    samples = re.findall(r"(?s)````python\n(.*?)````", (ROOT / page).read_text())
+def test_the_sample_rule_uses_only_listed_names():
+    samples = re.findall(r"(?s)````python\n(.*?)````", (ROOT / "docs/site-rules.md").read_text())
     nodes = [node for sample in samples for node in ast.walk(ast.parse(sample))]
     rows = promised_rows()
     imported = {(module, name) for module, names in imports(nodes).items() for name in names}

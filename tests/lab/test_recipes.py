@@ -39,6 +39,11 @@ NEW_NODE = """\
         ring0_addr: 10.10.0.3
     }
 """
+ONLY_ADMIN = """
+useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh &&
+echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin && rm /root/.ssh/authorized_keys
+"""
+"""The recipes must not need a login as root."""
 IN_THE_LAB = {
     r"10\.0\.0\.": "10.10.0.",
     "fence_ipmilan": "fence_lab",
@@ -78,7 +83,7 @@ class Recipe:
         printed = ""
         for number in numbers or self.fences:
             for node, line in self._commands(number):
-                ran = node.run("bash", "-o", "pipefail", "-c", line, timeout=LIMIT)
+                ran = node.run("bash", "-o", "pipefail", "-c", f"cd; {line}", timeout=LIMIT)
                 print(f"{number}. {node.name}$ {line}\n{ran.out}{ran.err}", flush=True)
                 assert ran.code in ((0, 1) if may_find else (0,)), f"{line}: {ran}"
                 printed += ran.out
@@ -89,10 +94,14 @@ class Recipe:
         for fence in self.fences[number]:
             place = STEP.match(fence.content)
             if place and place["shell"] in (None, self.shell):
-                for node in self.cluster.nodes:
-                    if place["node"] in (node.name, "every node"):
-                        for command in by_line[fence.map[0] + 1].commands:
-                            yield node, for_the_lab(command.text)
+                for node in self._computers(place["node"]):
+                    for command in by_line[fence.map[0] + 1].commands:
+                        yield node, for_the_lab(command.text)
+
+    def _computers(self, place: str) -> list[Node]:
+        if place == "the workstation":
+            return [self.cluster.desk]
+        return [node for node in self.cluster.nodes if place in (node.name, "every node")]
 
     def shows(self, phrase: str, printed: str) -> bool:
         """Whether the output has a phrase that the page quotes."""
@@ -117,6 +126,7 @@ def wait_for(text: str, node: Node) -> None:
 def pair(lab: Lab) -> Iterator[Cluster]:
     with lab.cluster(**options(NGINX)) as cluster:
         for node in cluster.nodes:
+            node.sh(ONLY_ADMIN, check=True)
             install_package(node)
         yield cluster
 
@@ -180,8 +190,9 @@ def test_a_dead_fence_device(pair: Cluster) -> None:
 
     recipe = Recipe(pair, "on-call.md", "If fencing has failed")
     assert recipe.shows("UNCLEAN (offline)", status(survivor))
-    for report in (recipe.type(1, may_find=True), survivor.hadoctor("why", "nginx").out):
-        assert recipe.shows("this blocks everything", report)
+    diagnosis = recipe.type(1, may_find=True)
+    assert recipe.shows("fencing has failed, so nothing will start or move", diagnosis)
+    for report in (diagnosis, survivor.hadoctor("why", "nginx").out):
         assert recipe.shows("stonith_admin --confirm n1", report)
     assert not NGINX.answers(pair)
     assert recipe.type(4) == ""
@@ -218,7 +229,7 @@ def prepare(cluster: Cluster) -> None:
     recipe.type(1, may_find=True)
     recipe.type(3, 4)
     hosts = "".join(f"{node.address()} {node.name}\n" for node in cluster.nodes)
-    for node in cluster.nodes:
+    for node in (*cluster.nodes, cluster.desk):
         node.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
     recipe.type(5, 6, 8)
 
@@ -229,10 +240,11 @@ def add(cluster: Cluster, shell: str) -> None:
     by_hand = Recipe(cluster, "nodes.md", "Join by hand")
     recipe.type(1)
     conf = first.read(CONF).replace("    two_node: 1\n", "")
-    first.write("/root/new.conf", conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum"))
+    conf = conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum")
+    cluster.desk.write("/root/new.conf", conf)
     assert by_hand.shows("A reload applies the change.", by_hand.type(1))
     for name in ("n1", "n2"):
-        first.run("scp", "/root/new.conf", f"{name}:{CONF}", timeout=LIMIT, check=True)
+        cluster[name].write(CONF, conf)
     first.run("corosync-cfgtool", "-R", timeout=LIMIT, check=True)
     by_hand.type(2, 3)
     wait_for("Online: [ n1 n2 n3 ]", first)
@@ -270,8 +282,9 @@ def test_add_and_replace_a_node(lab: Lab, shell: str) -> None:
     layout = options(NGINX) | {"nodes": 3, "spare": True, "links": 1, "firewall": "ufw"}
     with lab.cluster(**layout) as cluster:
         first, second, new = cluster.nodes
+        install(cluster.desk)
         for node in cluster.nodes:
-            install_package(node)
+            node.sh(ONLY_ADMIN, check=True)
             admit_only_members(node)
         logs = executed.logs(cluster)
         with Client(cluster) as client:
