@@ -52,9 +52,9 @@ def remove_two_node(cluster: Cluster) -> None:
         cluster["n1"].sh(RELOAD, check=True)
 
 
+@pytest.mark.exhaustive
 @pytest.mark.parametrize(
-    ("first", "second", "name"),
-    [("n1", "n2", "secondary"), pytest.param("n2", "n1", "primary", marks=pytest.mark.exhaustive)],
+    ("first", "second", "name"), [("n1", "n2", "secondary"), ("n2", "n1", "primary")]
 )
 def test_the_tutorial_works_after_one_run_on_each_node(
     lab: Lab, first: str, second: str, name: str

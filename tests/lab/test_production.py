@@ -245,6 +245,7 @@ def test_an_address_of_another_network(cluster: Cluster) -> None:
     assert [member.read(CONF) for member in cluster.nodes] == [correct, correct]
 
 
+@pytest.mark.exhaustive
 def test_two_node_is_missing_while_a_node_is_stopped(cluster: Cluster) -> None:
     two_node_is_missing_during_patching(cluster)
     assert repair(cluster).before.web_status is None

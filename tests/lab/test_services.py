@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.tiers import by_tier
+from tests.tiers import by_tier, exhaustive
 
 from . import service_faults
 from .cluster import Cluster
@@ -30,6 +30,7 @@ from .services import (
     PGSQL,
     REDIS,
     Database,
+    Replicated,
     Service,
     options,
 )
@@ -84,7 +85,12 @@ def assert_cause_first(found: list[dict[str, Any]], fault: Fault) -> None:
     assert fault.service.resource in texts(found[0])
 
 
-@pytest.mark.parametrize("services", CLUSTERS, ids=lambda some: "-".join(map(str, some)))
+@pytest.mark.parametrize(
+    "services",
+    # In `make lab`, other files have a cluster with each replicated database.
+    [exhaustive(some) if isinstance(some[0], Replicated) else some for some in CLUSTERS],
+    ids=lambda some: "-".join(map(str, some)),
+)
 def test_quiet_before_and_after_a_failover(lab: Lab, services: tuple[Service, ...]) -> None:
     cluster = lab.shared(**options(*services))
     databases = [one for one in services if isinstance(one, Database)]

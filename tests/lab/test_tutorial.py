@@ -73,6 +73,7 @@ def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
 
 
 @pytest.mark.lab
+@pytest.mark.exhaustive
 def test_the_tutorial_works_after_one_run_of_a_script(lab: Lab) -> None:
     with tutorial_cluster(lab) as cluster:
         command = ("diagnose", "--on", "primary", "--fix-cluster", "--yes", "--allow", "failover")

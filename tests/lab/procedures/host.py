@@ -95,7 +95,6 @@ CASES = (
         ("corosync -t", "systemctl"),
         told={"the reason above is resolved": f"rm -r {UNITS}/corosync.service.d"},
         fails=("quorumtool",),
-        typical=True,
     ),
     Case(
         "plan.failed_before._retry_procedure",

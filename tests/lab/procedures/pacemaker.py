@@ -36,7 +36,6 @@ CASES = (
         "startup-fencing",
         "crm_attribute --name startup-fencing --update false",
         ("--delete",),
-        typical=True,
     ),
     _case(
         "plan.planners.cib.clear_health_attributes",
