@@ -114,5 +114,5 @@ def test_the_advice_for_a_status_page_needs_no_running_server():
 def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_reason():
     logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
     advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
-    assert advice.startswith("correct what was logged, or else on node2, read")
+    assert advice.startswith("correct what was logged; if that is not the cause, on node2, read")
     assert advice_for_failed_start(**logged).startswith("correct the cause")
