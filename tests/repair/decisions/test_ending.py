@@ -456,12 +456,12 @@ def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnos
     assert "next: hadoctor" not in after
 
 
-@table("code, severity, ending", {
-    "a warning": ("QUO005", Severity.WARNING, "and only advice is left"),
-    "advice that is an error": ("FEN027", Severity.ERROR, "and only advice is left"),
-    "a fault": ("SEC003", Severity.ERROR, "but another error is left"),
+@table("code, severity, reason", {
+    "a warning": ("QUO005", Severity.WARNING, "advice is left"),
+    "advice that is an error": ("FEN027", Severity.ERROR, "advice is left"),
+    "a fault": ("SEC003", Severity.ERROR, "another error is left"),
 })  # fmt: skip
-def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, ending):
+def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, reason):
     left = Cause(finding(code, severity))
     before, after = diagnosed(NODE, "SEC003", left), diagnosed(NODE, left)
     monkeypatch.setattr(
@@ -469,7 +469,7 @@ def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity,
     )
     monkeypatch.setattr("hadoctor.repair.remainder.judge_operation", lambda *_: Operation.WORKS)
     done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
-    assert f"exit code 1: the repair has worked, {ending}" in done.stdout
+    assert f"exit code 1: {reason}, but the repair has worked" in done.stdout
 
 
 @table("typed, silent", {"ssh is declined": ("n\n", ()), "ssh fails": ("y\n", ("n2",))})
