@@ -25,6 +25,7 @@ from bench import (
     why,
 )
 from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, linear, table
+from tests.lab.released import LAST_RELEASE
 
 
 def cold_start(folder: Path, rounds: int) -> list[Aim]:
@@ -280,7 +281,7 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     ratio = used[repair.FIX] / used[repair.RELEASED_FIX]
     return [
         Aim("logins for the repair of a key", logins[repair.FIX], 6),
-        Aim(f"its CPU time / that of {released.RELEASE}", ratio, 1.1),
+        Aim(f"its CPU time / that of {LAST_RELEASE}", ratio, 1.1),
     ]
 
 
@@ -327,9 +328,9 @@ def commands_on_a_cluster(_folder: Path, rounds: int) -> list[Aim]:
 def _no_slower(found: released.Times, unit: str) -> list[Aim]:
     aims = []
     for command, seconds in found.items():
-        table(command, seconds, released.RELEASE, unit)
-        ratio = seconds[released.CURRENT] / seconds[released.RELEASE]
-        aims.append(Aim(f"{command} / {released.RELEASE}", ratio, 1.1))
+        table(command, seconds, LAST_RELEASE, unit)
+        ratio = seconds[released.CURRENT] / seconds[LAST_RELEASE]
+        aims.append(Aim(f"{command} / {LAST_RELEASE}", ratio, 1.1))
     return aims
 
 

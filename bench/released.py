@@ -16,13 +16,11 @@ from tests.lab import available
 from tests.lab.cluster import CHECKOUT, Cluster
 from tests.lab.faults import KEY
 from tests.lab.plan import Plan
-from tests.lab.released import on_lab_nodes
+from tests.lab.released import LAST_RELEASE, on_lab_nodes
 
-RELEASE = "1133e4eb"
-"""This is 0.6.0."""
 CURRENT = "this checkout"
 Times = dict[str, dict[str, float]]
-"""For each command, the seconds of `CURRENT` and of `RELEASE`."""
+"""For each command, the seconds of `CURRENT` and of `LAST_RELEASE`."""
 
 _ON_FILES = (
     "--help",
@@ -72,7 +70,7 @@ def on_files(folder: Path, rounds: int) -> Times:
         return cpu(words, {"PYTHONPATH": str(source)}, folder, must_answer=True)
 
     commands = _ON_FILES + (_WITH_THE_SCHEDULER if shutil.which("crm_simulate") else ())
-    with on_lab_nodes(RELEASE) as released:
+    with on_lab_nodes(LAST_RELEASE) as released:
         return _compare(commands, measure, released, rounds)
 
 
@@ -81,7 +79,7 @@ def on_a_cluster(rounds: int) -> Times | str:
     if reason := available.why_not(full=True):
         return reason
     plan = Plan(full=True, pacemaker=True, chrony=True, ssh=True, token=5000)
-    with on_lab_nodes(RELEASE) as released, Cluster(plan) as cluster:
+    with on_lab_nodes(LAST_RELEASE) as released, Cluster(plan) as cluster:
         node = cluster["n1"]
 
         def measure(command: str, source: Path) -> float:
@@ -106,6 +104,6 @@ def _compare(
     for command in commands:
         run = partial(measure, command)
         times[command] = in_turn(
-            {CURRENT: partial(run, CHECKOUT), RELEASE: partial(run, released)}, rounds
+            {CURRENT: partial(run, CHECKOUT), LAST_RELEASE: partial(run, released)}, rounds
         )
     return times

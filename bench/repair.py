@@ -14,7 +14,6 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from bench.released import RELEASE
 from tests.lab import available, places
 from tests.lab.cluster import CHECKOUT, Cluster
 from tests.lab.everyday import KNET
@@ -22,12 +21,12 @@ from tests.lab.faults import KEY
 from tests.lab.from_outside import LIMIT, START, STOP
 from tests.lab.node import Node
 from tests.lab.plan import Plan
-from tests.lab.released import on_lab_nodes
+from tests.lab.released import LAST_RELEASE, on_lab_nodes
 from tests.lab.terminal import on_a_terminal
 
 TYPED = "scp, systemctl restart"
 FIX = "hadoctor diagnose --fix"
-RELEASED_FIX = f"the same with {RELEASE}"
+RELEASED_FIX = f"the same with {LAST_RELEASE}"
 """Like the typed commands, it needs root's ssh between the nodes."""
 _COMMANDS = f"""set -e
 scp -p {KEY} n2:{KEY}
@@ -64,7 +63,7 @@ def wrong_key(rounds: int) -> dict[str, Cost] | str:
     # This replaces a round for warming up, which would take minutes.
     for package in ("hadoctor", "rules"):
         compileall.compile_dir(CHECKOUT / package, quiet=1)
-    with on_lab_nodes(RELEASE) as released, Cluster(Plan(**KNET)) as cluster:
+    with on_lab_nodes(LAST_RELEASE) as released, Cluster(Plan(**KNET)) as cluster:
         first = _MeteredNode(cluster["n1"], CHECKOUT)
         # Like a new cluster from pcs, it then has an unrelated warning, which hadoctor plans for.
         first.sh("crm_resource -r fence-n1 -d pcmk_delay_base", check=True)

@@ -1,4 +1,4 @@
-"""The real ansible-playbook repairs the tutorial's cluster with the manual's playbook."""
+"""Saved plans are applied to real clusters, by the manual's playbook and by `--approve`."""
 
 import re
 import time
@@ -6,9 +6,11 @@ import time
 import pexpect
 import pytest
 
+from .faults import CONF, KEY
 from .fixtures import lab
 from .inside import ENVIRONMENT
 from .node import CHECKOUT
+from .released import LAST_RELEASE, on_lab_nodes
 from .test_dormant_differences import resources, with_address
 from .test_playbook import _ansible, install_hadoctor
 from .tutorial import tutorial_cluster
@@ -78,3 +80,28 @@ def test_a_plan_ends_the_bans_that_were_reviewed_and_no_later_ones(lab):
         assert approve() == (0, 0)
         ban()
         assert approve() == (5, 2)
+
+
+@pytest.mark.exhaustive
+def test_a_plan_of_the_last_release_is_applied(lab):
+    with (
+        on_lab_nodes(LAST_RELEASE) as old,
+        lab.cluster(full=True, pacemaker=True, chrony=True, desk=True) as cluster,
+    ):
+        desk, node = cluster.desk, cluster["n2"]
+        fix = ("diagnose", "--on", "n1,n2", "--fix")
+        released = ("env", f"PYTHONPATH={old}", desk.python, "-Bm", "hadoctor")
+        save_plan = (*released, *fix, "--dry-run", "--output", "plan=/root/plan")
+
+        def files():
+            return node.read(CONF), node.run("stat", "-c", "%a", KEY).out
+
+        correct = files()
+        # One fault at a time, as a plan that copies corosync.conf leaves the key to the next plan.
+        for fault in (f"sed -i s/two_node:/two_nodes:/ {CONF}", f"chmod 644 {KEY}"):
+            node.sh(fault, check=True)
+            print(desk.run(*save_plan, timeout=300).out)
+            assert files() != correct
+            applied = desk.hadoctor(*fix, "--approve", "/root/plan", timeout=300)
+            assert (applied.code, files()) == (0, correct), applied
+        cluster.wait_sound(60)

@@ -17,7 +17,7 @@ from .cluster_files import corosync_conf
 from .faults import CONF, KEY
 from .interruptions import KILL, Kind, healed, struck, tried
 from .plan import Plan
-from .released import BEFORE_ONE_PLANNER, on_lab_nodes
+from .released import BEFORE_ONE_PLANNER, LAST_RELEASE, on_lab_nodes
 from .rollouts import command
 
 pytestmark = pytest.mark.lab
@@ -83,12 +83,13 @@ def test_a_dry_run_shows_the_rest() -> None:
 
 @pytest.mark.exhaustive
 @pytest.mark.parametrize("is_finished", [True, False], ids=["finish and undo", "undo"])
-def test_the_work_of_the_last_release(is_finished: bool) -> None:
+@pytest.mark.parametrize("release", [BEFORE_ONE_PLANNER, LAST_RELEASE])
+def test_the_work_of_an_earlier_release(release: str, is_finished: bool) -> None:
     available.require(True)
     plan = Plan(pacemaker=True, full=True, desk=True, token=3000)
     kind = next(one for one in KINDS if one.name == "rolling")
     with (
-        on_lab_nodes(BEFORE_ONE_PLANNER) as old,
+        on_lab_nodes(release) as old,
         Cluster(plan._replace(files=kind.files(plan)), limit=300) as cluster,
     ):
         one, desk, released = cluster.nodes[0], cluster.desk, ["env", f"PYTHONPATH={old}"]
