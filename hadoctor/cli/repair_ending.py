@@ -173,8 +173,8 @@ def _why_not_clean(
     left = [item for item in diagnosis.report.with_changes().findings if item.severity >= lowest]
     if has_worked(outcome, diagnosis):
         if all(map(is_only_advice, left)):
-            return "advice is left, but the repair has worked"
-        return "another error is left, but the repair has worked"
+            return "recommendations remain, but the repair has worked"
+        return "another error remains, but the repair has worked"
     codes = list(dict.fromkeys(item.code for item in left))
     return f"{listed(codes)} {'is' if len(codes) == 1 else 'are'} still found"
 
