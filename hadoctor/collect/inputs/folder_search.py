@@ -88,10 +88,14 @@ def tracked_files(path: str) -> Iterator[str | Input]:
     if process.returncode:
         yield Input(path, "folder", f"git: {os.fsdecode(process.stderr).strip()}")
     files = {os.path.split(name) for name in os.fsdecode(process.stdout).split("\0") if name}
+    hidden = {
+        folder
+        for folder in {folder for folder, _ in files}
+        if re.search(r"(?:^|/)\.[^./]", os.path.relpath(folder or ".", path))
+    }
     for folder, name in sorted(files, key=lambda file: (file[0].split("/"), file[1])):
         file = os.path.join(folder, name)
-        hidden = re.search(r"(?:^|/)\.[^./]", os.path.relpath(folder or ".", path))
-        if not hidden and os.path.lexists(file) and not os.path.isdir(file):
+        if folder not in hidden and os.path.lexists(file) and not os.path.isdir(file):
             yield file
 
 
