@@ -10,7 +10,7 @@ from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.source import Source
-from tests.growth import assert_linear
+from tests.growth import assert_linear, count_calls
 from tests.required import require
 
 SCRIPT = """\
@@ -90,6 +90,17 @@ def test_named_folders(command, write):
         return command(f"check --select COR005 {' '.join(folders)}", f"{count} files")
 
     assert_linear(prepare, 10, 80)
+
+
+def test_an_unrelated_file_is_opened_once_and_never_resolved(command, write):
+    write({"corosync.conf": nodes.corosync_conf(2), "notes/first.md": "Nothing here.\n"})
+    work = command("check corosync.conf .", "in 1 file")
+    work()  # imports the modules
+    before = count_calls(work)
+    write({f"notes/{number}.md": "Nothing here.\n" for number in range(20)})
+    added = count_calls(work) - before
+    assert added["<built-in method posix.open>"] == 20
+    assert added["<built-in method posix.lstat>"] == 0
 
 
 def test_nodes_in_a_corosync_conf(command, write):

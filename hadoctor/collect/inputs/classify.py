@@ -121,8 +121,9 @@ class ChosenFile(NamedTuple):
     in such a file, it is not listed as skipped."""
 
 
-def classify_file(file: str) -> ChosenFile | Unread | None:
-    """Decides whether to read a file in a folder. Returns None if it has nothing to do with a cluster."""
+def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unread | None:
+    """Decides whether to read a file in a folder. Returns None if it has nothing to do with a cluster.
+    `content` is the whole file, if the caller has read it."""
     name = file[file.rfind(os.sep) + 1 :]
     if name.endswith((".pp", ".sls")) or (name.endswith(".rb") and "recipes/" in file):
         with suppress(OSError):
@@ -136,8 +137,9 @@ def classify_file(file: str) -> ChosenFile | Unread | None:
     if ending in _IGNORED_SUFFIXES:
         return None
     has_usual_name = ending in _USUAL_SUFFIXES
+    size = _HEAD_SIZES.get(ending, _HEAD_SIZE)
     try:
-        head = head_of(file, _HEAD_SIZES.get(ending, _HEAD_SIZE))
+        head = head_of(file, size) if content is None else content[:size]
     except OSError as error:
         return (
             Unread(file, os_error_text(error))

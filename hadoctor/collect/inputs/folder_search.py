@@ -2,7 +2,7 @@
 code.
 
 To recognise a file, it reads the first 64 KiB. It reads 1 MiB of a document or shell script, and all of a
-playbook.
+playbook. `host_setup` has its own limit.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from hadoctor.collect.inputs.counting import (
 )
 from hadoctor.collect.inputs.file_content import os_error_text
 from hadoctor.collect.inputs.git_index import GIT
+from hadoctor.collect.inputs.host_setup import may_have_steps, setup_content
 from hadoctor.collect.inputs.notations import CONF, CRM, notation_by_name
 from hadoctor.facts.subject import Certainty, Input, Subject
 from hadoctor.facts.subject_streams import mark_uncounted
@@ -42,7 +43,8 @@ class SearchOptions:
     named_paths: Collection[str] = ()
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
     root_by_path: dict[str, str | None] = field(default_factory=dict)
-    """Collects all files that were named or found, each with its `Subject.search_root`."""
+    """Collects the files that were named, and the found ones that may set up a cluster or a host. Each
+    has its `Subject.search_root`."""
 
     @cached_property
     def named_files(self) -> set[str]:
@@ -163,10 +165,7 @@ def _read_selected(
     # count in full: only their mistakes fail a commit.
     has_no_file_of_release_0_1 = not search.is_pre_commit_hook
     for file in files:
-        if isinstance(file, str):
-            is_named = named and os.path.realpath(file) in named
-            search.root_by_path[file] = None if is_named else root
-        chosen = classify_file(file) if isinstance(file, str) else file
+        chosen = _classify_and_record(file, root, search) if isinstance(file, str) else file
         if chosen is None:
             continue
         if _was_read_by_release_0_1(chosen):
@@ -201,6 +200,17 @@ def _read_selected(
             yield from _read_unlikely(chosen, read(chosen.path, root), unread, search)
         elif chosen.is_certainly_configuration:
             unread.append(Unread(chosen.path, why))
+
+
+def _classify_and_record(file: str, root: str, search: SearchOptions) -> ChosenFile | Unread | None:
+    """Classifies a file, and adds it to `root_by_path` unless it is unrelated. Most files are, so both
+    decisions share one read."""
+    content = setup_content(file, root)
+    chosen = classify_file(file, content)
+    if chosen or (content and may_have_steps(content)):
+        is_named = search.named_files and os.path.realpath(file) in search.named_files
+        search.root_by_path[file] = None if is_named else root
+    return chosen
 
 
 def _read_counted(

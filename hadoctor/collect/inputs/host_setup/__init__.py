@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
 
 from hadoctor.collect.inputs.classify import skip_reason
 from hadoctor.collect.inputs.embedded import DOCUMENTS
@@ -33,7 +32,8 @@ def setup_subjects(
     """Returns a subject for each file with such steps. `root_by_path` has each file's
     `Subject.search_root`, `items` are the configurations of the run, and `texts` its inputs without a
     file."""
-    sources = [*filter(_may_have_steps, texts), *_candidates(root_by_path)]
+    sources = [text for text in texts if may_have_steps(text.data)]
+    sources += _candidates(root_by_path)
     if not sources:
         return ()
     signs = {b"authkey", b"5404", b"5405", b"5406", *_configured_ports(items)}
@@ -48,20 +48,27 @@ def setup_subjects(
 def _candidates(root_by_path: Mapping[str, str | None]) -> Iterator[Source]:
     seen = set()
     for path, root in root_by_path.items():
-        has_other_suffix = root is not None and os.path.splitext(path)[1] not in _SUFFIXES
-        if has_other_suffix or not os.path.isfile(path):
+        data = setup_content(path, root)
+        if not data or not may_have_steps(data) or (root and skip_reason(path, root)):
             continue
-        with suppress(OSError):
-            source = Source(path, head_of(path, MAX_SIZE + 1))
-            if not _may_have_steps(source) or (root and skip_reason(path, root)):
-                continue
-            if (real := os.path.realpath(path)) not in seen:
-                seen.add(real)
-                yield source
+        if (real := os.path.realpath(path)) not in seen:
+            seen.add(real)
+            yield Source(path, data)
 
 
-def _may_have_steps(source: Source) -> bool:
-    data = source.data
+def setup_content(path: str, root: str | None) -> bytes | None:
+    """Returns the whole file, or None if it is too large or unreadable. A file that was found below `root`
+    also needs a usual suffix."""
+    if root is not None and os.path.splitext(path)[1] not in _SUFFIXES:
+        return None
+    try:
+        data = head_of(path, MAX_SIZE + 1)
+    except (OSError, ValueError):  # ValueError: a NUL in the name
+        return None
+    return data if len(data) <= MAX_SIZE else None
+
+
+def may_have_steps(data: bytes) -> bool:
     if len(data) > MAX_SIZE or b"\0" in data or data.startswith((b'{"', b"{\n", b"<cib")):
         return False
     names_key = b"authkey" in data or b"/etc/corosync" in data
