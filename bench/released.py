@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 
-from bench import resources
+from bench import inputs, resources
 from bench.measure import cpu, in_turn
 from tests.lab import available
 from tests.lab.cluster import CHECKOUT, Cluster
@@ -26,6 +26,7 @@ _ON_FILES = (
     "--help",
     "check demo/corosync.conf",
     "check large.crm",
+    "check unrelated",
     "check --diff tutorial",
     "check --pre-commit",
     "diagnose demo/facts",
@@ -64,6 +65,7 @@ def on_files(folder: Path, rounds: int) -> Times:
     for name in ("bundles", "demo", "descriptions"):
         (folder / name).symlink_to(CHECKOUT / "fixtures" / name)
     (folder / "large.crm").write_text(resources.dump(500))
+    inputs.unrelated(folder)
 
     def measure(command: str, source: Path) -> float:
         words = [sys.executable, "-m", "hadoctor", *command.split()]
