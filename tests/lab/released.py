@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from .cluster import CHECKOUT
 
 BEFORE_ONE_PLANNER = "c16e403a"
-LAST_RELEASE = "1133e4eb"
-"""This is 0.6.0."""
+LAST_RELEASE = "7c66c5de"
+"""This is 0.7.0."""
 
 
 @contextmanager

@@ -20,6 +20,7 @@ RECORDS = [
         "permitted-changes.json",
         "v0.5.0/permitted-changes.json",
         "v0.6.0/permitted-changes.json",
+        "v0.7.0/permitted-changes.json",
     )
 ]
 

@@ -2,7 +2,8 @@
 
 * `loader` loads the modules that were sent.
 * `server` calls the functions of an agent. `facts.wire` is the format of its messages.
-* `questions` is the agent for the probes. It masks secrets with `util.secrets`.
+* `questions` is the agent for the probes. It masks secrets with `util.masks`, and the results of tasks as
+  `task_masking` says.
 * `simulations` is the agent that runs crm_simulate.
 * `plugs` is the agent that asks fence devices for their status.
 

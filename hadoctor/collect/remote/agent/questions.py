@@ -7,7 +7,7 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -17,17 +17,8 @@ from hadoctor.collect.probe.process_list import ProcessList
 from hadoctor.collect.probe.procfs import add_process_details, measure
 from hadoctor.collect.probe.programs import end_running_programs
 from hadoctor.collect.probe.system import System, forget_accounts
-from hadoctor.collect.probe.tasks import SERVICE_TASKS, TAKEOVER_TASKS, TASKS
-from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
-from hadoctor.collect.probe.tasks.changed_files import diff_with_copy
-from hadoctor.collect.probe.tasks.cib_backups import stored_cibs
-from hadoctor.collect.probe.tasks.excerpts import file_excerpts
-from hadoctor.collect.probe.tasks.old_logs import OldLogs
-from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
-from hadoctor.collect.probe.tasks.refusals import read_refusal
-from hadoctor.collect.probe.tasks.replication_errors import read_replication_error
-from hadoctor.collect.probe.tasks.sandbox import ConfigTest
 from hadoctor.collect.probe.world import ProcessInfo, Reply
+from hadoctor.collect.remote.agent.task_masking import MASKING_BY_TASK
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.masks import Masks
 
@@ -127,40 +118,13 @@ class Node:
         return tuple(masked)
 
     def task(self, name: str, arguments: list[Any]) -> Any:
-        """Runs one of `TASKS` by its name, and masks the secrets in its result."""
-        tasks: dict[str, Callable[..., Any]] = {
-            task.__name__: task for task in (*TASKS, *SERVICE_TASKS, *TAKEOVER_TASKS)
-        }
+        """Runs a task by its name, and masks the secrets in its result."""
+        task = next((task for task in MASKING_BY_TASK if task.__name__ == name), None)
+        if task is None:
+            raise LookupError(f"the task {name} does not say how its result is masked")
         with self._running():
-            result = tasks[name](self.system, *arguments)
-        if tasks[name] is file_excerpts:
-            return {path: self._masks.text(data) for path, data in result.items()}
-        if tasks[name] is diff_with_copy:
-            return [self._masks.line(line) for line in result]
-        if tasks[name] is stored_cibs:
-            # Older versions of the CIB may have passwords that the latest ones no longer have.
-            earlier = Masks(cib.text for cib in result)
-            return [cib._replace(text=self._masks.text(earlier.text(cib.text))) for cib in result]
-        if tasks[name] is read_failed_actions:
-            return [
-                log._replace(
-                    lines=[line._replace(text=self._masks.line(line.text)) for line in log.lines]
-                )
-                for log in result
-            ]
-        if tasks[name] in (read_refusal, read_replication_error):
-            return [line._replace(text=self._masks.line(line.text)) for line in result]
-        if isinstance(result, ConfigTest):
-            return result._replace(errors=tuple(map(self._masks.line, result.errors)))
-        if isinstance(result, OldLogs):
-            scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in result.scans)
-            return result._replace(scans=tuple(scans))
-        if isinstance(result, LogExcerpt):
-            records = tuple(
-                record._replace(line=self._masks.line(record.line)) for record in result.records
-            )
-            return result._replace(records=records)
-        return result
+            result = task(self.system, *arguments)
+        return result if isinstance(result, Unknown) else MASKING_BY_TASK[task](result, self._masks)
 
     @contextmanager
     def _running(self) -> Iterator[None]:
