@@ -3,7 +3,9 @@
 # make test           lint, check types, and run the tests that need no cluster software; installs only into .venv
 # make test-real      run the whole sweeps, and the tests against the real programs; as root on Debian, it installs those
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
-# make lab LAB=all    run every test; this takes hours. TESTS=FILE... runs a part, and SEED=N a tenth of the exhaustive cases
+# make test-part      of those two, run the tests against harm and an eighth of the rest; PART=K/8 says which
+# make lab LAB=all    run every test; this takes hours. TESTS=FILE... runs only these files
+# make lab LAB=tenth  run the tenth of the exhaustive cases whose turn it is in this release
 # make mutants        measure the tests of the functions that have changed; BASE=COMMIT says since when
 # make portable       build an archive that runs on any node, with its own Python
 #
@@ -25,14 +27,14 @@ COMMANDS := corosync crm crm_verify crm_simulate pcs sbd fence_apc \
 	xmllint chronyd nft iptables ufw firewall-cmd sshd ethtool ip nsenter pgrep ping arping sudo ssh systemctl \
 	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server promtool ipmi_sim ipmitool
 # Only the lab needs these. QEMU boots a kernel for the exhaustive tests of watchdogs.
-ALL := $(filter all,$(LAB))
+ALL := $(filter all tenth,$(LAB))
 LAB_PACKAGES := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86)
 LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
 # Packages that conflict with ufw, Pacemaker or chrony, so they are only unpacked on nodes of the lab.
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent pacemaker-remote ntpsec python3-ntp systemd-timesyncd
 
-.PHONY: demo quick test test-real test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
+.PHONY: demo quick test test-real test-part test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
 
 demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
@@ -42,7 +44,7 @@ demo: $(BIN)/hadoctor
 COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules tests \
 	&& $(BIN)/python -m hadoctor.syntax.tables grammars grammars/__pycache__
 
-# A file is never split, as its tests share clusters and oracles.
+# A worker gets whole files, as their tests share clusters and oracles: see tests/scheduling.py.
 PYTEST := $(BIN)/python -m pytest --dist loadfile --durations 20
 
 quick: $(VENV)/.dev
@@ -57,12 +59,24 @@ test-real:
 	@$(MAKE) --no-print-directory -j 2 stack bytecode
 	$(PYTEST) -n $(or $(WORKERS),3) -m "(real or sweep or slow) and not lab" $(TESTS)
 
+# Each commit to the code or the tests moves on to the next part, so a change of the docs repeats the last run.
+PART ?= $(shell echo $$(( $$(git rev-list --count HEAD -- hadoctor rules grammars tests ':!*.md') % 8 + 1 )))/8
+test-part:
+	@echo "This is part $(PART) of the real and lab tests. To repeat it: make test-part PART=$(PART)"
+	@$(MAKE) --no-print-directory -j 3 stack services bytecode
+	$(PYTEST) -n $(or $(WORKERS),4) --part $(PART) -m "(real or sweep or slow or lab) and not exhaustive" $(TESTS)
+
+# The tenths take turns by the minor version: 0.8 has the eighth.
+TENTH = $(shell $(BIN)/python -c 'import hadoctor; print(int(hadoctor.__version__.split(".")[1]) % 10 or 10)')/10
+LAB_CASES = -m "lab and not exhaustive" $(or $(TESTS),tests/lab)
+LAB_CASES_all = --check-pastes $(or $(TESTS),$(if $(STACK),tests/lab))
+LAB_CASES_tenth = --check-pastes --part $(TENTH) -m "exhaustive" $(or $(TESTS),tests/lab)
+
 # STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
 lab:
-	@test "$(LAB)" = "$(ALL)" || { echo "LAB must be 'all' or unset, not '$(LAB)'"; exit 2; }
+	@test "$(LAB)" = "$(ALL)" || { echo "LAB must be 'all', 'tenth' or unset, not '$(LAB)'"; exit 2; }
 	@$(MAKE) --no-print-directory -j 3 stack services bytecode
-	$(PYTEST) -n $(or $(WORKERS),4) $(if $(ALL),--check-pastes $(if $(SEED),--tenth $(SEED)),-m "lab and not exhaustive") \
-		$(or $(TESTS),$(if $(ALL),$(if $(STACK)$(SEED),tests/lab),tests/lab))
+	$(PYTEST) -n $(or $(WORKERS),4) $(LAB_CASES$(ALL:%=_%))
 
 # pytest has its own bytecode for the tests. Without it, each worker would spend half of its start on compiling them.
 bytecode: $(VENV)/.dev

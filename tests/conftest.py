@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gc
 import os
-import random
 import signal
 from collections.abc import Iterator
 
@@ -24,7 +23,7 @@ from tests.required import require
 from tests.scheduling import Scheduling
 from tests.stacks import selection
 from tests.stacks.stack import HOST, Stack
-from tests.tiers import lost_cases, sampled
+from tests.tiers import Part, lost_cases, sampled
 
 # Failed assertions there are explained as in the tests themselves.
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
@@ -76,7 +75,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     parser.addoption("--sample", action="store_true", help="Run only a fixed tenth of each sweep.")
     parser.addoption(
-        "--tenth", type=int, metavar="SEED", help="Run only a tenth of the exhaustive cases."
+        "--part",
+        type=Part.parse,
+        metavar="K/N",
+        help="Run the tests against harm, and the Kth of N parts of the others.",
     )
 
 
@@ -120,6 +122,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if item.get_closest_marker("exhaustive") and not item.get_closest_marker("lab"):
             raise pytest.UsageError(f"{item.nodeid}: only a test of the lab can be exhaustive")
+        if item.nodeid.startswith("tests/repair/"):
+            item.add_marker(pytest.mark.harm)
     items[:] = filter(selection.is_meant_for_its_stack, items)
     for item in filter(selection.is_exhaustive_on_its_stack, items):
         item.add_marker(pytest.mark.exhaustive)
@@ -130,7 +134,5 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         if has_all_cases and (lost := lost_cases(items)):
             raise pytest.UsageError(f"sweep(always=...) names no case: {', '.join(lost)}")
         items[:] = sampled(items)
-    if (seed := config.getoption("tenth")) is not None:
-        cases = sorted(item.nodeid for item in items if item.get_closest_marker("exhaustive"))
-        drawn = {*random.Random(seed).sample(cases, len(cases) // 10)}
-        items[:] = (item for item in items if item.nodeid in drawn)
+    if part := config.getoption("part"):
+        items[:] = filter(part.has, items)

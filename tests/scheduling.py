@@ -41,6 +41,11 @@ READ_THE_SOURCE = """
     test_architecture test_distributions commands/test_source facts/test_unknown rules/test_english
     """.split()
 """These files share the syntax trees of all of the source, so one worker runs them."""
+CLUSTER_FOR_EACH_CASE = """
+    lab/test_no_harm lab/test_dormant_differences lab/test_unpredicted_joins lab/test_chaos
+    lab/test_guards lab/test_second_address lab/test_services_data
+    """.split()
+"""The cases of these files share nothing, so any worker can take each of them."""
 _STACK = re.compile(rf"\b(?:{'|'.join(name for name, one in STACKS.items() if one.suite)})\]$")
 
 
@@ -53,8 +58,11 @@ class Scheduling(LoadFileScheduling):
     """A unit of work is one file on one stack, because those tests share clusters and oracles."""
 
     def _split_scope(self, nodeid: str) -> str:
-        if nodeid.partition(".py")[0].removeprefix("tests/") in READ_THE_SOURCE:
+        file = nodeid.partition(".py")[0].removeprefix("tests/")
+        if file in READ_THE_SOURCE:
             return "tests/test_architecture.py"
+        if file in CLUSTER_FOR_EACH_CASE:
+            return nodeid
         return " ".join([super()._split_scope(nodeid), *_STACK.findall(nodeid)])
 
     def _assign_work_unit(self, node: WorkerController) -> None:

@@ -57,7 +57,7 @@ def environment(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.mark.parametrize("form", ["wheel", "git URL"])
+@pytest.mark.parametrize("form", [pytest.param("wheel", marks=pytest.mark.every_part), "git URL"])
 def test_pip_installs_it(
     form: str,
     environment: Path,

@@ -2,15 +2,42 @@
 
 from __future__ import annotations
 
+import argparse
 import math
+import re
 import zlib
 from collections import defaultdict
 from collections.abc import Iterable
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 import pytest
 
 Row = TypeVar("Row", bound=Any)
+
+
+class Part(NamedTuple):
+    """One of the parts that take turns. A checksum of the names chooses it, so a new test moves no other."""
+
+    number: int
+    total: int
+
+    @classmethod
+    def parse(cls, text: str) -> Part:
+        match = re.fullmatch(r"(\d+)/(\d+)", text)
+        if not match or not 1 <= int(match[1]) <= int(match[2]):
+            raise argparse.ArgumentTypeError(f"'{text}' is not K/N, with K from 1 to N")
+        return cls(int(match[1]), int(match[2]))
+
+    def has(self, item: pytest.Item) -> bool:
+        marks = {mark.name for mark in item.iter_markers()}
+        unit = item.nodeid
+        if "exhaustive" not in marks:
+            if marks & {"harm", "every_part"}:
+                return True
+            if "lab" in marks or unit.startswith("tests/packages/"):
+                # The cases of these files share clusters or builds.
+                unit = unit.partition("::")[0]
+        return zlib.crc32(unit.encode()) % self.total == self.number - 1
 
 
 def typical(row: Row) -> Row:

@@ -11,7 +11,7 @@ from .fixtures import lab
 from .lab import Lab
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 SEEDS = {
     18: "2 nodes, 2 links, guest, remote, nginx; no fault; drill",
     30: "3 nodes, 1 link, dependent unit; starts-behind-a-firewall + old-pacemaker (n3),"

@@ -147,6 +147,7 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("name", ["standby", "maintenance", "failure", "down", "drill"])
+@pytest.mark.harm
 def test_refused(cluster: Cluster, name: str) -> None:
     inject, clear, said = REFUSED[name]
     one, two = holder(cluster)

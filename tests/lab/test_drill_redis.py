@@ -15,7 +15,7 @@ from .node import Node
 from .polling import until
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 PASSWORD = "current-password"
 CONF = f"dir /var/lib/redis\nrequirepass {PASSWORD}\nmasterauth {PASSWORD}\nrepl-diskless-sync-delay 0\n"
 CLONE = """<clone id="cache-clone"><meta_attributes id="cache-meta">

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.lab
 CHECKOUT = Path(__file__).parent.parent.parent
 
 
+@pytest.mark.harm
 def test_what_does_not_last_is_taken_back(cluster: Cluster) -> None:
     """Something changes the key's permissions again and again."""
     one = cluster["n1"]

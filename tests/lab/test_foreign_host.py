@@ -8,7 +8,7 @@ from .plan import Plan
 from .polling import until
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 CONF = "/etc/corosync/corosync.conf"
 OURS = corosync_conf(Plan())
 THEIRS = OURS.replace("10.10.0.1", "10.10.0.4").replace("10.10.0.2", "10.10.0.3")

@@ -33,7 +33,7 @@ from .polling import until
 from .test_proxmox import TOTEM
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 IN_TURN = ("--yes", "--allow", "failover")
 """Everything but a stop of all nodes."""
 SBD = "/etc/default/sbd"

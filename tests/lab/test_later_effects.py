@@ -20,7 +20,7 @@ from .terminal import no_to
 from .test_dormant_differences import boots
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 WEB_PAIR = options(APACHE) | {"links": 1}
 AGENT = "/usr/lib/ocf/resource.d/pacemaker/Dummy"
 SETTLE = "crm_resource --wait"

@@ -20,7 +20,7 @@ from .state import TRAPS
 from .terminal import always_yes, no_to
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 FIX = ("diagnose", "--fix", "--ignore", "TIM")
 WAIT = "crm_resource --wait"
 MAINTENANCE = "crm_attribute --name maintenance-mode --update true"

@@ -23,7 +23,7 @@ from .test_drill import configuration
 from .workstation import commands_of, type_in
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 CONNECTION_CLOSED = 255
 SETTINGS = "/etc/corosync/hadoctor.toml"
 REQUEST = f"""\

@@ -16,7 +16,7 @@ from .plan import FLOATING
 from .polling import until
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 PAIR = KNET | {"fencing": False, "ssh": True}
 SETTLE = "crm_resource --wait"
 AWAIT_LAST_ARP = "while pgrep -x send_arp; do sleep 0.2; done"

@@ -21,7 +21,7 @@ from .services import LIMIT, PAF, PGSQL, REDIS, Replicated, options, settle
 from .test_services import assert_cause_first, problems_with
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 BROKEN = tuple(fault for fault in FAULTS if fault.kind is Kind.REPLICATION)
 _COMMAND = re.compile(
     rf"(?:\bon (n\d): )?((?:{PROGRAM}|\b(?:pg_\w+|redis-cli|psql|sudo|runuser)(?= -)).*?)"

@@ -116,6 +116,7 @@ def repair(site: Cluster) -> Observed:
 
 
 @pytest.mark.lab
+@pytest.mark.harm
 def test_a_lock_out_is_rolled_back_although_the_master_survives(site: Cluster) -> None:
     node = site["n2"]
     sh(

@@ -34,7 +34,7 @@ from .terminal import Session, no_to
 from .test_dormant_differences import boots, members
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.harm]
 FIX = ("diagnose", "--fix")
 INSIST = ("--yes", "--allow", "failover", "--select", "FW001")
 WEB_PAIR = options(NGINX) | {"links": 1}
