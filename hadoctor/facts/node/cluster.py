@@ -99,6 +99,16 @@ class ResourceState(NamedTuple):
         return self.parent_kind in ("clone", "bundle") or len(self.parents) > 1
 
 
+class Observation(NamedTuple):
+    """What a node showed when it was asked why an action has failed there."""
+
+    text: str
+    """A clause, such as "its unit is masked"; empty if it only corrects the advice."""
+    advice: str = ""
+    is_lasting: bool = False
+    """Whether it is so now, and would let the action fail again."""
+
+
 class Failure(NamedTuple):
     """A failed action that nobody has cleaned up yet."""
 
@@ -128,6 +138,8 @@ class Failure(NamedTuple):
     """`stopped` or `crashed`, if the logs show why a monitor did not find the service."""
     logged_before: tuple[str, ...] = ()
     """If the action was part of the recovery from a failed monitor: the lines that explain that monitor."""
+    observed: tuple[Observation, ...] = ()
+    """What the node shows beyond these lines, the most telling first. Only that node has them."""
 
 
 class Operation(NamedTuple):
@@ -141,6 +153,8 @@ class Operation(NamedTuple):
     logged: tuple[str, ...] = ()
     """The errors that its service has logged so far. Only the node where it runs has them."""
     log: str = ""
+    awaited: str = ""
+    """What its agent or unit waits for, such as a command in quotation marks."""
 
 
 class FailCount(NamedTuple):
