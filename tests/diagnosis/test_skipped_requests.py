@@ -55,6 +55,10 @@ def test_a_node_needs_no_settings(tmp_path):
     assert request_entries(Machine(), f"{tmp_path}/hadoctor.toml") == ()
 
 
+def entry_for(*resources):
+    return ENTRY._replace(resources=resources)
+
+
 SITUATIONS = {
     "nobody has a request": ((), (), "", False),
     "one node has it": ((ENTRY,), (), "", True),
@@ -63,7 +67,10 @@ SITUATIONS = {
     "the entry in use has no request": ((ENTRY,), (), '[shop]\nunits = ["shop"]', True),
     "a node's file cannot be read": (Unknown("permission denied"), (), "", True),
     "only this computer has it": ((), (ENTRY,), "", True),
-    "it is for another cluster": ((), (ENTRY._replace(resources=("mail",)),), "", False),
+    "it is for another cluster": ((), (entry_for("mail"),), "", False),
+    "a node has it for another cluster": ((entry_for("mail"),), (), "", False),
+    "it is for this cluster too": ((entry_for("mail", "pgsqld"),), (), "", True),
+    "it names no resources": ((entry_for(),), (), "", True),
 }
 
 
@@ -71,6 +78,11 @@ SITUATIONS = {
 def test_a_request_that_is_not_in_use_blocks(diagnosis, on_n2, here, used, blocks):
     set_site_services(read_catalogue(used))
     assert any(skipped_requests(diagnosis.snapshots, [("n1", ()), ("n2", on_n2)], here)) is blocks
+
+
+def test_without_a_known_configuration_each_request_may_apply(diagnosis):
+    unread = diagnosis.snapshots._replace(members=())
+    assert any(skipped_requests(unread, [("n2", (entry_for("mail"),))], ()))
 
 
 def test_a_wait_fails_as_soon_as_nothing_else_is_missing(diagnosis):

@@ -35,13 +35,11 @@ def skipped_requests(
             continue
         for entry in entries:
             holders.setdefault(entry, []).append(node)
-    # This computer's own settings may be meant for another cluster.
     if not isinstance(here, Unknown):
         for entry in here:
-            if _may_apply(entry, snapshots):
-                holders.setdefault(entry, ["this computer"])
+            holders.setdefault(entry, ["this computer"])
     for entry, nodes in holders.items():
-        if entry.name not in site_request_names():
+        if entry.name not in site_request_names() and _may_apply(entry, snapshots):
             yield (
                 f"{entry.path} on {listed(nodes)} has the request '{entry.name}', which is not in use;"
                 " name settings on this computer that have it, with --config FILE"
@@ -49,6 +47,9 @@ def skipped_requests(
 
 
 def _may_apply(entry: RequestEntry, snapshots: Snapshots) -> bool:
-    known = (member.facts.get(Pacemaker) for member in snapshots.members)
-    ids = {id_ for cib in known if isinstance(cib, Pacemaker) for id_ in cib.resources}
-    return not entry.resources or not ids.isdisjoint(entry.resources)
+    """The clusters of a site may share one file, so an entry may be meant for another one."""
+    facts = (member.facts.get(Pacemaker) for member in snapshots.members)
+    cibs = [cib for cib in facts if isinstance(cib, Pacemaker)]
+    if not (entry.resources and cibs):
+        return True
+    return any(id_ in cib.resources for cib in cibs for id_ in entry.resources)
