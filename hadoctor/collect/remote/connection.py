@@ -24,14 +24,14 @@ from hadoctor.collect.remote.errors import (
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.route import PROMPT, READY, START_TIMEOUT, SshRoute
+from hadoctor.collect.remote.masters import try_new_connection
+from hadoctor.collect.remote.route import LOGIN_TIMEOUT, PROMPT, READY, START_TIMEOUT, SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
 from hadoctor.util.processes import ask_to_end
 
-LOGIN_TIMEOUT = 60.0
-"""Seconds for the whole login; ssh has no limit for a login shell that hangs. If the name servers are
-dead, sudo alone takes 40 s. A node that is off fails earlier, by CONNECT_TIMEOUT."""
+SLOW_LOGIN = 6.0
+"""Seconds until a second connection tells a slow login from a cut network."""
 HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
 MAX_ANSWER_BYTES = 192 * 1024 * 1024
@@ -89,6 +89,8 @@ class Connection:
             ) from error
         threading.Thread(target=self._write, args=(self._process.stdin,), daemon=True).start()
         threading.Thread(target=self._read, daemon=True).start()
+        if route.destination:
+            threading.Thread(target=self._watch_login, daemon=True).start()
 
     def __enter__(self) -> Connection:
         return self
@@ -169,6 +171,20 @@ class Connection:
             answers.put(error)
         self._ready.set()
         self._started.set()
+
+    def _watch_login(self) -> None:
+        """Ends a slow login if the node no longer answers on the network.
+
+        It asks only once, as a firewall may limit the rate of connections."""
+        if self._ready.wait(SLOW_LOGIN):
+            return
+        error = try_new_connection(self.route)
+        if error is None or self._ready.is_set():
+            return
+        # Through a jump host, a node that is off looks like an sshd that hangs.
+        is_silent_behind_jump = self.route.jump and error.kind is ConnectionFailure.HANGS
+        if error.kind is ConnectionFailure.OFF or is_silent_behind_jump:
+            self.end(error)
 
     def _write(self, stream: IO[bytes]) -> None:
         with suppress(OSError), stream:

@@ -10,9 +10,8 @@ import re
 import subprocess
 from collections.abc import Sequence
 
-from hadoctor.collect.remote.connection import LOGIN_TIMEOUT
 from hadoctor.collect.remote.errors import ConnectionLostError, explain_login_failure
-from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.route import LOGIN_TIMEOUT, SshRoute
 from hadoctor.collect.sudo_user import sudo_account, without_sudo
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.util.sandbox import make_private_folder

@@ -18,6 +18,9 @@ PROMPT = "hadoctor-needs-sudo"
 NO_PYTHON = "hadoctor-found-no-python"
 """Printed on a node that has no Python 3.6 or newer."""
 CONNECT_TIMEOUT = 5
+LOGIN_TIMEOUT = 60.0
+"""Seconds for the whole login; ssh has no limit for a login shell that hangs. If the name servers are
+dead, sudo alone takes 40 s. A node that is off fails earlier, by CONNECT_TIMEOUT."""
 START_TIMEOUT = 20
 """Seconds from the login to the agent's first heartbeat. The node compiles the agent's source in this
 time, which takes many seconds if the node is overloaded."""
@@ -25,12 +28,15 @@ PYTHONS = "/usr/bin/python3 /usr/libexec/platform-python /usr/local/bin/python3"
 """The interpreters to try. RHEL 8 may have only the second one."""
 PROXMOX_KEYS = "/etc/pve/nodes/{}/ssh_known_hosts"
 """Where Proxmox VE, since pve-cluster 8.0.6, keeps the host key of each node."""
+_ALIVE_INTERVAL = 4
 _OPTIONS = (
     "BatchMode=yes",
     f"ConnectTimeout={CONNECT_TIMEOUT}",
     "ConnectionAttempts=1",
     # Ends ssh on a dead network even if hadoctor was killed.
-    "ServerAliveInterval=4",
+    f"ServerAliveInterval={_ALIVE_INTERVAL}",
+    # ssh applies the product of both to the login too, during which sshd is silent if PAM is slow.
+    f"ServerAliveCountMax={int(LOGIN_TIMEOUT) // _ALIVE_INTERVAL + 1}",
     # Uses a shared connection if there is one, but leaves none behind.
     "ControlMaster=no",
     "RemoteCommand=none",
