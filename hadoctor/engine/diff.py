@@ -5,14 +5,30 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from difflib import Match, SequenceMatcher
+from typing import NamedTuple
 
+from hadoctor.collect.inputs.quotations import has_commands, quote_line
 from hadoctor.model.redaction import NearbySecrets, shown_bytes
-from hadoctor.source import Source, decode_for_display
+from hadoctor.source import Source, Span, decode_for_display
 
 WINDOW_LINES = 150
 """The number of lines that are compared at once, if the text can be cut there."""
+
+
+class _Texts(NamedTuple):
+    """Both sides of a diff."""
+
+    old: Source
+    new: Source
+    secrets: tuple[NearbySecrets, ...]
+
+    def mask(self, line: str) -> str:
+        """A secret in one text is masked in the other too, where its name may be damaged."""
+        for secrets in self.secrets:
+            line = secrets.mask_copied_text(line)
+        return line
 
 
 def masked_diff(
@@ -26,14 +42,64 @@ def masked_diff(
 ) -> list[str]:
     """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
     are inserted, so they are not commands of an unknown program."""
-    from hadoctor.collect.inputs.embedded import container_kind
-
-    # The other lines of a script, a playbook or a document can have a secret in any form.
-    context = 0 if container_kind(Source(old_name, before)) else context
     own_lines = _inserted_lines(before, after) if is_own_edit else ()
-    hunks = list(unified_hunks(*_lines_to_show(before, after, old_name, own_lines), context))
+    # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
+    old, new = (
+        Source(old_name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data))
+        for data in (before, after)
+    )
+    texts = _Texts(old, new, tuple(NearbySecrets((source.whole,)) for source in (old, new)))
+    shown = _lines_to_show(before, after, texts, own_lines)
+    if has_commands(Source(old_name, before)):
+        hunks = list(_quoted_hunks(texts, shown, own_lines))
+    else:
+        hunks = list(unified_hunks(*shown, context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old_name}", f"+++ {new_name}", *lines] if lines else []
+
+
+def _quoted_hunks(
+    texts: _Texts, shown: tuple[list[str], list[str]], own_lines: Collection[int]
+) -> Iterator[str]:
+    """Yields the hunks for a script, a playbook or a document, with only the commands that change. All else
+    can have a secret in any form."""
+
+    def quoted(source: Source, index: int, line: str, counterpart: bytes) -> str:
+        changed = _changed_part(source, index + 1, counterpart)
+        quotation = quote_line(source, index + 1, [changed], are_findings=False)
+        if not quotation.omitted:
+            return line
+        first, newline, note = line.partition("\n")
+        ending = ("\r" if first.endswith("\r") else "") + newline + note
+        return texts.mask(decode_for_display(quotation.text)) + ending
+
+    for tag, i, i_end, j, j_end in _WindowedMatcher(*shown).get_opcodes():
+        if tag == "equal":
+            continue
+        is_paired = i_end - i == j_end - j
+        yield _hunk_header(i, i_end, j, j_end)
+        for n in range(i, i_end):
+            counterpart = texts.new.line_bytes(n - i + j + 1) if is_paired else b""
+            yield "-" + quoted(texts.old, n, shown[0][n], counterpart)
+        for n in range(j, j_end):
+            counterpart = texts.old.line_bytes(n - j + i + 1) if is_paired else b""
+            line = shown[1][n]
+            yield "+" + (line if n in own_lines else quoted(texts.new, n, line, counterpart))
+
+
+def _changed_part(source: Source, number: int, other: bytes) -> Span:
+    """Returns the part of a line that differs from the line `other`."""
+    line, start = source.line_bytes(number), source.line_starts[number - 1]
+    same_start = count_equal_at_start(line, other)
+    same_end = count_equal_at_start(line[same_start:][::-1], other[same_start:][::-1])
+    return source.span(start + same_start, start + len(line) - same_end)
+
+
+def count_equal_at_start(before: Sequence[object], after: Sequence[object]) -> int:
+    pairs = zip(before, after, strict=False)
+    return next(
+        (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
+    )
 
 
 def _inserted_lines(before: bytes, after: bytes) -> list[int]:
@@ -50,17 +116,11 @@ def _inserted_lines(before: bytes, after: bytes) -> list[int]:
 
 
 def _lines_to_show(
-    before: bytes, after: bytes, name: str, own_lines: Collection[int]
+    before: bytes, after: bytes, texts: _Texts, own_lines: Collection[int]
 ) -> tuple[list[str], list[str]]:
     """Returns the lines of both texts, with secrets masked. In the `own_lines` of `after`, only named
-    secrets are.
-
-    A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
-    # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
-    old, new = (
-        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
-    )
-    secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
+    secrets are."""
+    old, new, _ = texts
     masked = [
         decode_for_display(shown_bytes(source, 0, len(source.data))).split("\n")
         for source in (old, new)
@@ -81,11 +141,7 @@ def _lines_to_show(
             strict=True,
         ):
             # A line that differs between the texts may have a secret that was only recognised in the other.
-            line = (
-                hidden
-                if hidden in unchanged
-                else secrets[0].mask_copied_text(secrets[1].mask_copied_text(hidden))
-            )
+            line = hidden if hidden in unchanged else texts.mask(hidden)
             result.append(raw if line == bare else line)
         *ended, last = result
         return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
@@ -97,11 +153,15 @@ def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator
     """Yields the lines of all hunks of a unified diff, without the file header."""
     for hunk in _WindowedMatcher(before, after).get_grouped_opcodes(context):
         # An opcode is (tag, start in `before`, end in `before`, start in `after`, end in `after`).
-        yield f"@@ -{_format_range(hunk[0][1], hunk[-1][2])} +{_format_range(hunk[0][3], hunk[-1][4])} @@"
+        yield _hunk_header(hunk[0][1], hunk[-1][2], hunk[0][3], hunk[-1][4])
         for tag, i, i_end, j, j_end in hunk:
             yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
             if tag != "equal":
                 yield from ("+" + line for line in after[j:j_end])
+
+
+def _hunk_header(i: int, i_end: int, j: int, j_end: int) -> str:
+    return f"@@ -{_format_range(i, i_end)} +{_format_range(j, j_end)} @@"
 
 
 def _format_range(start: int, end: int) -> str:

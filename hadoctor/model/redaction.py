@@ -6,41 +6,22 @@ a word is hidden afterwards if it occurs in the source only within secrets."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable
 from functools import cached_property, lru_cache
-from typing import TYPE_CHECKING
 
 from hadoctor.finding import Finding, Fix
 from hadoctor.source import Evidence, Source, Span, decode_for_display
-from hadoctor.util.secret_arguments import quoted_argument_places, unknown_argument_places
+from hadoctor.util.secret_arguments import quoted_argument_places
 from hadoctor.util.secret_values import starred
 from hadoctor.util.secrets import XML_START, comment_places, secret_places
 
-if TYPE_CHECKING:
-    from hadoctor.syntax.shell import ShellStep
-
 QUOTE_DISTANCE = 1000
 """Secrets are searched for within this many bytes of the positions that a finding and its notes point to."""
-_TEXT_READER = re.compile(rb"\b(?:crm|cibadmin|tee)\b")
-"""The programs that may read a configuration from a pipe."""
 _BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
 """Matches the words of a message from the end of one quotation to the start of the next."""
 _WORDING = re.compile(r"[a-z]+|\d+")
 _TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")
 """Matches a word, or a time that a fix gives to an operation."""
-_INSTALL_OPTIONS = (
-    rb"(?:\$ )?(?:sudo )?install(?: +(?:-[Dpv]|(?:-D?m ?|--mode[= ])[0-7]{3,4}"
-    rb"|(?:-[og] ?|--(?:owner|group)[= ])(?:root|hacluster|haclient))){1,9}"
-)
-_NFT_PORTS = (
-    rb"(?:ip6? [sd]addr [\da-f.:/]+ |ct state new |iif(?:name)? [\w\".-]+ ){0,4}"
-    rb"(?:tcp|udp|sctp) dport [\d{}, -]{1,200}(?:ct state new )?(?:counter )?accept"
-)
-_HARMLESS_STEP = rb"(?m)^(?<!\\\n)(?<!\\\r\n)[ \t]*(?:%s|%s)(?![^\s;])" % (
-    _INSTALL_OPTIONS,
-    _NFT_PORTS,
-)
-"""Matches the start of a line that sets a mode or opens ports, as far as no word can be a secret."""
 
 
 def redact_finding(finding: Finding) -> Finding:
@@ -89,63 +70,17 @@ def shown_bytes(source: Source, start: int, end: int) -> bytes:
 
 @lru_cache(maxsize=8)
 def without_arguments(source: Source) -> bytes:
-    """Returns the text of a script, a playbook or a document with stars for the arguments of unknown
-    programs, any of which may be a password. In any file, this also masks the secrets in comments. Positions
-    stay valid."""
+    """Returns the text of a script, a playbook or a document with stars for the arguments of the unknown
+    programs that have an option, as any of them may be a password. In any file, this also masks the secrets
+    in comments. Positions stay valid."""
     data = source.data
-    in_comments = tuple(comment_places(data))
-    places = list(in_comments)
+    places = tuple(comment_places(data))
     is_script = data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
     has_commands = is_script or re.search(rb"(?:pcs|crm|PCS|CRM)[ }\"]", data)
     # Evidence is the output of a command rather than a file.
     if isinstance(source, Evidence) or not has_commands or re.match(XML_START, data):
         return starred(data, places)
-    # This also finds the commands in comments, quotes and here-documents.
-    places += quoted_argument_places(data)
-    if is_script:
-        from hadoctor.syntax.shell import Parser
-
-        # The pattern `(?!)` matches nothing.
-        steps = Parser(source.text, (0, len(data)), re.compile(r"(?!)")).parse_steps()
-        functions = re.findall(rb"(?m)^[ \t]*(?:function +([\w-]+)|([\w-]+) ?\(\))", data)
-        places += _argument_places(data, steps, {b"".join(names) for names in functions})
-    shown = bytearray(starred(data, places))
-    if b"install -" in data or b" dport " in data:
-        for step in re.finditer(_HARMLESS_STEP, starred(data, in_comments)):
-            shown[step.start() : step.end()] = step[0]
-    return bytes(shown)
-
-
-def _argument_places(
-    data: bytes, steps: Sequence[ShellStep], functions: set[bytes]
-) -> Iterator[tuple[int, int]]:
-    """Yields the places of the arguments of unknown programs in a script.
-
-    Three kinds of commands may build the configuration, so their arguments stay visible: the script's own
-    `functions`, a program whose name is in a variable, and `echo`, unless it pipes into an unknown
-    program."""
-    from hadoctor.syntax.shell import Compound, SimpleCommand
-
-    for number, (node, _) in enumerate(steps):
-        if isinstance(node, Compound):
-            for body in node.bodies:
-                yield from _argument_places(data, body, functions)
-        elif isinstance(node, SimpleCommand) and node.words:
-            for part in (part for word in node.words for part in word if part.steps):
-                yield from _argument_places(data, part.steps, functions)
-            words = [(word[0].start, word[-1].end) for word in node.words]
-            program = data[slice(*words[0])]
-            if program in (b"echo", b"printf"):
-                readers = [
-                    step.node
-                    for step in steps[number + 1 : number + 2]
-                    if step.operator_before == "|"
-                ]
-                is_shown = all(_TEXT_READER.search(data, node.start, node.end) for node in readers)
-            else:
-                is_shown = program in functions or program.lstrip(b'"').startswith(b"$")
-            if not is_shown:
-                yield from unknown_argument_places(data, words)
+    return starred(data, (*places, *quoted_argument_places(data)))
 
 
 def _is_only_wording(message: str) -> bool:

@@ -6,8 +6,10 @@ import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.collect.inputs.quotations import ELLIPSIS, Quotation, quote_line
 from hadoctor.defect import MisplacedMeta
 from hadoctor.edit import apply
+from hadoctor.engine.diff import count_equal_at_start
 from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Applicability, FindingKind, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
@@ -236,37 +238,35 @@ def corrected_line(fix: Fix) -> str:
     """Returns the line that the fix writes, or an empty string unless it writes exactly one."""
     if not fix.edits or repeats_argument(fix):
         return ""
-    data = without_arguments(fix.edits[0].span.source)
+    spans = [edit.span for edit in fix.edits]
+    source = spans[0].source
+    data = without_arguments(source)
     # Only the lines around the edits: the file can be very large.
-    start = data.rfind(b"\n", 0, min(edit.span.start for edit in fix.edits)) + 1
+    start = data.rfind(b"\n", 0, min(at.start for at in spans)) + 1
     # Without a further newline, `find` gives -1 and the sum is 0: the part then ends with the file.
-    end = data.find(b"\n", max(edit.span.end for edit in fix.edits)) + 1 or len(data)
+    end = data.find(b"\n", max(at.end for at in spans)) + 1 or len(data)
     if end - start > MAX_EDIT_BYTES:
         return ""
+    lines = range(source.line_number(start), source.line_number(max(start, end - 1)) + 1)
+    quotations = (quote_line(source, number, spans) for number in lines)
+    shortened = next((quotation for quotation in quotations if quotation.omitted), None)
+    if shortened and len(lines) > 1:
+        return ""
+    old = shortened or Quotation(data[start:end])
     shifted_edits = [
-        edit._replace(
-            span=edit.span._replace(start=edit.span.start - start, end=edit.span.end - start)
-        )
-        for edit in fix.edits
+        edit._replace(span=source.span(*old.place(at.start - start, at.end - start)))
+        for edit, at in zip(fix.edits, spans, strict=True)
     ]
-    before, after = data[start:end].split(b"\n"), apply(data[start:end], shifted_edits).split(b"\n")
-    equal_at_start = _count_equal_lines(before, after)
-    equal_at_end = _count_equal_lines(before[equal_at_start:][::-1], after[equal_at_start:][::-1])
+    before, after = old.text.split(b"\n"), apply(old.text, shifted_edits).split(b"\n")
+    equal_at_start = count_equal_at_start(before, after)
+    equal_at_end = count_equal_at_start(before[equal_at_start:][::-1], after[equal_at_start:][::-1])
     new = after[equal_at_start : len(after) - equal_at_end]
-    if len(new) != 1 or not new[0].strip():
+    if len(new) != 1 or new[0].strip() in (b"", ELLIPSIS):
         return ""
     # `line_text` recognises a secret by the name before it. That name may be in another line, or the fix
     # may have moved it away, so the secrets of the original text are masked too.
-    near = NearbySecrets((fix.edits[0].span.source.span(start, end),))
+    near = NearbySecrets((source.span(start, end),))
     return near.mask_copied_text(line_text(new[0].rstrip(b"\r")))
-
-
-def _count_equal_lines(before: Sequence[bytes], after: Sequence[bytes]) -> int:
-    """Returns the number of equal lines at the beginning."""
-    pairs = zip(before, after, strict=False)
-    return next(
-        (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
-    )
 
 
 def _shows_title(line: str, title: str) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.model.redaction import shown_bytes
+from hadoctor.collect.inputs.quotations import quote_line
 from hadoctor.report.text import HANG, Piece, printable, width
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.util.secrets import mask_named_secrets
@@ -75,8 +75,11 @@ def _marked_line(
     """Yields a source line, and below it the rows that underline its marks."""
     source = marks[0].at.source
     start = source.line_starts[line - 1]
-    data = shown_bytes(source, start, start + len(source.line_bytes(line)))
-    places = [(mark.at.start - start, min(mark.at.end - start, len(data))) for mark in marks]
+    quotation = quote_line(source, line, (mark.at for mark in marks))
+    data, length = quotation.text, len(quotation.data)
+    places = [
+        quotation.place(mark.at.start - start, min(mark.at.end - start, length)) for mark in marks
+    ]
     begin, end = _visible_range(data, min(places)[0], max(end for _, end in places), room)
     cut_before, data, cut_after = data[:begin], data[begin:end], data[end:]
     text = (ELLIPSIS if cut_before else "") + _to_printable(data) + (ELLIPSIS if cut_after else "")

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
+from hadoctor.collect.inputs.quotations import quote_line
 from hadoctor.diagnosis.health import Operation, judge_health
 from hadoctor.diagnosis.urgency import is_current_problem
-from hadoctor.model.redaction import shown_bytes
 from hadoctor.report.causes import MAX_EVIDENCE, FoldedCause, main_consequences
 from hadoctor.report.entry import cited_outputs, has_lines, marks_of
 from hadoctor.report.fencing import plugs_field
@@ -78,10 +78,9 @@ def _cause_object(cause: FoldedCause, diagnosis: Diagnosis) -> dict[str, Any]:
 def _evidence(cause: FoldedCause) -> Iterator[str]:
     reported = with_best_evidence(cause.shown.reported, MAX_EVIDENCE)
     for at, note, _ in (mark for mark in marks_of(reported) if has_lines(mark.at)):
-        start, length = at.source.line_starts[at.line - 1], len(at.source.line_bytes(at.line))
         text = f"{at.source.name}:{at.line}"
-        if length <= _MAX_QUOTED_LINE:
-            text += f": {line_text(shown_bytes(at.source, start, start + length)).strip()}"
+        if len(at.source.line_bytes(at.line)) <= _MAX_QUOTED_LINE:
+            text += f": {line_text(quote_line(at.source, at.line, [at]).text).strip()}"
         yield f"{text} ({note})" if note else text
     yield from cited_outputs(reported)
     related = [hint for hint in cause.hints if hint.is_related]

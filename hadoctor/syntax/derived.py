@@ -104,6 +104,21 @@ class DerivedSource(Source):
             self.base, base_start, base_end if base_end >= base_start else self._pieces[first].end
         )
 
+    def copies_in_base(self, start: int, end: int) -> Iterator[Span]:
+        """Yields the spans of the base for these offsets, piece by piece. A piece that is not a copy counts
+        only if it stands for one word, such as a variable."""
+        first = max(0, bisect_right(self._starts, start) - 1)
+        for number in range(first, bisect_left(self._starts, end)):
+            _, piece_start, piece_end = self._pieces[number]
+            if (
+                self._copied[number]
+                or len(self.base.data[piece_start:piece_end].split(None, 1)) == 1
+            ):
+                yield self.base.span(
+                    self._base_offset(number, start, piece_start),
+                    self._base_offset(number, end, piece_end),
+                )
+
     def place_in_base(self, at: Span) -> Span | None:
         """Returns the span of the base for a place in this text or in a text derived from it; None for any
         other place."""
@@ -174,6 +189,15 @@ def original_span(span: Span) -> Span:
     while isinstance(span.source, DerivedSource):
         span = span.source.in_base(span.start, span.end)
     return span
+
+
+def copied_spans(span: Span) -> Iterator[Span]:
+    """Yields the places in the user's file that a span was made of, without what is between them."""
+    if isinstance(span.source, DerivedSource):
+        for in_base in span.source.copies_in_base(span.start, span.end):
+            yield from copied_spans(in_base)
+    else:
+        yield span
 
 
 def changes_only_words(edit: Edit) -> bool:

@@ -128,7 +128,7 @@ def test_a_command_in_a_script(cli, shown, line):
 def test_a_script_with_several_passwords(cli, shown, line_end):
     script = (FIXTURES / "passwords-in-script/setup.sh").read_bytes()
     Path("setup.sh").write_bytes(script.replace(b"\n", line_end))
-    assert "sshpass" in shown("check --no-config setup.sh")
+    assert "… pcs resource create v2 IPaddr2" in shown("check --no-config setup.sh")
     diff = cli("check --no-config --diff --unsafe-fixes setup.sh").out
     assert "cidr_netmask=24" in diff
     assert "SEK0" not in diff

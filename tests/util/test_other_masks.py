@@ -160,11 +160,13 @@ def test_a_file_that_is_replaced_by_a_private_one_while_it_is_read():
         pytest.param(b"p\0w\0d\0=\0a\0", b"b", ["-pwd=*", "+b"], id="UTF-16"),
         pytest.param(b"\x1b[1mpwd\x1b(B\x1b[m=a", b"b", ["-pwd=*", "+b"], id="colours"),
         pytest.param(b"\x1b[1ma", b"a", ["-\x1b[1ma", "+a"], id="colours without a secret"),
-        pytest.param(b"tool c", b"other c", ["-tool *", "+other *"], id="arguments"),
+        pytest.param(
+            b"pcs a\ntool -p c", b"pcs a\nother -p c", ["-tool -p *", "+other -p *"], id="arguments"
+        ),
     ],
 )
 def test_a_diff(before, after, expected):
-    assert masked_diff(before + b"\n", after + b"\n", "a.sh", "b.sh")[3:] == expected
+    assert masked_diff(before + b"\n", after + b"\n", "a", "b")[3:] == expected
 
 
 class Fact(NamedTuple):

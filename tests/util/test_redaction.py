@@ -131,7 +131,7 @@ def test_a_fix_that_reveals_a_secret(start, end, new, reveals):
 
 @pytest.mark.parametrize(("word", "repeats"), [(b"tool", False), (b"abc", True), (b"pcs", False)])
 def test_a_fix_that_rewrites_a_hidden_argument(word, repeats):
-    source = Source("a.sh", b"tool abc\npcs status")
+    source = Source("a.sh", b"tool -p abc\npcs status")
     start = source.data.index(word)
     fix = Fix("title", (Edit(source.span(start, start + len(word)), "a"),))
     assert repeats_argument(fix) is repeats
@@ -139,43 +139,18 @@ def test_a_fix_that_rewrites_a_hidden_argument(word, repeats):
 
 
 def test_each_part_of_a_text_is_shown_without_secrets():
-    text = "tool «abc»\npcs a pwd=«def» b"
+    text = "tool -p «abc»\npcs a pwd=«def» b"
     source = Source("a.sh", plain(text))
     for start in range(len(source.data)):
         for end in range(start, len(source.data) + 1):
             assert shown_bytes(source, start, end) == masked(text)[start:end]
 
 
-@table(
-    {
-        "unknown program": "tool «a» «'b c'» «d\"e\"$f» /etc/g",
-        "understood program": "pcs status a",
-        "only an assignment": "A=b",
-        "in a loop": "for a in b; do tool «c»; done",
-        "in a substitution": "pcs a $(tool «b»)",
-        "in a comment": "# tool -p «a»\ntool «b»",
-        "own function": "add() { tool «a»; }\nadd b\nif true; then add c; fi\npcs $(add d)",
-        "own function with the keyword": "  function add-ip {\n tool «a»\n}\nadd-ip b",
-        "a program in a variable": '$TOOL a\n"$TOOL" b',
-        "a program in quotes": '"tool" «a»',
-        "echo": "echo a\ntool «b»\nprintf c",
-        "echo into an unknown program": "echo «a» | tool",
-        "printf into an unknown program": "printf «a» | tool",
-        "echo into the cluster's tools": "echo a | crm\necho b | cibadmin\necho c | tee",
-        "echo into a similar name": "echo «a» | teens",
-        "echo into a longer pipe": "echo a | tee | tool",
-        "echo between cluster commands": "crm a\necho «b» | tool\ncrm c",
-    }
-)
-def test_the_arguments_in_a_script(text):
-    assert without_arguments(Source("a.sh", plain(text))) == masked(text)
-
-
 @pytest.mark.parametrize(
     ("kind", "name", "text"),
     [
-        pytest.param(Source, "a.bash", "tool «a»", id="script by its name"),
-        pytest.param(Source, "a", "#!/bin/sh\ntool «a»", id="script by its first line"),
+        pytest.param(Source, "a.bash", "tool -p «a»", id="script by its name"),
+        pytest.param(Source, "a", "#!/bin/sh\ntool -p «a»", id="script by its first line"),
         pytest.param(Source, "a", "tool -p a", id="text without cluster commands"),
         pytest.param(Source, "a.md", "pcs status\ntool -p «a»\ntool b", id="document with pcs"),
         pytest.param(Source, "a.md", "crm status\ntool -p «a»", id="document with crm"),

@@ -15,6 +15,7 @@
 * `embedded/` extracts configurations from scripts, documents and playbooks. With `read_once`, the
   task files of a role share what they read of each other.
 * `host_setup/` reads the steps that open corosync's ports or set the mode of its key.
+* `quotations` chooses what a report shows of such a file, from its `passages`.
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
   `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is

@@ -15,7 +15,8 @@ from hadoctor.syntax.derived import Piece, joined_text, original_span, replace_r
 from hadoctor.syntax.suppression_comments import SuppressionComment
 
 _MAX_COMMANDS_SIZE = 512 * 1024
-_PROGRAM = r"(?:sudo )?(?:ufw|firewall-(?:offline-)?cmd|ip6?tables|nft|chmod|install|cp) "
+PROGRAMS = r"ufw|firewall-(?:offline-)?cmd|ip6?tables|nft|chmod|install|cp"
+_PROGRAM = rf"(?:sudo )?(?:{PROGRAMS}) "
 _SHELL_LANGUAGES = (
     "",
     "sh",
@@ -40,17 +41,33 @@ class FileSteps(NamedTuple):
     comments: tuple[SuppressionComment, ...] = ()
 
 
-def read_steps(source: Source) -> FileSteps:
+def declared_kind(source: Source) -> str:
+    """Returns the kind that a file's name or first line gives it; CONFIGURATIONS if they say nothing."""
     name = source.name.lower().removesuffix(".j2")
+    if name.endswith(embedded.DOCUMENTS):
+        return DOCUMENTS
+    if name.endswith((".yml", ".yaml")) or source.data.startswith((b"---", b"- ")):
+        return PLAYBOOKS
+    return SCRIPTS if embedded.is_script(source) or name.endswith(".sh") else CONFIGURATIONS
+
+
+def _is_notes(source: Source) -> bool:
+    """Returns whether a file of no declared kind may have steps."""
+    is_text = source.name.lower().removesuffix(".j2").endswith((".txt", "<stdin>"))
+    return is_text or bool(re.search(f"(?m)^{_PROGRAM}", source.text))
+
+
+def read_steps(source: Source) -> FileSteps:
+    kind = declared_kind(source)
     rules = tuple(ports.in_saved_rules(source))
     try:
-        if name.endswith(embedded.DOCUMENTS):
+        if kind == DOCUMENTS:
             file = _in_guide(source)
-        elif name.endswith((".yml", ".yaml")) or source.data.startswith((b"---", b"- ")):
+        elif kind == PLAYBOOKS:
             file = _in_playbook(source)
-        elif embedded.is_script(source) or name.endswith(".sh"):
+        elif kind == SCRIPTS:
             file = FileSteps(SCRIPTS, tuple(_in_shell(source)))
-        elif name.endswith((".txt", "<stdin>")) or re.search(f"(?m)^{_PROGRAM}", source.text):
+        elif _is_notes(source):
             file = FileSteps(DOCUMENTS, tuple(_in_shell(source)))
         else:
             file = FileSteps(CONFIGURATIONS, ())
@@ -103,7 +120,7 @@ def _in_guide(source: Source) -> FileSteps:
     blocks = code_blocks(source)
     places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
     commands = [
-        _without_root_prompts(list(block.pieces))
+        without_root_prompts(list(block.pieces))
         for block in blocks
         if block.language in _SHELL_LANGUAGES
     ]
@@ -119,7 +136,7 @@ def _is_shown_failing(step: Step) -> bool:
     return bool(re.compile(_ERROR_BELOW).match(step.at.source.text, step.at.end - 1))
 
 
-def _without_root_prompts(block: list[Piece]) -> list[Piece]:
+def without_root_prompts(block: list[Piece]) -> list[Piece]:
     """Removes `#` before commands, unless other commands lack it, which makes it a comment."""
     text = joined_text(block)
     if re.search(rf"(?m)^(?:#!|\$ |{_PROGRAM})", text):
