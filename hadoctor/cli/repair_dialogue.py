@@ -37,6 +37,7 @@ _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
     Need.CAUSE: "The other nodes may be involved.",
     Need.JOIN: "Before a join, hadoctor should see the other nodes.",
+    Need.START: "The disk may be mounted on another node.",
 }
 
 
@@ -178,6 +179,8 @@ class RepairDialogue(Dialogue):
             case events.ResourcesVanished(loss):
                 self.say(f"FAILED after an earlier repair: {loss}")
                 self.say("  if it is intended, delete that file")
+            case events.ProbesDidHarm(losses):
+                self.say(f"FAILED while the unmanaged resources were probed: {'; '.join(losses)}")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
             case events.InterruptedRunFound(diagnosis, job):

@@ -101,6 +101,12 @@ def is_same_device(device: str, other_device: str) -> bool:
     return bool(device) and _normalize_device(device) == _normalize_device(other_device)
 
 
+def device_path(device: str) -> str:
+    """Returns the path of a device, or of udev's link to it if a tag such as `UUID=` names it."""
+    tag = re.fullmatch(_DEVICE_TAG, device)
+    return f"/dev/disk/by-{_normalize_device(device)[0]}/{tag[2]}" if tag else device
+
+
 def _normalize_device(text: str) -> tuple[str, str]:
     """Returns a device name in normal form: its kind (uuid, label, partuuid, partlabel or path), and the
     name."""

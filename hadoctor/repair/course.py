@@ -24,8 +24,8 @@ from hadoctor.repair.permit.needs import (
     Need,
     codes_of_outage,
     codes_repaired_with_others,
-    may_join,
     need_for_other_nodes,
+    need_to_look,
     other_nodes,
 )
 from hadoctor.repair.permit.operator import RepairOperator, UsageError
@@ -159,9 +159,7 @@ class RepairCourse:
         if need := self._need(plan):
             return need
         is_asked = self._consent.dialogue_with(self._operator) is not None
-        if is_asked and may_join(plan, self.planner.diagnosis.report):
-            return Need.JOIN
-        return None
+        return need_to_look(plan, self.planner.diagnosis.report) if is_asked else None
 
     def _need(self, plan: RepairPlan) -> Need | None:
         """Returns why the other nodes are needed; None if they are not."""

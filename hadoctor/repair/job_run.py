@@ -257,7 +257,7 @@ class JobRun:
         if self._job.reveals(finding):
             # It was there before, such as behind a firewall that the job has opened.
             return True
-        if finding.code == "QUO005" and self._job.prediction.allows_split_brain:
+        if any(risk.excuses == finding.code for risk in self._job.prediction.risks):
             # A person has accepted just that.
             return True
         # Only the baseline knows whether a refused request was answered before.

@@ -30,6 +30,7 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.job_run import JobRun
+from hadoctor.repair.observe.health import describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import EntryState
@@ -78,7 +79,7 @@ class RepairLoop:
         self._results: list[JobResult] = []
         self._diagnoses_before: list[Diagnosis] = []
         self._failed = False
-        self._has_earlier_loss = False
+        self._has_loss_without_job = False
         self._why_no_changes = ""
 
     def run(
@@ -111,7 +112,7 @@ class RepairLoop:
             postponed=self._agenda.postponed,
             # A job that has ended with an exception has no result.
             diagnoses_before=tuple(self._diagnoses_before[: len(self._results)]),
-            is_worse=self._has_earlier_loss or any(result.worse for result in self._results),
+            is_worse=self._has_loss_without_job or any(result.worse for result in self._results),
             cautions=self._agenda.cautions,
             refusals=self._refusals,
         )
@@ -166,7 +167,8 @@ class RepairLoop:
                 continue
             if self._needs_probes(job):
                 # The job stays open, so that its new prediction passes the gate and the consent.
-                self._probe_resources(job, sessions, access)
+                if not self._probe_resources(job, sessions, access):
+                    return
                 continue
             self._handled.add(job.key)
             result = self._carry_out(job, sessions)
@@ -243,15 +245,22 @@ class RepairLoop:
             return False
         return ClusterEvent.END_OF_MAINTENANCE in job.events
 
-    def _probe_resources(self, job: Job, sessions: Sessions, access: NodeAccess) -> None:
+    def _probe_resources(self, job: Job, sessions: Sessions, access: NodeAccess) -> bool:
+        """Returns whether the run may go on."""
         self._probed.add(job.key)
         with self._showing_progress():
-            self._operations.probe_again(
+            losses = self._operations.probe_again(
                 sessions, job.prediction.affected, self._operator.tell_step
             )
+        if losses:
+            self._failed = self._has_loss_without_job = True
+            self._operator.tell(events.ProbesDidHarm(tuple(describe_losses(losses))))
+            self._planner.diagnose_again()
+            return False
         self._diagnose_and_plan(access)
         if all(other.key != job.key for other in self._agenda.plan.jobs):
             self._operator.tell(events.JobRefused(job, self._agenda.why_gone(job)))
+        return True
 
     def _carry_out(
         self, job: Job, sessions: Sessions, interrupted: RolloutRun | None = None
@@ -357,7 +366,7 @@ class RepairLoop:
         with suppress(RefusedError):
             for text in self._operations.losses_after_waiting(access):
                 self._failed = True
-                self._has_earlier_loss = True
+                self._has_loss_without_job = True
                 self._operator.tell(events.ResourcesVanished(text))
 
 

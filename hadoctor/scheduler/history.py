@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from copy import deepcopy
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import without_instance_number
-from hadoctor.scheduler.cib_xml import node_states
+from hadoctor.facts.node.instances import Instances
+from hadoctor.scheduler.cib_xml import node_states, remove_attributes, transient_sets
 from hadoctor.scheduler.transition import ClusterAction
 
 _RUNNING, _PROMOTED = "0", "8"
@@ -72,6 +73,50 @@ def with_probes(cib: bytes, node: str, running: Mapping[str, bool]) -> bytes:
             probe.attrib |= {"transition-key": key, "transition-magic": f"0:{code};{key}"}
             ET.SubElement(resources, "lrm_resource", history.attrib).append(probe)
     return ET.tostring(root)
+
+
+def without_failures(cib: bytes, resource: Instances, nodes: Collection[str]) -> bytes:
+    """Returns the CIB after the failures of a resource were cleared on these nodes. Where it runs, a probe
+    has found it again, and elsewhere it is still to be probed."""
+    root = ET.fromstring(cib)
+    counts = (f"fail-count-{resource.id}#", f"last-failure-{resource.id}#")
+    for state in node_states(root, nodes):
+        remove_attributes(transient_sets([state]), lambda name: name.startswith(counts))
+        for parent, history in _histories(state, resource.id):
+            if state.get("uname") in resource.nodes:
+                history[:] = [op for op in history if not _is_failure_entry(op)]
+            else:
+                parent.remove(history)
+    return ET.tostring(root)
+
+
+def without_history(cib: bytes, resource: str, node: str) -> bytes:
+    """Returns the CIB right after a cleanup or refresh, before the new probe has answered."""
+    root = ET.fromstring(cib)
+    for state in node_states(root, [node]):
+        for parent, history in _histories(state, resource):
+            parent.remove(history)
+    return ET.tostring(root)
+
+
+def failed_instances(cib: bytes) -> set[tuple[str, str]]:
+    """Returns each primitive and node with a failure on record. A probe that finds a resource running
+    leaves the same kind of entry."""
+    operations = last_operations(cib, "last_failure")
+    return {instance for instance, op in operations.items() if not op.found_running}
+
+
+def _histories(state: ET.Element, resource: str) -> list[tuple[ET.Element, ET.Element]]:
+    return [
+        (parent, history)
+        for parent in state.iter("lrm_resources")
+        for history in parent
+        if without_instance_number(history.get("id", "")) == resource
+    ]
+
+
+def _is_failure_entry(op: ET.Element) -> bool:
+    return op.get("id", "").endswith("_last_failure_0")
 
 
 def with_current_agents(cib: bytes, actions: Iterable[ClusterAction]) -> bytes:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.model.reload import Requires
+from hadoctor.repair.gate.cib_effects import cib_effect
 from hadoctor.repair.observe.conf_checks import conf_test
 from hadoctor.repair.plan.activation import activate
 from hadoctor.repair.work.actions import (
@@ -93,7 +94,7 @@ def repair(*commands, cures: str = "PCM001") -> Repair:
 def _step(command: tuple[str, ...]) -> Run:
     if command[:2] == ("systemctl", "start"):
         return Run(command, JOINS, awaited_members=3 * (PACEMAKER in command))
-    return Run(command, EDITS_CIB if command[:2] == ("cibadmin", "--patch") else NO_EVENT)
+    return Run(command, EDITS_CIB if cib_effect(command) else NO_EVENT)
 
 
 def patch(*changes: str) -> tuple[str, ...]:

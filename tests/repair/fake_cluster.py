@@ -98,6 +98,7 @@ class Node(DirectWorld):
     unreadable: tuple[str, ...] = ()
     written: dict[str, float] = field(default_factory=dict)
     """When these files were written."""
+    links: dict[str, str] = field(default_factory=dict)
     root = True
 
     def runs(self, daemon: str) -> bool:
@@ -134,6 +135,9 @@ class Node(DirectWorld):
         data = self.read(path)
         state = FileStat("file", 0o644, "root", "root", 1, self.written.get(path, 0))
         return data if isinstance(data, Unknown) else state
+
+    def real(self, path: str) -> str:
+        return self.links.get(path, path)
 
     def measure(self, kind: type) -> Unknown:
         return Unknown("not measured")
@@ -423,7 +427,18 @@ def _history(node: Node) -> Iterator[str]:
             operation=task,
             **result,
         )
+        if (resource.id, "start", node.uname) in node.cluster.failures:
+            operation += _failed_start(resource, result)
         yield _tag("lrm_resource", operation, id=resource.id, **_agent(resource))
+
+
+def _failed_start(resource: Resource, last: Mapping[str, object]) -> str:
+    """Returns the entry of an earlier start. Where the resource does not run, its error is a hard one."""
+    key, code = "1:0:0:00000000-0000-0000-0000-000000000000", 5 if last["rc-code"] else 1
+    result = {**last, "call-id": 0, "rc-code": code, "transition-key": key}
+    result["transition-magic"] = f"0:{code};{key}"
+    id_, operation_key = f"{resource.id}_last_failure_0", f"{resource.id}_start_0"
+    return _tag("lrm_rsc_op", id=id_, operation_key=operation_key, operation="start", **result)
 
 
 def _node_state(node: Node, *, online: bool) -> str:

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from hadoctor.repair.apply.sessions import CALL_LIMIT, Sessions
+from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.store import backup_of, staged_path
 from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Repair
+from hadoctor.repair.work.step_events import work_events
 from tests.repair.fake_cluster import OTHER_KEY, Cluster, Node
 
 _READ_ONLY = (
@@ -42,8 +46,12 @@ class FakeSessions(Sessions):
         """The results that each node has logged."""
         self._changing: set[str] = set()
         self._received: dict[int, bytes] = {}
+        self.waiting: Repair | None = None
         self._ignored: list[str] = []
         self._effects: list[tuple[str, Callable[[], object]]] = []
+
+    def __getitem__(self, name: str) -> _Session:
+        return _Session(self, name)
 
     def failing(self, call: str, times: int = 1, error=RefusedError) -> FakeSessions:
         self._errors += [(call, error(f"{call} has failed"))] * times
@@ -182,6 +190,28 @@ class FakeSessions(Sessions):
             else resource
             for resource in self.cluster.resources
         )
+
+
+class _Session(NamedTuple):
+    """Runs the commands of a repair that is never kept."""
+
+    sessions: FakeSessions
+    name: str
+
+    def begin(self, repair: Repair, prediction, _within: int) -> Result:
+        assert prediction.permits(work_events(repair))
+        for step in repair.steps:
+            self.sessions.execute([self.name], step.do)
+        self.sessions.waiting = repair
+        return Result(Status.WAITING)
+
+    def decide(self, objection: None) -> Result:
+        try:
+            for step in reversed(self.sessions.waiting.steps):
+                self.sessions.execute([self.name], step.undo)
+        except RefusedError as error:
+            return Result(Status.STUCK, str(error))
+        return Result(Status.UNDONE)
 
 
 def _words(arguments) -> Iterator[str]:

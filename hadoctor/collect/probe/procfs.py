@@ -60,7 +60,13 @@ def _memory() -> dict[str, int]:
 def _mounts() -> Mounts:
     rows = (line.split(" ") for line in _procfs_text("self/mounts").split("\n") if line)
     escape = re.compile(r"\\([0-7]{3})")
-    return Mounts({escape.sub(lambda match: chr(int(match[1], 8)), row[1]): row[2] for row in rows})
+    mounts = [
+        [escape.sub(lambda match: chr(int(match[1], 8)), word) for word in row[:3]] for row in rows
+    ]
+    return Mounts(
+        {path: kind for _, path, kind in mounts},
+        {path: device for device, path, _ in mounts if device.startswith("/dev/")},
+    )
 
 
 def _times() -> ProcessorTimes:

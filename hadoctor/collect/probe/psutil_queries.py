@@ -58,7 +58,11 @@ def _sockets() -> Sockets:
 
 
 def _mounts() -> Mounts:
-    return Mounts({mount.mountpoint: mount.fstype for mount in psutil.disk_partitions(all=True)})
+    mounts = psutil.disk_partitions(all=True)
+    return Mounts(
+        {mount.mountpoint: mount.fstype for mount in mounts},
+        {mount.mountpoint: mount.device for mount in mounts if mount.device.startswith("/dev/")},
+    )
 
 
 def _times() -> ProcessorTimes:

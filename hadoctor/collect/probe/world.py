@@ -117,6 +117,8 @@ class Mounts(NamedTuple):
     """The type of each mounted file system, by its mount point."""
 
     types: Mapping[str, str]
+    devices: Mapping[str, str] = {}
+    """The device of each mount point that has one; empty if that is not known."""
 
     @property
     def shared_mount_points(self) -> list[str]:

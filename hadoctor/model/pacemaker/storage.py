@@ -11,14 +11,14 @@ from collections.abc import Iterator
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
-from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.agent_info import DATA_AGENTS, GUEST_AGENTS, is_agent
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import Colocation, Constraint
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_pairs import colocation_pairs, order_pairs
 from hadoctor.model.pacemaker.resource_paths import input_paths
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.services import catalogue, service_of
 from hadoctor.model.pacemaker.settings import setting_text
 
 LOCAL_FILE_SYSTEMS = frozenset(
@@ -87,6 +87,22 @@ def _record_primitive(by_id: dict[str, Resource], primitive: Resource) -> None:
     """Records a primitive under its own id and the ids of the resources that contain it."""
     for resource in primitive.self_and_ancestors:
         by_id.setdefault(resource.id, primitive)
+
+
+def provides_storage(resource: Resource) -> bool:
+    """Returns whether a resource mounts a file system, or activates a volume."""
+    return is_agent(resource, "ocf:heartbeat:Filesystem", *VOLUME_AGENTS)
+
+
+def holds_data(resource: Resource) -> bool:
+    """Returns whether a resource is promotable, storage or a database, also as a unit. A second or an
+    outdated copy of those loses writes."""
+    if resource.promotable or provides_storage(resource):
+        return True
+    if resource.agent and resource.agent.type in DATA_AGENTS - GUEST_AGENTS:
+        return True
+    units = set(service_of(resource).units)
+    return any(entry.replication and units.intersection(entry.units) for entry in catalogue())
 
 
 def _is_local_filesystem(filesystem: Resource) -> bool:

@@ -4,6 +4,7 @@ before the end of maintenance. After a join, it looks for resources that are gon
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
+from contextlib import contextmanager
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
@@ -11,19 +12,25 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.phrase import listed
+from hadoctor.repair.apply.properties import property_command, read_property
 from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import PACEMAKER_SILENT, why_not_idle
 from hadoctor.repair.observe.cib_choice import parse_cib, read_cibs, resource_ids, right_cib
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, in_parallel, poll
 from hadoctor.repair.observe.waiting import Notify, wait
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, RESTORE
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import Argv
+from hadoctor.repair.work.step import EDITS_CIB, Argv, Repair, Run
+from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 PROBE_TIMEOUT = 120.0
+MAINTENANCE_LIMIT = 900
+"""Seconds after which a node ends the maintenance mode of the probes, even if hadoctor only hangs."""
 
 
 class SavedCib(NamedTuple):
@@ -76,13 +83,62 @@ def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -
     the old monitors. `affected` are the resources that it is predicted to stop or reload.
     Raises RefusedError."""
     access, names = sessions.access, sessions.reached(sessions)
-    answer = poll(access, names).pacemaker()
+    polled = poll(access, names)
+    answer = polled.pacemaker()
     if answer is None:
         raise RefusedError(PACEMAKER_SILENT)
+    node, cluster = answer[0], answer[1].cluster
     notify("probing the unmanaged resources again")
-    for options in _refresh_options(answer[1].cluster, affected):
-        sessions.execute([answer[0]], ("crm_resource", "--refresh", *options), PROBE_TIMEOUT)
-    sessions.execute([answer[0]], wait_step().do, wait_step().limit)
+    refreshes = _refresh_options(cluster, affected)
+    if cluster.maintenance or not refreshes:
+        _refresh(sessions, node, refreshes, notify)
+        return
+    with _in_maintenance(sessions, node, polled):
+        _refresh(sessions, node, refreshes, notify)
+    _wait_until_idle(sessions, node, notify)
+
+
+@contextmanager
+def _in_maintenance(sessions: Sessions, node: str, polled: ClusterStatus) -> Iterator[None]:
+    """While a resource has no history, the cluster stops the managed ones that depend on it.
+
+    Maintenance mode is a repair that is never kept. So the node also ends it if hadoctor is gone."""
+    before = read_property(sessions.access.world(node), MAINTENANCE)
+    begin = Run(
+        property_command(MAINTENANCE, "true"),
+        EDITS_CIB,
+        property_command(MAINTENANCE, before),
+        undo_is_harmless=True,
+    )
+    repair = Repair(
+        "turn on maintenance mode while the unmanaged resources are probed",
+        (),
+        (begin, wait_step()),  # The rollback also waits, and so for the probes.
+        may_disconnect=True,  # starts the rollback timer
+    )
+    gate = Gate(sessions.access, polled.nodes, polled)
+    prediction = gate.preconditions_of_steps(node, repair.steps)
+    result = sessions[node].begin(repair, prediction, MAINTENANCE_LIMIT)
+    if result.status is not Status.WAITING:
+        raise RefusedError(f"maintenance mode could not be turned on for the probes: {result.why}")
+    try:
+        yield
+    finally:
+        result = sessions[node].decide(objection=None)
+    if result.status is not Status.UNDONE:
+        command = sh("{}", begin.undo)
+        raise RefusedError(f"maintenance mode may still be on ({result.why}); to end it: {command}")
+
+
+def _refresh(sessions: Sessions, node: str, refreshes: Iterable[Argv], notify: Notify) -> None:
+    for options in refreshes:
+        sessions.execute([node], ("crm_resource", "--refresh", *options), PROBE_TIMEOUT)
+    _wait_until_idle(sessions, node, notify)
+
+
+def _wait_until_idle(sessions: Sessions, node: str, notify: Notify) -> None:
+    access, names = sessions.access, sessions.reached(sessions)
+    sessions.execute([node], wait_step().do, wait_step().limit)
 
     def obstacle() -> str:
         return next(why_not_idle(poll(access, names)), "")

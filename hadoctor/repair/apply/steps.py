@@ -6,18 +6,17 @@ the step if hadoctor's connection to the node ends."""
 
 from __future__ import annotations
 
-import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
-from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.facts import Unknown
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.key_relay import relay_key
 from hadoctor.repair.apply.monitor import RunMonitor
 from hadoctor.repair.apply.precautions import probe_again
+from hadoctor.repair.apply.properties import property_command, read_property
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import (
     stop_objections,
@@ -49,11 +48,10 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.work.allowlist import is_safe_value
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
 from hadoctor.repair.work.standby import online_command, standby_command
 from hadoctor.repair.work.step import FILE_ARG, ClusterEvent
-from hadoctor.scheduler.cib_xml import MAINTENANCE, PROPERTIES_PATH
+from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 START_TIMEOUT = 600.0
 """Seconds for a unit to start; SBD may delay a start by some minutes."""
@@ -278,23 +276,11 @@ def _unjoined(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
 
 
 def get_property(monitor: RunMonitor, name: str) -> str:
-    cib = live_cib(monitor.access.world(_pacemaker_node(monitor)))
-    if isinstance(cib, Unknown):
-        raise RefusedError(cib.why)
-    try:
-        pairs = ET.fromstring(cib).iterfind(PROPERTIES_PATH)
-    except ET.ParseError as error:
-        raise RefusedError(f"cannot read the CIB: {error}") from error
-    values = [pair.get("value", "") for pair in pairs if pair.get("name") == name]
-    if len(values) > 1 or not all(map(is_safe_value, values)):
-        raise RefusedError(f"{name} is set more than once, or to an unusual value")
-    return "".join(values)
+    return read_property(monitor.access.world(_pacemaker_node(monitor)), name)
 
 
 def set_property(monitor: RunMonitor, name: str, value: str) -> None:
-    change = (f"--update={value}",) if value else ("--delete",)
-    command = ("crm_attribute", "--type", "crm_config", "--name", name, *change)
-    monitor.sessions.execute([_pacemaker_node(monitor)], command)
+    monitor.sessions.execute([_pacemaker_node(monitor)], property_command(name, value))
 
 
 def begin_maintenance(monitor: RunMonitor) -> None:

@@ -16,7 +16,6 @@ from hadoctor.phrase import quoted
 from hadoctor.repair.drill.drill_failures import OwnFailure
 from hadoctor.repair.drill.drill_permission import PREVIEW_TIMEOUT
 from hadoctor.repair.drill.drill_wait import Arrival
-from hadoctor.repair.plan.planners.failures import without_failures
 from hadoctor.repair.work.standby import STANDBY_TIMEOUT
 from hadoctor.repair.work.step import (
     EDITS_CIB,
@@ -25,6 +24,7 @@ from hadoctor.repair.work.step import (
     Repair,
     Run,
 )
+from hadoctor.scheduler.history import without_failures
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.plan.stop import Handover, handover_between
 from hadoctor.scheduler.preview import require_idle, settle

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.gate.prediction import Risk, Stake
 from hadoctor.repair.observe.cib_choice import PartitionCib, right_cib, wrong_cibs
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
@@ -95,6 +95,7 @@ def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterato
         if edits := winner.edits_beyond(other):
             yield Risk(
                 f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
-                f" others: {listed(edits, 3)}"
+                f" others: {listed(edits, 3)}",
+                stake=Stake.CONFIGURATION,
             )
             return

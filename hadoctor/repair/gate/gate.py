@@ -10,8 +10,8 @@ The gate changes nothing, and asks nobody. It returns a `Prediction`, with these
 
 It is closed by default. Each step must declare the events that it can cause, even if there are none.
 A `Checklist` checks their preconditions, and objects to a command whose events are not known.
-A `Simulation` then follows the steps with Pacemaker's scheduler. What cannot be read or
-simulated is an objection. There are these exceptions:
+A `Simulation` then follows the steps with Pacemaker's scheduler. What cannot be read or simulated is an
+objection, and so is a command for Pacemaker that `cib_effects` does not know. There are these exceptions:
 
 * The simulation counts a join that it cannot predict as a failover, so that a node can join without ssh.
 * Harm to a service that is already down is only a risk.
@@ -35,11 +35,12 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
+from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
 )
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, not_predicted
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Stake, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.simulation import Simulation, starts_pacemaker
@@ -258,6 +259,10 @@ class Gate:
 
     def repair(self, node: str, repair: Repair) -> Prediction:
         """Judges a change of one node."""
+        if unknown := unsimulated_commands(repair.steps):
+            checklist = self._checklist()
+            checklist.unknown(unknown[0])
+            return checklist.added_to(Prediction())
         events = work_events(repair)
         if not events:
             # Nothing that it does reaches the cluster, as with the mode of a file.
@@ -278,6 +283,9 @@ class Gate:
                 simulation.join_all()
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
+            if any(isinstance(cib_effect(command), Cleanup) for command in commands):
+                # If the start fails again, it is tried on any other node.
+                checklist.add(copies_after_edit(self._access, self.status, None))
 
         refused_losses = _REFUSED_AFTER_REPAIR
         if sets_cib_aside(repair):
@@ -368,7 +376,7 @@ class Gate:
         for objection in harm:
             if objection.subject in self._already_down:
                 text = f"{objection.subject} is already down, and may stay so: {objection.text}"
-                risks.append(Risk(text, is_failover=True, needs_person=True))
+                risks.append(Risk(text, is_failover=True, needs_person=True, stake=Stake.OUTAGE))
         if not risks:
             return prediction
         return prediction.with_risks(risks)._replace(already_down=self._already_down)

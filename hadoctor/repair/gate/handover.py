@@ -16,12 +16,13 @@ from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.node.replication import replication_kind
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
+from hadoctor.model.pacemaker.bans import single_node_and_score
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.gate.prediction import Prediction, Risk, Stake, Unchecked
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
@@ -64,6 +65,7 @@ def predict_takeover(
     judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)
     doubts: list[str] = []
     unknown: list[str] = []
+    unchecked: list[str] = []
     for service in pacemaker.services:
         old = handover.before.get(service.id, ActiveNodes())
         new = handover.after.get(service.id, ActiveNodes())
@@ -74,17 +76,18 @@ def predict_takeover(
         doubts += (obstacle.text for obstacle in change.obstacles)
         doubts += change.doubts
         if change.action == "promote" and replication_kind(service) and not change.replica_current:
-            risks += (_lost_writes(service.id, name) for name in change.nodes)
+            risks += (_lost_writes(service, name, pacemaker) for name in change.nodes)
         unknown += change.unknown
+        unchecked += change.unchecked
         if not change.obstacles:
             for name in change.nodes:
                 doubts += _blocked_clients(
                     service, pacemaker, judge.node(left[0]), judge.node(name)
                 )
-    # The first reason is enough, as the others have the same cause.
-    unchecked = tuple(Unchecked(f"not checked: {why}") for why in unknown[:1])
-    risks += (Risk(text, is_failover=True) for text in doubts)
-    return Prediction(unchecked=unchecked).with_risks(risks)
+    # The first unknown is enough, as the others have the same cause.
+    gaps = (Unchecked(f"not checked: {why}") for why in dict.fromkeys((*unknown[:1], *unchecked)))
+    risks += (Risk(text, is_failover=True, stake=Stake.OUTAGE) for text in doubts)
+    return Prediction(unchecked=tuple(gaps)).with_risks(risks)
 
 
 def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[Risk]:
@@ -96,28 +99,52 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
         followers = offered.get(id_, set()).intersection(old.nodes)
         for name in places.get(id_, ActiveNodes()).promoted_instead_of(old):
             if name not in followers:
-                yield _lost_writes(id_, name)
+                yield _lost_writes(pacemaker.resources[id_], name, pacemaker)
 
 
-def _lost_writes(resource: str, node: str) -> Risk:
-    text = (
-        f"{resource} may be promoted on {node}, whose data is not known to be current, so writes"
-        f" may be lost; to avoid that, first remove any constraint that prefers {node}"
+def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
+    danger = (
+        f"{resource.id} may be promoted on {node}, whose data is not known to be current, so writes"
+        " may be lost"
     )
-    return Risk(text, is_failover=True, needs_person=True)
+    constraints = _preferences(resource, node, pacemaker)
+    advice = f"; to avoid that, first remove the constraint {listed(constraints)}"
+    return Risk(
+        f"{danger}; to avoid that, first remove any constraint that prefers {node}",
+        is_failover=True,
+        needs_person=True,
+        stake=Stake.WRITES,
+        sentence=danger + advice if constraints else danger,
+    )
+
+
+def _preferences(resource: Resource, node: str, pacemaker: Pacemaker) -> list[str]:
+    """Returns the location constraints that draw a resource to a node, or keep it from another one."""
+    owners = {owner.id for owner in resource.self_and_ancestors}
+    found = []
+    for location in pacemaker.locations:
+        place = single_node_and_score(location)
+        if place and place[1] and location.element.get("rsc") in owners:
+            name, score = place
+            if (name == node) == (score > 0):
+                found.append(location.id)
+    return found
 
 
 def _blocked_clients(
     service: Resource, pacemaker: Pacemaker, source: ExaminedNode, target: ExaminedNode
 ) -> Iterator[str]:
-    """Tries the usual ports of a service. If it was seen running, RUN433 has tried its real ones."""
-    seen = source.fact(RunningServices) or RunningServices()
-    if any(running.resource == service.id for running in seen.services):
-        return
+    """Tries the usual ports of a service. If it was seen running, RUN433 has tried its real ones, but is
+    silent about a firewall that it cannot judge."""
     firewall = target.fact(Firewall)
     interfaces = target.fact(Interfaces)
     if firewall is None or interfaces is None:
         return
+    for seen in (source.fact(RunningServices) or RunningServices()).services:
+        if seen.resource == service.id:
+            if why := seen.why_access_unknown(firewall, interfaces):
+                yield f"the firewall of {target.name} may block the clients of '{service.id}': {why}"
+            return
     expected = RunningServices((_with_usual_ports(service, pacemaker),))
     for _, closed in expected.closed_ports(firewall.rules(), interfaces, ()):
         yield (

@@ -19,7 +19,7 @@ from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import NEW_KEY_TITLE
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Stake
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
@@ -58,6 +58,8 @@ _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _SPLIT_BRAIN = Risk(
     "fencing is off, so with two_node both nodes run the services if they lose each other",
     needs_person=True,
+    stake=Stake.SECOND_COPY,
+    excuses="QUO005",
 )
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
@@ -334,7 +336,7 @@ class _WorkSorter:
         sets_two_node = any(symptom.code == "QUO001" for symptom in procedure.cures)
         # With a join, scripts have always made this change: see `Job.reveals`.
         if sets_two_node and not prediction.joining and self._gate.reports_fencing_off():
-            prediction = prediction.with_risks([_SPLIT_BRAIN])._replace(allows_split_brain=True)
+            prediction = prediction.with_risks([_SPLIT_BRAIN])
         return self._for_this_user(prediction)
 
     def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
@@ -371,8 +373,9 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
         repair = aside_repair(node, is_running=node in gate.status.running(PACEMAKER))
         job = _node_job(node, repair, Plan((), ()), gate, gate.repair(node, repair))
         if isinstance(job, Job):
-            risk = f"{why}; it is kept in {ASIDE_FOLDER}"
-            yield job._replace(intent=risk, prediction=job.prediction._replace(risk=risk))
+            risk = Risk(f"{why}; it is kept in {ASIDE_FOLDER}", stake=Stake.CONFIGURATION)
+            prediction = job.prediction.with_unpredictable(risk)
+            yield job._replace(intent=prediction.risk, prediction=prediction)
 
 
 def _node_job(
@@ -465,8 +468,9 @@ def _job_title(procedure: Procedure, rollout: Rollout) -> str:
 
 
 def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Prediction:
-    risks = filter(None, (prediction.risk, work.later_effect))
-    return prediction._replace(risk="; ".join(risks))
+    if not work.later_effect:
+        return prediction
+    return prediction.with_unpredictable(Risk(work.later_effect))
 
 
 def _with_risk(intents: Iterable[str | None], prediction: Prediction) -> str:

@@ -18,6 +18,8 @@ from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.storage import holds_data
 from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.objections import (
@@ -26,9 +28,13 @@ from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Join, Risk, Stake, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
-from hadoctor.repair.gate.second_copies import copies_after_join, second_primaries
+from hadoctor.repair.gate.second_copies import (
+    copies_after_join,
+    mounts_before_join,
+    second_primaries,
+)
 from hadoctor.repair.observe.cib_choice import (
     PartitionCib,
     listed_nodes,
@@ -178,7 +184,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     No service may get a second copy, and no two primaries may meet.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
-    a sign of danger."""
+    a sign of danger, and an unread node only needs a person if data is at stake."""
     status = occasion.status
     unread = occasion.unread_nodes()
     conf = occasion.access.world(occasion.nodes[0]).read(CONF)
@@ -195,6 +201,9 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
         if len(status.nodes[occasion.nodes[0]].members) < cluster_size:
             # Its vote may let a Pacemaker on an unread node start the services.
             yield Join(has_services=bool(unread), unread_nodes=tuple(unread))
+            stored = read_cibs(occasion.access, status, occasion.nodes)
+            if not isinstance(stored, Unknown):
+                yield from _data_at_stake(_configuration(occasion, right_cib(stored)), unread)
         return
     if _share_one_cib(status, joining, cluster_size):
         return
@@ -207,15 +216,36 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     if isinstance(cibs, Unknown):
         yield Unmet(cibs.why, COMPARE_CIBS)
         return
-    yield _stakes_of_join(occasion, right_cib(cibs), unread)
+    right = right_cib(cibs)
+    pacemaker = _configuration(occasion, right)
+    yield _stakes_of_join(occasion, right, pacemaker, unread)
+    yield from _data_at_stake(pacemaker, unread)
+    if pacemaker:
+        yield from mounts_before_join(occasion.access, status, pacemaker)
     is_restart = isinstance(occasion.step, WhileStopped)
     yield from CibMeeting(cibs, unread, cluster_size, is_restart).concerns()
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared", is_unread_node=True)
 
 
-def _stakes_of_join(occasion: Occasion, cib: PartitionCib | None, unread: list[str]) -> Join:
-    pacemaker = cib.configuration(occasion.access) if cib and cib.resources else None
+def _configuration(occasion: Occasion, cib: PartitionCib | None) -> Pacemaker | None:
+    return cib.configuration(occasion.access) if cib and cib.resources else None
+
+
+def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:
+    """An unread node may have newer writes, a mount, or a constraint that promotes the other copy."""
+    names = [item.id for item in pacemaker.services if holds_data(item)] if pacemaker else []
+    if names and unread:
+        text = (
+            f"hadoctor has not examined {listed(unread)}, so the join may lose writes to"
+            f" {listed(sorted(names))}"
+        )
+        yield Risk(text, needs_person=True, stake=Stake.WRITES, unread_nodes=tuple(unread))
+
+
+def _stakes_of_join(
+    occasion: Occasion, cib: PartitionCib | None, pacemaker: Pacemaker | None, unread: list[str]
+) -> Join:
     if pacemaker is None or not pacemaker.services:
         is_in_service = cib is not None and cib.serving_members > 0
         return Join(has_services=bool(unread) and not is_in_service, unread_nodes=tuple(unread))
@@ -293,14 +323,14 @@ def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
             f"if {either(sorted(exposed))} stays cut off, the new quorum fences it; if no node has"
             " quorum, first stop Pacemaker on all nodes"
         )
-        yield Risk(text, is_failover=True, needs_person=True)
+        yield Risk(text, is_failover=True, needs_person=True, stake=Stake.FENCING)
     elif _may_give_quorum_to_unread_nodes(occasion):
         # No Pacemaker shows an unclean node here, so a script that names this repair may accept it.
         text = (
             f"if Pacemaker waits for quorum on {either(occasion.unread_nodes())}, it may now get it,"
             " and fence the nodes that are still missing"
         )
-        yield Risk(text, is_failover=True)
+        yield Risk(text, is_failover=True, stake=Stake.FENCING)
 
 
 def _may_give_quorum_to_unread_nodes(occasion: Occasion) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from enum import IntEnum, auto
 from typing import NamedTuple, TypeVar
 
 from hadoctor.repair.observe.health import (
@@ -35,12 +36,26 @@ _OUTDATED_PEERS = (
 )
 
 
+class Stake(IntEnum):
+    """What a change may cost, with the worst last."""
+
+    OTHER = auto()
+    OUTAGE = auto()
+    FENCING = auto()
+    SECOND_COPY = auto()
+    CONFIGURATION = auto()
+    SECOND_MOUNT = auto()
+    WRITES = auto()
+
+
 class Unchecked(NamedTuple):
     """What could not be read before a change, which is allowed all the same."""
 
     text: str
     is_unread_node: bool = False
     """Whether it only follows from a node that a `Join` names as unread."""
+    stake: Stake | None = None
+    """What can go wrong because of it, if ssh would settle that. A person is offered ssh first."""
 
 
 class Join(NamedTuple):
@@ -58,10 +73,18 @@ class Risk(NamedTuple):
     """A possible effect that no precaution can prevent. The user must accept it in so many words."""
 
     text: str
+    """Saved plans store it, and only apply while it is the same."""
     is_failover: bool = False
     """Whether services are at stake."""
     needs_person: bool = False
     """Whether only an answer or an approved plan accepts it, and no option."""
+    stake: Stake = Stake.OTHER
+    unread_nodes: tuple[str, ...] = ()
+    """The nodes whose examination would settle it."""
+    excuses: str = ""
+    """The code of the new finding that is accepted with it."""
+    sentence: str = ""
+    """What a person reads, if that is not `text`."""
 
 
 Concern = Unmet | Risk | Unchecked | Join
@@ -93,26 +116,28 @@ class Prediction(NamedTuple):
     """Those objections that are about the stop or standby of a node."""
     affected: frozenset[str] = frozenset()
     """The primitives that are stopped, moved, demoted or reloaded at any time."""
-    risk: str = ""
-    """What the user must accept in so many words, although nothing is lost."""
+    risks: tuple[Risk, ...] = ()
     unmet: tuple[Unmet, ...] = ()
     """Those objections that are preconditions of an event."""
     unchecked: tuple[Unchecked, ...] = ()
     checked_events: frozenset[ClusterEvent] = frozenset()
     not_predicted: tuple[NotPredicted, ...] = ()
-    risks_services: bool = False
-    """Whether `risk` makes the change count as a failover."""
-    needs_person: bool = False
-    """Whether no option accepts `risk`."""
     already_down: frozenset[str] = frozenset()
     """The services for whose sake nothing is refused, as no client can use them anyway."""
     joins: tuple[Join, ...] = ()
     doubts: tuple[Unmet, ...] = ()
-    """The preconditions that a person decides on. They are a part of `risk`."""
+    """The preconditions that a person decides on. Each is also one of the `risks`."""
     programs: frozenset[str] = frozenset()
     """See `Approval.programs`."""
-    allows_split_brain: bool = False
-    """Whether `risk` says that two_node is turned on without fencing."""
+
+    @property
+    def risk(self) -> str:
+        """Returns the risks as one text, which is how JSON and saved plans have them."""
+        return "; ".join(risk.text for risk in self.risks)
+
+    @property
+    def needs_person(self) -> bool:
+        return any(risk.needs_person for risk in self.risks)
 
     def for_a_person(self) -> Prediction:
         """Turns the objections into a risk, if all of them only lack a fact."""
@@ -133,15 +158,12 @@ class Prediction(NamedTuple):
         )
 
     def with_risks(self, risks: Iterable[Risk]) -> Prediction:
-        risks = list(dict.fromkeys(risks))
-        texts = tuple(risk.text for risk in risks)
-        addition = Prediction(
-            texts,
-            risk="; ".join(texts),
-            risks_services=any(risk.is_failover for risk in risks),
-            needs_person=any(risk.needs_person for risk in risks),
-        )
-        return self.plus(addition)
+        added = tuple(risks)
+        return self.plus(Prediction(tuple(risk.text for risk in added), risks=added))
+
+    def with_unpredictable(self, risk: Risk) -> Prediction:
+        """Adds a risk that the planner knows of. It is no line of the prediction."""
+        return self._replace(risks=_united(self.risks, [risk]))
 
     def with_objections(self, objections: Iterable[str]) -> Prediction:
         return self._replace(objections=_united(self.objections, objections))
@@ -158,24 +180,22 @@ class Prediction(NamedTuple):
             joining=self.joining | other.joining,
             unsafe_stops=_united(self.unsafe_stops, other.unsafe_stops),
             affected=self.affected | other.affected,
-            risk="; ".join(filter(None, _united([self.risk], [other.risk]))),
+            risks=_united(self.risks, other.risks),
             unmet=_united(self.unmet, other.unmet),
             unchecked=_united(self.unchecked, other.unchecked),
             checked_events=self.checked_events | other.checked_events,
             not_predicted=_united(self.not_predicted, other.not_predicted),
-            risks_services=self.risks_services or other.risks_services,
-            needs_person=self.needs_person or other.needs_person,
             already_down=self.already_down | other.already_down,
             joins=_united(self.joins, other.joins),
             doubts=_united(self.doubts, other.doubts),
             programs=self.programs | other.programs,
-            allows_split_brain=self.allows_split_brain or other.allows_split_brain,
         )
 
     @property
     def effect_lines(self) -> tuple[str, ...]:
-        """Returns the lines without those of the risk, which has a question of its own."""
-        return tuple(line for line in self.lines if line not in self.risk)
+        """Returns the lines without those of the risks."""
+        risks = {risk.text for risk in self.risks}
+        return tuple(line for line in self.lines if line not in risks)
 
     @property
     def unknown_effects(self) -> tuple[str, ...]:
@@ -223,7 +243,8 @@ class Prediction(NamedTuple):
 
     @property
     def disruption(self) -> Disruption:
-        if self.interrupts or self.risks_services or self.unknown_effects:
+        risks_services = any(risk.is_failover for risk in self.risks)
+        if self.interrupts or risks_services or self.unknown_effects:
             return Disruption.FAILOVER
         return Disruption.NONE
 

@@ -11,8 +11,11 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.storage import provides_storage
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Risk, Unchecked
+from hadoctor.repair.gate.prediction import Risk, Stake, Unchecked
+from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -99,6 +102,45 @@ def copies_after_edit(
             # A start on the same node only takes the running service over.
             starting = {id_ for id_, node in starts if node != status.uname(name)}
         yield from _judge_node(access, status, name, state, starting)
+    if starts:
+        unread = unread_nodes(access, status, answer[0])
+        yield from _unsearched_storage(state, {id_ for id_, _ in starts}, unread)
+
+
+def _unsearched_storage(
+    state: ResourceHealth, starting: Collection[str], unread: Sequence[str]
+) -> Iterator[Unchecked]:
+    """Storage that the cluster does not run may have been mounted by hand, such as to look at it."""
+    stopped = set(starting) - {id_ for id_, _ in active_instances(state.cluster)}
+    names = [
+        service.id
+        for service in state.pacemaker.services
+        if service.id in stopped and provides_storage(service) and not service.clone
+    ]
+    if names and unread:
+        text = (
+            f"hadoctor has not searched {listed(unread)} for the disk of {listed(names)}; if it is"
+            " in use there, a second mount can destroy its data"
+        )
+        yield Unchecked(text, stake=Stake.SECOND_MOUNT)
+
+
+def mounts_before_join(
+    access: NodeAccess, status: ClusterStatus, pacemaker: Pacemaker
+) -> Iterator[Unmet]:
+    """The probes of a join only look at a file system's own directory."""
+    running = {id_ for node in status.nodes.values() for id_ in own_partition(node).running}
+    for name in status.nodes:
+        for sighting in examine(access.world(name), pacemaker):
+            if sighting.is_hidden and sighting.must_be_single and sighting.resource not in running:
+                yield _hidden_mount(name, sighting)
+
+
+def _hidden_mount(node: str, sighting: Sighting) -> Unmet:
+    why = f"{node} has {sighting.evidence}, so {sighting.resource} could mount it a second time"
+    return Unmet(
+        why, (f"Unmount it on {node}, and then repair again:", sh("  {}", sighting.stop_command))
+    )
 
 
 def _not_searched(node: str, why: str) -> Unchecked:
@@ -142,6 +184,9 @@ def _judge_node(
             continue
         if not sighting.must_be_single:
             continue
+        if sighting.is_hidden:
+            yield _hidden_mount(name, sighting)
+            continue
         last = history.get((sighting.resource, status.uname(name)))
         # A process that is older than the agent's last look is not one that the agent calls its own.
         is_newer = last is not None and sighting.started > last.time
@@ -158,7 +203,7 @@ def _objections(
                 f"{node} has {sighting.evidence} outside the cluster's control; if that is"
                 f" {sighting.resource}, it may run twice afterwards"
             )
-            yield Risk(text, is_failover=True)
+            yield Risk(text, is_failover=True, stake=Stake.SECOND_COPY)
         return
     names = listed(sorted(copy.sighting.resource for copy in copies))
     why = f"{node} runs {names} outside the cluster's control, so a second copy could start"

@@ -16,7 +16,7 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.prediction import Prediction, Risk
+from hadoctor.repair.gate.prediction import Prediction, Risk, Stake
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.conf_checks import (
@@ -148,7 +148,9 @@ class ShareGate(Gate):
             f"{listed(promoted)} is promoted here; if another node has promoted it too, its data may"
             " replace this node's"
         )
-        return prediction.with_risks([Risk(text, is_failover=True, needs_person=True)])
+        return prediction.with_risks(
+            [Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES)]
+        )
 
     def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:
         name = self._node

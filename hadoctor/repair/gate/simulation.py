@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cached_property
-from itertools import pairwise, product
+from itertools import product
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
@@ -13,12 +13,14 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import have_joined, listed
+from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, cib_effect
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
+from hadoctor.repair.gate.erased_history import after_cleanup, after_restart, early_stops
 from hadoctor.repair.gate.handover import blind_promotions, handover_objections, predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
 from hadoctor.repair.gate.objections import waiting_nodes
-from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, Risk, Stake, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
 from hadoctor.repair.gate.unseen_join import UnseenJoin
@@ -57,11 +59,14 @@ from hadoctor.repair.work.actions import (
     PACEMAKER,
     Action,
     Execute,
+    Expect,
     InMaintenance,
     Install,
     OnStandby,
     PeerCopy,
     Reload,
+    Require,
+    SetProperty,
     Start,
     TextEdit,
     WhileStopped,
@@ -120,6 +125,7 @@ class Simulation:
         self._lines: list[str] = []
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
+        self._stakes: dict[str, Stake] = {}  # of the objections that are worse than an outage
         self._isolated: set[str] = set()
         self._joined: set[str] = set()
         self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
@@ -192,15 +198,16 @@ class Simulation:
                 self._resources_stay = True
                 self.tasks(inner)
                 self._resources_stay = earlier
+            else:
+                # mypy rejects a new kind of action here. The properties that may be set are timeouts.
+                _: Require | Expect | SetProperty = action
             done = action
             if self._undoing and isinstance(action, Execute):
                 done = action._replace(do=action.undo or action.do)
             self._check(done, self.membership, self._resources_stay)
 
     def command(self, node: str, words: Argv) -> None:
-        """Simulates one command. Those that are not named here have no effect that can be simulated."""
-        options = dict(pairwise(words))
-        sets_attribute = options.get("--lifetime") == "reboot" and "--update" in options
+        """Simulates one command. The gate refuses one that acts on the CIB in an unknown way."""
         if words[:2] == ("corosync-quorumtool", "-e"):
             self.membership.set_expected_votes(node, int(words[2]))
         elif words[:1] == ("ip",):
@@ -215,15 +222,27 @@ class Simulation:
             )
             if self._status.running(PACEMAKER) == (node,):
                 self._side_effects.append(self._side_effects[-1]._replace(subject=""))
-        elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
-            cib = cib_xml.patched(state.cib, words[-1])
-            model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
-            self._advance("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
+        elif (effect := cib_effect(words)) and (state := self._state(managed=False)):
+            self._advance("", self._changed(node, state, effect))
             self._check_takeover(state)
-        elif sets_attribute and (state := self._state(managed=False)):
-            named = (options[option] for option in ("--node", "--name", "--update"))
-            self._advance("", state._replace(cib=cib_xml.with_attribute(state.cib, *named)))
-            self._check_takeover(state)
+
+    def _changed(
+        self, node: str, state: ResourceHealth, effect: Patch | Attribute | Cleanup
+    ) -> ResourceHealth:
+        match effect:
+            case Patch(xml):
+                cib = cib_xml.patched(state.cib, xml)
+                model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
+                return state._replace(cib=cib, pacemaker=model or state.pacemaker)
+            case Attribute(uname, name, value):
+                if value is None:
+                    cib = cib_xml.without_attributes(state.cib, [uname], name.__eq__)
+                else:
+                    cib = cib_xml.with_attribute(state.cib, uname, name, value)
+                return state._replace(cib=cib)
+            case Cleanup():
+                self._record_actions("", early_stops(self._scheduler, state, effect), state, state)
+                return after_cleanup(state, effect)
 
     def undo_command(self, node: str, words: Argv) -> None:
         """Simulates a command of an undo. There, `ip` brings back a fault of the network."""
@@ -269,7 +288,7 @@ class Simulation:
                     f"{node} may have promoted {listed(promoted)} too; the join would then demote one"
                     " of the two, perhaps the one with the right data"
                 )
-                self._add_risk(text)
+                self._add_risk(text, Stake.WRITES)
         self._join({node: unseen[node] for node in unseen if node not in self._joined})
 
     def _join_by_configuration(self, starting: Collection[str]) -> None:
@@ -301,8 +320,9 @@ class Simulation:
             self._further = self._further.plus(not_predicted(f"cannot read the CIB: {error}"))
             return None
 
-    def _add_risk(self, text: str) -> None:
-        self._further = self._further.with_risks([Risk(text, is_failover=True, needs_person=True)])
+    def _add_risk(self, text: str, stake: Stake) -> None:
+        risk = Risk(text, is_failover=True, needs_person=True, stake=stake)
+        self._further = self._further.with_risks([risk])
 
     def _check_takeover(self, before: ResourceHealth) -> None:
         assert self._latest is not None
@@ -352,7 +372,7 @@ class Simulation:
             actions = tuple(ClusterAction("stop", *instance) for instance in sorted(instances))
             self._record_actions(when, actions, live, live, instances)
         for objection in dict.fromkeys(self._objections[earlier:]):
-            self._add_risk(objection)
+            self._add_risk(objection, self._stakes.get(objection, Stake.OUTAGE))
         del self._objections[earlier:]
         for stop in dict.fromkeys(planned_stops(actions)):
             if stop[:2] in instances and not stop.is_demotion:
@@ -411,9 +431,8 @@ class Simulation:
 
     def _settle(self, state: ResourceHealth) -> tuple[ResourceHealth, tuple[ClusterAction, ...]]:
         transition = settle(self._scheduler, state.cib)
-        self._objections += (
-            f"the scheduler would fence '{name}'" for name in sorted(transition.fenced)
-        )
+        for name in sorted(transition.fenced):
+            self._object(f"the scheduler would fence '{name}'", Stake.FENCING)
         if not transition.finished:
             self._objections.append("the cluster would not settle, according to the scheduler")
         # The scheduler's output does not have the cluster's options.
@@ -431,8 +450,13 @@ class Simulation:
         self._record_actions(when, actions, before, self._latest, strays)
         # Any change may promote a replica, even if no node stops.
         harm = handover_objections(before, self._latest, (), StopKind.RECOVERY, None)
-        self._objections += (objection.text for objection in harm)
+        for objection in harm:
+            self._object(objection.text, Stake.WRITES)
         return actions
+
+    def _object(self, why: str, stake: Stake) -> None:
+        self._objections.append(why)
+        self._stakes[why] = stake
 
     def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
         new_losses = list(resource_losses(before, after))
@@ -532,8 +556,12 @@ class Simulation:
         self.tasks(inner)
         self._start(action)
         if with_pacemaker and (state := self._state()):
-            self._latest = state._replace(cib=self._after_restart(state, action.nodes))
+            cleared = after_restart(state, self._unames(action.nodes))
+            self._latest = state._replace(cib=self._after_restart(cleared, action.nodes))
             self._end_standby(action.nodes)
+            if cleared is not state:
+                # A failure may have been all that kept a resource from those nodes.
+                self._check_takeover(state)
 
     def _stop_outside(self, node: str) -> None:
         own = own_partition(self._status.nodes[node])

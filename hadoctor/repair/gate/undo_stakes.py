@@ -14,7 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.model.firewall import service_traffic
 from hadoctor.phrase import quoted
-from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.gate.prediction import Risk, Stake
 from hadoctor.repair.observe.status import ClusterStatus
 from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record
 from hadoctor.repair.plan.planners.failures import agent_path
@@ -99,6 +99,7 @@ def _folder_stake(node: _Node, path: str) -> Risk:
         f"Pacemaker runs on {node.name} and could no longer write to {path}, so {effect};"
         " to avoid that, first move the resources away and stop the cluster there",
         needs_person=may_fence,
+        stake=Stake.FENCING if may_fence else Stake.OUTAGE,
     )
 
 
@@ -119,13 +120,14 @@ def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterat
     running = [user.id for user in users if node.name in user.nodes]
     if node.cluster is None:
         effect = f"it is not known what needs that on {node.name}, so a node may be fenced"
-        yield Risk(f"{change}: {effect}; {advice}", needs_person=True)
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=True, stake=Stake.FENCING)
     elif any(user.is_fencing for user in users):
         yield Risk(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
     elif running:
         end = "a node may be fenced" if node.may_be_fenced else "may stay down"
         effect = f"{quoted(running)} would fail on {node.name}, and {end}"
-        yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced)
+        stake = Stake.FENCING if node.may_be_fenced else Stake.OUTAGE
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced, stake=stake)
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
         effect = f"{node.name} cannot take over {quoted(names)}{end}"
@@ -137,7 +139,8 @@ def _command_stakes(node: _Node, command: Argv, cures: Collection[CuredSymptom])
     if command[:2] == ("systemctl", "start") and not cures:
         yield Risk(
             f"{command[-1]} would start on {node.name} outside the cluster's control, so it may run twice;"
-            " to avoid that, first stop its resource"
+            " to avoid that, first stop its resource",
+            stake=Stake.SECOND_COPY,
         )
     elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:
         effect = _WITHOUT_SYSCTL[command[-1]]

@@ -13,6 +13,7 @@ from hadoctor.collect.probe.world import Mounts, World, running_programs
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.votequorum import running_votes
+from hadoctor.model.boot_mounts import device_path
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
@@ -20,6 +21,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, catalogue, service_of, service_units
 from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.storage import LOCAL_FILE_SYSTEMS
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.status import ClusterStatus, NodeStatus, PacemakerStatus
 from hadoctor.repair.work.step import Argv
@@ -51,6 +53,8 @@ class Sighting(NamedTuple):
     must_be_single: bool = True
     why_unknown: str = ""
     """Why the host could not be searched for the service."""
+    is_hidden: bool = False
+    """Whether a probe would miss it, as with a device that is mounted at another directory."""
 
     @property
     def runs(self) -> bool:
@@ -84,7 +88,9 @@ def find_strays(
     `state` is that of the cluster. `restarts` says that Pacemaker starts anew on the node: it then stops
     its own resources first, and probes all again."""
     sightings = examine(world, state.pacemaker)
-    examined = {item.resource: item.runs for item in sightings if not item.why_unknown}
+    examined = {
+        item.resource: item.runs for item in sightings if not (item.why_unknown or item.is_hidden)
+    }
     # For any other agent, the best evidence is what ran there when the node was lost.
     remembered = {
         id_: operation.leaves_running
@@ -224,6 +230,21 @@ def _mounts(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
         # A path that is not listed proves nothing, as it may be a link.
         if path in mounts.types:
             yield Sighting(service.id, f"the mount {path}", ("umount", path), is_exact=True)
+        elif other := _mount_of_device(world, mounts, setting_text(service.param("device"))):
+            evidence = f"{mounts.devices[other]} mounted at {other}"
+            yield Sighting(service.id, evidence, ("umount", other), is_exact=True, is_hidden=True)
+
+
+def _mount_of_device(world: World, mounts: Mounts, device: str) -> str:
+    """Returns where a device is mounted, under any of its names, if only one node may mount it."""
+    path = device_path(device)
+    if not path.startswith("/dev/"):
+        return ""
+    target = world.real(path)
+    for directory, mounted in mounts.devices.items():
+        if mounts.types[directory] in LOCAL_FILE_SYSTEMS and world.real(mounted) == target:
+            return directory
+    return ""
 
 
 def _addresses(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:

@@ -10,12 +10,14 @@ from typing import NamedTuple
 
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.observe.health import Approval, LiveLoss
+from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Rollout, TextEdit
 from hadoctor.repair.work.cib_patch import patch_diff
 from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
 from hadoctor.util.secrets import mask_named_secrets
+
+_SHOWN_AS_LINES = (LossKind.MOVE, LossKind.INTERRUPTION)
 
 
 class AcceptedEffects(NamedTuple):
@@ -55,9 +57,13 @@ class AcceptedEffects(NamedTuple):
             lasting = (loss for loss in job.prediction.lasting_losses if not implied.covers(loss))
             return _named(lasting) <= {*self.losses}
         lines = job.work.preview if isinstance(job.work, Repair) else ()
+        losses = job.prediction.losses
+        if job.clears_failures and not self.losses:
+            # Up to 0.7, a saved cleanup has its moves only as lines, and as the resources that they affect.
+            losses = frozenset(loss for loss in losses if loss.kind not in _SHOWN_AS_LINES)
         return (
             job.disruption <= self.disruption
-            and _named(job.prediction.losses) <= {*self.losses}
+            and _named(losses) <= {*self.losses}
             and job.prediction.affected <= {*self.affected}
             and {*lines} <= {*self.prediction, NOTHING_MOVES, NO_EFFECT}
         )

@@ -9,7 +9,7 @@ from hadoctor.command import sh
 from hadoctor.engine.registry import rule_of, split_codes
 from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.phrase import INTENTIONAL
+from hadoctor.phrase import INTENTIONAL, listed
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.permit.operator import DialogueOperator, Operator, RepairOperator, UsageError
 from hadoctor.repair.permit.saved_plan import SavedPlan
@@ -68,7 +68,7 @@ class Consent(NamedTuple):
 
     def _missing_permissions(self, job: Job) -> list[str]:
         if job.prediction.needs_person and self.yes:
-            return ["a terminal or an approved plan"]
+            return [_ways_for_a_person(job)]
         cost, missing = job.disruption, []
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")
@@ -83,6 +83,13 @@ class Consent(NamedTuple):
         prefix such as PCM is not specific enough."""
         rules = filter(None, (rule_of(symptom.code) for symptom in job.cures))
         return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
+
+
+def _ways_for_a_person(job: Job) -> str:
+    unread = [node for risk in job.prediction.risks for node in risk.unread_nodes]
+    if not unread:
+        return "a terminal or an approved plan"
+    return f"a terminal or an approved plan, or ssh to {listed(unread)} (--all --fix-cluster)"
 
 
 def intent_clause(job: Job) -> str:

@@ -77,6 +77,12 @@ class ResourcesVanished(NamedTuple):
     loss: str
 
 
+class ProbesDidHarm(NamedTuple):
+    """The probes before the end of maintenance have interrupted a service, so the run ends."""
+
+    losses: tuple[str, ...]
+
+
 class HistoryUnread(NamedTuple):
     """It is not known whether a rollout was interrupted on a node."""
 
@@ -114,6 +120,7 @@ Event = (
     | JobNotTried
     | RepairRecovered
     | ResourcesVanished
+    | ProbesDidHarm
     | HistoryUnread
     | InterruptedRunFound
     | InterruptedRunLeft

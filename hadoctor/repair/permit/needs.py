@@ -40,6 +40,8 @@ class Need(Enum):
     """This node cannot repair a problem, and its cause or its remedy may be on them."""
     JOIN = auto()
     """This node is about to join them, and cannot see what runs there."""
+    START = auto()
+    """A file system is about to start, and may be mounted there."""
 
 
 def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
@@ -59,6 +61,15 @@ def _has_job(cause: Cause, plan: RepairPlan) -> bool:
     root = cause.finding
     key = (root.code, root.finding.about)
     return any(symptom.key == key for job in plan.jobs for symptom in job.cures)
+
+
+def need_to_look(plan: RepairPlan, report: Report) -> Need | None:
+    """Returns why a person should let hadoctor see the other nodes, although this node's plan needs none."""
+    if may_join(plan, report):
+        return Need.JOIN
+    if any(item.stake for job in plan.jobs for item in job.prediction.unchecked):
+        return Need.START
+    return None
 
 
 def may_join(plan: RepairPlan, report: Report) -> bool:

@@ -5,6 +5,7 @@ The commands have no `$`, as the person must check each condition above them."""
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NoReturn
 
 from hadoctor.command import sh
 from hadoctor.engine.diff import masked_diff
@@ -76,6 +77,9 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
                 yield from (*_on([node], "crm_standby --lifetime reboot -v on"), _WAIT_FOR_IDLE)
                 yield from (*steps_on_each_node(inner), _WHEN_ONLINE)
                 yield from _on([node], "crm_standby --lifetime reboot --delete")
+            case _:
+                # mypy rejects a kind of action that is missing above.
+                _: NoReturn = action
 
 
 def diff_lines(path: str, edit: TextEdit) -> list[str]:

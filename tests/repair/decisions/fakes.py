@@ -172,7 +172,7 @@ class FakeCluster:
     """How an undo or a resumed run ends, if it goes wrong. `why` is the reason."""
     why: str = ""
     losses: tuple[LiveLoss, ...] = ()
-    """The losses that an undo or a resumed run causes."""
+    """The losses that an undo, a resumed run or new probes cause."""
     status: ClusterStatus = field(default_factory=lambda: ClusterStatus({}, {}))
     undo_commands: tuple = ()
     is_reacting: bool = False
@@ -261,6 +261,7 @@ class FakeCluster:
     def _probe_again(self, sessions, affected, notify):
         self.orders.append("probe")
         self.at_probe()
+        return self.losses
 
     def _poll(self, access, names):
         assert access is self.locked_access

@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.finding import Severity
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RunState
@@ -445,7 +445,8 @@ def test_a_lock_out_is_rolled_back_although_the_node_still_answers():
 
 @pytest.mark.parametrize("is_accepted", [True, False])
 def test_two_node_without_fencing_is_only_kept_if_that_was_accepted(is_accepted):
-    job = repair(code="QUO001", prediction=Prediction(allows_split_brain=is_accepted))
+    risk = Risk("fencing is off", excuses="QUO005" if is_accepted else "")
+    job = repair(code="QUO001", prediction=Prediction(risks=(risk,)))
     cluster = FakeCluster([Fault(job, new_error="QUO005")])
     assert job_run(cluster, job).carry_out(ask=True).verified == is_accepted
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
@@ -293,7 +293,9 @@ def test_an_objection_of_the_gate_cannot_be_overridden(change, answers):
 
 
 def test_a_script_accepts_a_jump_of_the_clock_only_by_naming_the_repair():
-    cluster = FakeCluster(journals={"n2": [KEPT_OLD]}, prediction=Prediction(risk="it may jump"))
+    cluster = FakeCluster(
+        journals={"n2": [KEPT_OLD]}, prediction=Prediction(risks=(Risk("it may jump"),))
+    )
     with pytest.raises(RefusedError, match=f"it may jump.*{OLD}"):
         undo(cluster)
     assert cluster.orders == []

@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.gate.prediction import Prediction, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.permit.accepted_work import AcceptedEffects, interrupted_by
@@ -193,7 +193,7 @@ def losing(job, kind, subject):
 
 
 def risking(job, risk):
-    return predicting(job, risk=risk)._replace(intent=risk)
+    return predicting(job, risks=(Risk(risk),))._replace(intent=risk)
 
 
 def greater_disruptions():

@@ -4,6 +4,7 @@ permission ends when a piece of its evidence is missing."""
 from __future__ import annotations
 
 import ast
+from contextlib import nullcontext
 from copy import deepcopy
 from functools import partial
 from pathlib import Path
@@ -40,7 +41,7 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import RefusedError, Unmet
 from hadoctor.repair.work.step import (
     FINDS_TIME,
     JOINS,
@@ -75,7 +76,9 @@ def forbid(monkeypatch, clock):
 
 
 def causing(*events) -> Repair:
-    return Repair("a repair", (), (Run(("true",), events),))
+    return Repair(
+        "a repair", (), (Run(patch() if ClusterEvent.CIB_CHANGE in events else ("true",), events),)
+    )
 
 
 def test_each_event_has_preconditions_and_each_step_declares_its_events():
@@ -301,7 +304,45 @@ def places(text: str) -> list[str]:
 def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
     sessions = FakeSessions(cluster)
     probe_again(sessions, affected, [].append)
-    assert sessions.log[:-1] == [f"n1: crm_resource --refresh{words}" for words in options]
+    refreshes = [line for line in sessions.log if "--refresh" in line]
+    assert refreshes == [f"n1: crm_resource --refresh{words}" for words in options]
+
+
+UNMANAGED = APP._replace(flags={"managed": "false"})
+
+
+@table("properties", {"it was not set": {}, "it was false": {"maintenance-mode": "false"}})
+@table("error", {"it works": None, "a probe fails": RefusedError, "Ctrl-C": KeyboardInterrupt})
+def test_a_history_is_only_erased_in_maintenance_mode_which_then_ends(properties, error, clock):
+    cluster = Cluster().running(UNMANAGED, NGINX).having(properties=properties)
+    modes = []
+    sessions = FakeSessions(cluster)
+    sessions.after("--refresh", lambda: modes.append(cluster.properties["maintenance-mode"]))
+    if error:
+        sessions.failing("--node=n1", error=error)
+    with pytest.raises(error) if error else nullcontext():
+        probe_again(sessions, (), [].append)
+    assert (modes, cluster.properties) == (["true"], properties)
+
+
+def test_maintenance_mode_that_was_on_is_left_alone(clock):
+    sessions = FakeSessions(in_maintenance(UNMANAGED))
+    probe_again(sessions, (), [].append)
+    assert not sessions.made("maintenance-mode")
+
+
+def test_maintenance_mode_that_does_not_end_is_named_with_its_command(clock):
+    sessions = FakeSessions(Cluster().running(UNMANAGED)).failing("--delete")
+    with pytest.raises(RefusedError, match=r"may still be on.*maintenance-mode --delete"):
+        probe_again(sessions, (), [].append)
+
+
+def test_probes_that_interrupt_a_service_end_the_run(clock):
+    job = fakes.repair()
+    job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
+    cluster = fakes.FakeCluster([job], losses=(fakes.OUTAGE,))
+    outcome = fakes.run_loop(cluster, Scope.NODE)
+    assert (cluster.orders, outcome.failed, outcome.is_worse) == (["probe"], True, True)
 
 
 @table("is_still_planned, orders", {

@@ -5,11 +5,13 @@ import pytest
 from hadoctor.collect.inputs.snapshot import ADDRESSES, NodeSnapshot, NodeText
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.world import Mounts
-from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.collect.snapshots import Snapshots, local_snapshots
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.listeners import Listener
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.gate.handover import predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
@@ -18,10 +20,11 @@ from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.share_gate import ShareGate
 from hadoctor.repair.observe.health import LossKind, resource_health, resource_losses
 from hadoctor.repair.work.actions import COROSYNC, OnStandby
-from hadoctor.repair.work.step import EDITS_CIB, Disruption, Run
+from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler import cib_xml
 from hadoctor.target import DEFAULT_TARGETS
-from tests.repair.changes import repair, restart, rollout, start, tasks
+from tests.repair.changes import restart, rollout, start, tasks
+from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Node, Resource
 from tests.repair.tables import assert_objects, table
 
@@ -109,13 +112,6 @@ def test_an_edit_of_the_cib_starts_no_second_copy(starts, is_refused):
     assert any(copies_after_edit(cluster.access, cluster.status, starts)) is is_refused
 
 
-@table("also, objection", {"it runs": ("nginx", "n2 runs web outside"), "it does not": ("", "")})
-def test_a_cleanup_starts_no_second_copy(also, objection):
-    cleanup = repair()._replace(steps=(Run(("crm_resource", "--cleanup"), EDITS_CIB),))
-    gate = Cluster().running(WEB).on("2", also=also).gate
-    assert_objects(gate.repair("n1", cleanup).objections, objection)
-
-
 @table("partitions, promoted, objection", {
     "one primary": ("1|2", "1", ""),
     "one on each side": ("1|2", "12", "db is promoted on both sides"),
@@ -134,14 +130,54 @@ def test_a_stored_cib_that_names_another_primary(epoch, aside):
     assert set_aside(cluster.gate.preconditions(start("2"))) == aside
 
 
-@table("properties, needs_person", {
+@table("properties, is_named", {
     "it needs no quorum": (IGNORES_QUORUM, True),
     "it waits for all nodes": ({}, False),
     "it would be fenced": (IGNORES_QUORUM | {"stonith-enabled": "true"}, False),
 })  # fmt: skip
-def test_an_unread_node_may_have_a_primary_too(properties, needs_person):
+def test_an_unread_node_may_have_a_primary_too(properties, is_named):
     cluster = Cluster("1|2", quorum=TWO_NODE).running(DATABASE).having(properties=properties)
-    assert Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL).needs_person is needs_person
+    risks = Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL).risks
+    assert any("promoted db too" in risk.text and risk.needs_person for risk in risks) is is_named
+
+
+def unit(name):
+    return Resource("app", "", f"systemd:{name}")
+
+
+@table("resource, needs_person", {
+    "a promotable one": (Resource("app", "", "ocf:pacemaker:Stateful", promoted=""), True),
+    "a file system": (Resource("app", "", "ocf:heartbeat:Filesystem"), True),
+    "a volume": (Resource("app", "", "ocf:heartbeat:iscsi"), True),
+    "a database": (Resource("app", "", "ocf:heartbeat:oracle"), True),
+    "a database as a unit": (unit("mariadb"), True),
+    "one with another's entry": (unit("valkey"), True),
+    "an address": (ADDRESS_OF_N2._replace(parameters={"ip": "10.0.0.9"}), False),
+    "nginx": (WEB, False),
+    "nginx as a unit": (unit("nginx"), False),
+    "an unknown unit": (unit("shop"), False),
+    "a virtual machine": (Resource("app", "", "ocf:heartbeat:VirtualDomain"), False),
+})  # fmt: skip
+@table("is_stopped", {"Pacemaker runs": False, "it is stopped": True})
+def test_a_join_with_an_unread_node_needs_a_person_if_data_is_at_stake(
+    resource, needs_person, is_stopped
+):
+    def asked(*names):
+        return Gate(cluster.access, names).preconditions_of_steps("n2", OPEN_FIREWALL.steps)
+
+    cluster = apart(resource)
+    if is_stopped:
+        stopped_on(cluster, "2").on("2", daemons=COROSYNC)
+    assert asked("n2").needs_person is needs_person
+    assert not asked("n1", "n2").needs_person
+
+
+def test_the_refusal_of_such_a_join_names_both_ways_for_a_script():
+    gate = Gate(apart(unit("mariadb")).access, ["n2"])
+    job = fakes.repair(prediction=gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps))
+    refusal = fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator())
+    assert "approved plan" in refusal
+    assert "ssh to n1 (--all --fix-cluster)" in refusal
 
 
 @table("partitions, needs_person", {"apart": ("1|2|34", True), "together": ("13|24", False)})
@@ -189,6 +225,23 @@ def test_a_move_behind_a_firewall_is_a_risk(ports, is_blocked):
     assert ("n2 blocks tcp/80" in predict_takeover(before, after, diagnosis).risk) is is_blocked
     assert predict_takeover(before, after, None).unchecked
     assert predict_takeover(after, after, diagnosis) == Prediction()
+
+
+@table("rule, is_doubted", {
+    "it cannot be judged": ("-m unknown-match --x 1", True),
+    "it accepts the port": ("-p tcp -m tcp --dport 80", False),
+})  # fmt: skip
+def test_a_doubt_about_the_firewall_of_the_new_node_is_a_risk(rule, is_doubted):
+    clusters = [Cluster("12").running(WEB._replace(on=digit)) for digit in "12"]
+    before, after = (resource_health(cluster.access, cluster.status) for cluster in clusters)
+    web = RunningService("web", listeners=(Listener("tcp", "::", 80),), addresses=("10.0.0.9",))
+    firewall = Firewall(iptables=f"*filter\n:INPUT DROP [0:0]\n-A INPUT {rule} -j ACCEPT\nCOMMIT\n")
+    old = diagnosis_of(clusters[0].nodes["n1"], RunningServices((web,)))
+    new = diagnosis_of(clusters[0].nodes["n2"], firewall)
+    both = new._replace(snapshots=Snapshots(old.snapshots.members + new.snapshots.members))
+    prediction = predict_takeover(before, after, both)
+    assert ("n2 may block the clients of 'web'" in prediction.risk) is is_doubted
+    assert (prediction.disruption is Disruption.FAILOVER) is is_doubted
 
 
 def moved(prediction):
@@ -296,7 +349,7 @@ def test_a_join_that_promotes_needs_a_person(asked, constraints):
     cluster = Cluster("13|2").running(DATABASE._replace(on="13")).having(constraints=constraints)
     prediction = joined_by_n2(cluster.on("1", attributes={"master-db": "1000"}), asked)
     assert ("writes may be lost" in prediction.risk) is bool(constraints)
-    assert prediction.needs_person is bool(constraints)
+    assert prediction.needs_person is (bool(constraints) or asked != "n1 n2 n3")
     assert bool(moved(prediction)) is bool(constraints)
 
 
@@ -327,6 +380,28 @@ def test_who_may_promote_a_replica(running, score, promoted, needs_person):
     assert predict_takeover(before, after, None).needs_person is needs_person
     kinds = {loss.kind for loss in resource_losses(before, after)}
     assert (LossKind.MOVE in kinds) is (promoted == "2")
+
+
+def test_a_replica_that_was_examined_but_shows_no_state_needs_a_person():
+    old = Cluster("12").running(DATABASE).on("2", attributes={"master-db": "100"})
+    new = Cluster("12").running(DATABASE._replace(promoted="2"))
+    before, after = (resource_health(cluster.access, cluster.status) for cluster in (old, new))
+    assert predict_takeover(before, after, diagnosis_of(old.nodes["n2"])).needs_person
+
+
+@table("constraint, is_named", {
+    "it prefers the node": (PRIMARY_ON_N2, True),
+    "it bans the other": (PRIMARY_ON_N2.replace("n2", "n1").replace('"INF', '"-INF'), True),
+    "it prefers the other": (PRIMARY_ON_N2.replace("n2", "n1"), False),
+    "it has no score": (PRIMARY_ON_N2.replace("n2", "n1").replace("INFINITY", "0"), False),
+    "it is for another resource": (PRIMARY_ON_N2.replace("db-clone", "app"), False),
+})  # fmt: skip
+def test_a_person_is_told_which_constraint_promotes_the_replica(constraint, is_named):
+    old = Cluster("12").running(DATABASE._replace(on="1"), APP).having(constraints=constraint)
+    new = Cluster("12").running(DATABASE._replace(promoted="2"), APP)
+    before, after = (resource_health(cluster.access, cluster.status) for cluster in (old, new))
+    (risk,) = predict_takeover(before, after, None).risks
+    assert risk.sentence.endswith("first remove the constraint p") is is_named
 
 
 def test_the_outage_of_a_program_covers_the_id_that_it_has_after_the_join():

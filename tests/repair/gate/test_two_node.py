@@ -31,5 +31,6 @@ def test_who_may_reload(cured, findings, joining, needs_person):
     procedure = Procedure("reload", (CuredSymptom(cured, "wrong"),), "", (), rollouts=(RELOAD,))
     predicted = Prediction(joining=frozenset(joining))
     (job,) = repair_plan((), [procedure], {}, {}, gate, lambda _: predicted).jobs
-    assert job.prediction.needs_person == job.prediction.allows_split_brain == needs_person
+    assert job.prediction.needs_person == needs_person
+    assert [risk.excuses for risk in job.prediction.risks] == ["QUO005"] * needs_person
     assert ("both nodes run the services" in job.intent) == needs_person

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
@@ -34,6 +33,7 @@ from hadoctor.repair.work.step import (
     Repair,
     Run,
 )
+from hadoctor.scheduler.history import without_failures
 
 _CLEANUP = ("crm_resource", "--cleanup", "--force")
 """--force limits the cleanup to the named resource; otherwise it covers the whole group or clone."""
@@ -209,25 +209,6 @@ def _predict_cleanup(
         disruption=max(success.disruption, failure.disruption),
         affected=success.affected | failure.affected,
     )
-
-
-def without_failures(cib: bytes, resource: Instances, nodes: list[str]) -> bytes:
-    """Returns the CIB after the cleanup. Where the resource does not run, it will be probed again."""
-    root = ET.fromstring(cib)
-    counts = (f"fail-count-{resource.id}#", f"last-failure-{resource.id}#")
-    for node_state in root.iterfind("status/node_state"):
-        if node_state.get("uname") not in nodes:
-            continue
-        active = node_state.get("uname") in resource.nodes
-        for parent in list(node_state.iter()):
-            for child in list(parent):
-                name, identity = child.get("name") or "", child.get("id") or ""
-                counted = child.tag == "nvpair" and name.startswith(counts)
-                failure = identity.startswith(f"{resource.id}_last_failure_")
-                history = child.tag == "lrm_resource" and identity.split(":")[0] == resource.id
-                if counted or (failure if active else history):
-                    parent.remove(child)
-    return ET.tostring(root)
 
 
 @repairs("RUN008")

@@ -16,10 +16,10 @@ from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cib import LIVE_SOURCE, NO_EFFECT
-from hadoctor.repair.plan.planners.failures import without_failures
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.step import Disruption
+from hadoctor.scheduler.history import without_failures
 from hadoctor.thing import resources
 
 

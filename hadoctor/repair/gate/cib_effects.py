@@ -1,0 +1,70 @@
+"""Says what a command does to the CIB, as a value that the simulation can follow.
+
+This is closed by default: the gate refuses a command for Pacemaker that is not understood here."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
+
+_PACEMAKER_TOOLS = ("crm", "pcs", "cibadmin", "attrd_updater", "stonith_admin")
+"""The prefixes of their names."""
+
+
+class Patch(NamedTuple):
+    xml: str
+
+
+class Attribute(NamedTuple):
+    """Sets a transient attribute of a node, or deletes it."""
+
+    node: str
+    name: str
+    value: str | None
+
+
+class Cleanup(NamedTuple):
+    """Erases the history and the fail counts of a resource on one node."""
+
+    resource: str
+    node: str
+
+
+def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
+    """Returns None unless every word of the command is understood."""
+    match command:
+        case "cibadmin", "--patch", "--xml-text", xml:
+            return Patch(xml)
+        case "crm_attribute", "--node", node, "--name", name, "--lifetime", "reboot", *change:
+            if change == ["--delete"]:
+                return Attribute(node, name, None)
+            if len(change) == 2 and change[0] == "--update":
+                return Attribute(node, name, change[1])
+        case "crm_resource", "--cleanup", "--force", resource, node:
+            if resource.startswith("--resource=") and node.startswith("--node="):
+                return Cleanup(resource.partition("=")[2], node.partition("=")[2])
+    return None
+
+
+def unsimulated_commands(steps: Iterable[Step]) -> list[Argv]:
+    """Returns the commands that may act on the CIB in a way that the simulation would not see."""
+    unknown = []
+    for step in steps:
+        if isinstance(step, Run):
+            is_known = cib_effect if ClusterEvent.CIB_CHANGE in step.events else _leaves_cib_alone
+            unknown += (
+                command for command in (step.do, step.undo) if command and not is_known(command)
+            )
+    return unknown
+
+
+def _leaves_cib_alone(command: Argv) -> bool:
+    match command:
+        case ("crm_resource", "--wait", _) | ("cibadmin", "--query", *_):
+            return True
+        case "stonith_admin", "--cleanup", history:
+            # The fencer keeps that history, and the scheduler does not read it.
+            return history.startswith("--history=")
+    return not command[0].startswith(_PACEMAKER_TOOLS)

@@ -1,0 +1,228 @@
+"""A cleanup and a restart let Pacemaker decide anew, so they get the checks of a join."""
+
+import pytest
+
+from hadoctor.collect.probe.world import Mounts
+from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
+from hadoctor.repair.gate.erased_history import after_restart, stops_before_probe
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.gate.prediction import Prediction, Stake
+from hadoctor.repair.gate.second_copies import copies_after_edit, mounts_before_join
+from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
+from hadoctor.repair.permit.accepted_work import covers
+from hadoctor.repair.permit.needs import Need, need_to_look
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.planners.failures import cleanup_command
+from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.standby import online_command, standby_command
+from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Disruption, Repair, Run
+from hadoctor.scheduler.graph import GraphAction
+from hadoctor.scheduler.history import failed_instances
+from tests.repair.changes import maintenance, patch, restart, tasks
+from tests.repair.decisions import fakes
+from tests.repair.fake_cluster import APP, DATABASE, Cluster, Node, Resource
+from tests.repair.tables import assert_objects, table
+
+from .test_join_effects import PREFERS_N2, PRIMARY_ON_N2, WEB, apart, moved
+
+REFRESH = ("crm_resource", "--refresh")
+
+
+def cleanup(resource, node="n2"):
+    return Repair("a cleanup", (), (Run(cleanup_command(resource, node), EDITS_CIB), wait_step()))
+
+
+def failed(cluster, resource, node="n2"):
+    return cluster.having(failures=((resource, "start", node),))
+
+
+@table("step, is_known", {
+    "a patch": (Run(patch(), EDITS_CIB, patch()), True),
+    "a standby": (Run(standby_command("n1"), EDITS_CIB, online_command("n1")), True),
+    "a cleanup": (Run(cleanup_command("app", "n1"), EDITS_CIB), True),
+    "a wait": (wait_step(), True),
+    "the fencer's history": (Run(("stonith_admin", "--cleanup", "--history=n1"), NO_EVENT), True),
+    "another program": (Run(("chmod", "400", "key"), NO_EVENT), True),
+    "a refresh": (Run(REFRESH, EDITS_CIB), False),
+    "a refresh that declares nothing": (Run(REFRESH, NO_EVENT), False),
+    "a cleanup that declares nothing": (Run(cleanup_command("app", "n1"), NO_EVENT), False),
+    "a cleanup with a further option": (Run((*cleanup_command("app", "n1"), "-V"), EDITS_CIB), False),
+    "a cleanup of all nodes": (Run((*cleanup_command("app", "n1")[:-1], "-V"), EDITS_CIB), False),
+    "an attribute without a change": (Run((*online_command("n1")[:-1], "--query"), EDITS_CIB), False),
+    "an unknown undo": (Run(patch(), EDITS_CIB, REFRESH), False),
+    "a script that edits the CIB": (Run(("sh", "edit"), EDITS_CIB), False),
+    "a fencing": (Run(("stonith_admin", "--reboot", "n1"), NO_EVENT), False),
+    "pcs": (Run(("pcs", "resource", "cleanup"), NO_EVENT), False),
+})  # fmt: skip
+def test_a_command_that_the_simulation_would_ignore_is_refused(step, is_known):
+    assert (not unsimulated_commands([step])) is is_known
+    if not is_known:
+        prediction = Cluster().gate.repair("n1", Repair("a repair", (), (step,)))
+        assert_objects(prediction.objections, "it is not known what this does")
+
+
+def test_the_cleanup_of_the_planner_is_understood():
+    assert cib_effect(cleanup_command("db", "n2")) == Cleanup("db", "n2")
+
+
+@pytest.mark.real
+@table("constraints", {"it prefers n2": PRIMARY_ON_N2, "it stays a replica": ""})
+def test_a_cleanup_that_promotes_a_stopped_replica_needs_a_person(constraints):
+    cluster = failed(Cluster("12").running(DATABASE._replace(on="1")), "db")
+    cluster.having(constraints=constraints).on("2", attributes={"master-db": "1"})
+    prediction = cluster.gate.repair("n1", cleanup("db"))
+    assert prediction.objections == ()
+    assert [risk.stake for risk in prediction.risks] == [Stake.WRITES] * bool(constraints)
+    assert prediction.needs_person is bool(constraints)
+
+
+@pytest.mark.real
+@table("constraints", {"it prefers n2": PRIMARY_ON_N2, "it stays a replica": ""})
+def test_so_does_the_end_of_a_transient_standby(constraints):
+    cluster = Cluster("12").running(DATABASE._replace(on="1")).having(constraints=constraints)
+    cluster.on("2", attributes={"master-db": "1", "standby": "on"})
+    repair = Repair("end the standby", (), (Run(online_command("n2"), EDITS_CIB),))
+    assert cluster.gate.repair("n1", repair).needs_person is bool(constraints)
+
+
+FOLLOWS_PRIMARY = (
+    '<rsc_colocation id="with" rsc="app" with-rsc="db-clone" with-rsc-role="Master" score="INFINITY"/>'
+    '<rsc_order id="after" first="db-clone" first-action="promote" then="app" then-action="start"/>'
+)
+
+
+@pytest.mark.real
+@table("node, stopped", {"the primary": ("n1", {"app"}), "the replica": ("n2", set())})
+def test_the_cleanup_of_a_running_instance_names_what_stops_before_its_probe(node, stopped):
+    cluster = Cluster("12").running(DATABASE, APP).having(constraints=FOLLOWS_PRIMARY)
+    prediction = failed(cluster, "db", node).gate.repair("n1", cleanup("db", node))
+    assert {loss.subject for loss in prediction.outages} == stopped
+
+
+def action(id_, key, *inputs, tag="rsc_op", node="n1"):
+    resource, operation, _ = key.split("_")
+    return GraphAction(id_, tag, operation, key, node, {"id": resource}, {}, list(inputs))
+
+
+PROBE = action("1", "db_monitor_0")
+
+
+@table("others, expected", {
+    "a stop at once": ([action("2", "ip_stop_0")], ["stop ip on n1"]),
+    "a demotion at once": ([action("2", "ip_demote_0")], ["demote ip on n1"]),
+    "a start": ([action("2", "ip_start_0")], []),
+    "it waits for the probe": ([action("2", "ip_stop_0", "1")], []),
+    "through another action":
+        ([action("3", "ip_stop_0", "2"), action("2", "all_stop_0", "1", tag="pseudo_event")], []),
+    "for another probe": ([action("2", "db_monitor_0", node="n2"), action("3", "ip_stop_0", "2")],
+                          ["stop ip on n1"]),
+    "it only keeps others in order": ([action("2", "group_stop_0", tag="pseudo_event")], []),
+})  # fmt: skip
+def test_which_stops_do_not_wait_for_the_probe(others, expected):
+    assert [*map(str, stops_before_probe([PROBE, *others], Cleanup("db", "n1")))] == expected
+
+
+@table("nodes, left", {"its node restarts": (["n2"], set()), "another": (["n1"], {("web", "n2")})})
+def test_a_restart_erases_the_failures_of_its_nodes(nodes, left):
+    cluster = failed(Cluster("12").running(WEB._replace(on="1")), "web")
+    state = resource_health(cluster.access, cluster.status)
+    assert failed_instances(after_restart(state, nodes).cib) == left
+
+
+@pytest.mark.real
+@table("constraints, expected", {"it prefers n2": (PREFERS_N2, {"web"}), "it stays": ("", set())})
+def test_a_restart_names_the_move_that_a_failure_has_prevented(constraints, expected):
+    cluster = Cluster().running(WEB._replace(on="1")).having(constraints=constraints)
+    prediction = failed(cluster, "web").gate.tasks(tasks(maintenance(restart("2"))))
+    assert (moved(prediction), prediction.objections) == (expected, ())
+
+
+@pytest.mark.real
+@table("also, objection", {"it runs": ("nginx", "n2 runs web outside"), "it does not": ("", "")})
+def test_a_cleanup_starts_no_second_copy(also, objection):
+    cluster = Cluster("12").running(WEB).on("2", also=also)
+    cluster.having(failures=(("web", "start", "n1"), ("web", "start", "n2")))
+    for node in ("n1", "n2"):
+        assert_objects(cluster.gate.repair("n1", cleanup("web", node)).objections, objection)
+
+
+def file_system(device="/dev/sdb", **fields):
+    parameters = {"directory": "/srv", "device": device}
+    return Resource("data", "", "ocf:heartbeat:Filesystem", parameters=parameters)._replace(
+        **fields
+    )
+
+
+@pytest.fixture
+def mount_on_n2(monkeypatch):
+    def mount(device, kind="xfs"):
+        mounts = Mounts({"/mnt": kind}, {"/mnt": device})
+        monkeypatch.setattr(
+            Node, "measure", lambda node, _: mounts if node.nodeid == 2 else Mounts({})
+        )
+
+    return mount
+
+
+@table("resource, mounted, kind, is_refused", {
+    "the same name": (file_system(), "/dev/sdb", "xfs", True),
+    "the resource names a link": (file_system("/dev/link"), "/dev/sdb", "xfs", True),
+    "the mount names a link": (file_system(), "/dev/link", "xfs", True),
+    "a label": (file_system("-L data"), "/dev/sdb", "xfs", True),
+    "another disk": (file_system(), "/dev/sdc", "xfs", False),
+    "a cluster file system": (file_system(), "/dev/sdb", "gfs2", False),
+    "a clone": (file_system(clone=True), "/dev/sdb", "xfs", False),
+})  # fmt: skip
+def test_a_disk_that_is_mounted_elsewhere_gets_no_second_mount(
+    resource, mounted, kind, is_refused, mount_on_n2
+):
+    mount_on_n2(mounted, kind)
+    links = {"/dev/link": "/dev/sdb", "/dev/disk/by-label/data": "/dev/sdb"}
+    together = Cluster("12").running(resource).on("2", links=links)
+    concerns = list(copies_after_edit(together.access, together.status, {("data", "n1")}))
+    assert [item.way_forward[-1] for item in concerns] == ["  umount /mnt"] * is_refused
+    join = apart(resource).on("2", links=links).gate.preconditions(restart("12"))
+    assert any("second time" in why for why in join.objections) is is_refused
+
+
+def test_a_mount_beside_the_running_resource_does_not_keep_its_node_out(mount_on_n2):
+    mount_on_n2("/dev/sdb")
+    cluster = Cluster("1", down="2").running(file_system(on="1"))
+    pacemaker = resource_health(cluster.access, cluster.status).pacemaker
+    assert list(mounts_before_join(cluster.access, cluster.status, pacemaker)) == []
+
+
+@table("resource, asked, is_named", {
+    "a file system": (file_system(), "n1", True),
+    "a volume": (Resource("data", "", "ocf:heartbeat:LVM-activate"), "n1", True),
+    "all nodes were read": (file_system(), "n1 n2", False),
+    "it only moves": (file_system(on="2"), "n1", False),
+    "a clone": (file_system(clone=True), "n1", False),
+    "no storage": (APP._replace(id="data", on=""), "n1", False),
+})  # fmt: skip
+def test_a_person_is_offered_ssh_before_storage_starts_and_a_script_is_told(
+    resource, asked, is_named, mount_on_n2
+):
+    mount_on_n2("/dev/sdc")
+    cluster = Cluster("12").running(resource)
+    status = Gate(cluster.access, asked.split()).status
+    gaps = tuple(copies_after_edit(cluster.access, status, {("data", "n1")}))
+    assert [gap.stake for gap in gaps] == [Stake.SECOND_MOUNT] * is_named
+    job = fakes.repair(prediction=Prediction(unchecked=gaps))
+    report = fakes.FakeCluster().diagnosis(Scope.NODE).report
+    assert need_to_look(RepairPlan(jobs=(job,)), report) is (Need.START if is_named else None)
+    assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator()) == ""
+
+
+@table("loss, is_covered", {
+    "a move that it names": (LiveLoss(LossKind.MOVE, "ip", ""), True),
+    "a restart that it names": (LiveLoss(LossKind.INTERRUPTION, "ip", ""), True),
+    "a move of another": (LiveLoss(LossKind.MOVE, "db", ""), False),
+    "an outage": (LiveLoss(LossKind.OUTAGE, "ip", ""), False),
+})  # fmt: skip
+def test_a_cleanup_that_was_saved_without_its_losses_still_applies(loss, is_covered):
+    work = cleanup("web")._replace(disruption=Disruption.FAILOVER)
+    saved = Job("a cleanup", work, "n1", prediction=Prediction(affected=frozenset({"ip"})))
+    prediction = Prediction(losses=frozenset({loss}), affected=frozenset({loss.subject}))
+    assert covers(saved, saved._replace(prediction=prediction)) is is_covered
