@@ -26,8 +26,10 @@ class Lack(Enum):
     """A file could not be written, as its folder was missing, full or read-only."""
     ACCESS = "access"
     PORT = "port"
+    CONF = "conf"
+    """Corosync rejected its configuration or its key, as `corosync -t` does."""
     CONTENT = "content"
-    """The daemon rejected the content of a file."""
+    """The daemon rejected the content of a file at a stage that no test reaches."""
 
 
 class StartNeed(NamedTuple):
@@ -53,8 +55,6 @@ _PATTERNS = (
     (Lack.NAME, rf"(?:not|n't|to) resolve (?:\w+ ){{0,2}}{_HOST}"),
 )
 """The errors of the C library, which read alike in the logs of all programs."""
-_DEPENDS_ON_MORE = re.compile(r"famil|address|interface|[ ']/\w", re.I)
-"""Matches the complaints about a file that also depend on name resolution, the network or another file."""
 
 
 def logged_need(lines: Sequence[str]) -> StartNeed | None:
@@ -71,9 +71,6 @@ def logged_need(lines: Sequence[str]) -> StartNeed | None:
         return None
     word, _, subject = kind.retest.partition(" ")
     try:
-        need = StartNeed(Lack(word), subject.format_map(values), line)
+        return StartNeed(Lack(word), subject.format_map(values), line)
     except KeyError:
         return None  # The line was cut off before its subject.
-    if need.lack is Lack.CONTENT and _DEPENDS_ON_MORE.search(line.replace(need.subject, "")):
-        return None
-    return need

@@ -49,6 +49,8 @@ class Stack(NamedTuple):
     """Whether Pacemaker has stored a CIB, and so has run here before."""
     has_qdevice_certificates: bool = True
     """Whether there are certificates for the connection to the quorum device's server."""
+    conf_error: str | None = None
+    """What `corosync -t` objects to; empty if nothing. None unless corosync is down and has answered."""
 
     def process(self, *names: str) -> Process | None:
         """Returns the first process with one of these names."""

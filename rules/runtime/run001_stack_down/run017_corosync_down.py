@@ -13,6 +13,7 @@ clears that.
 
 If the log gives the reason of a failed start, hadoctor tests it again: a name, an address, a file, a port, free space or a
 library. The finding says whether it still holds. If it does not, as when DNS was down only during the boot, a start is enough.
+It also runs `corosync -t`. While that fails, its message is the finding, and `--fix` starts nothing.
 
 ## When to ignore it
 
@@ -51,7 +52,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.logs.events import SAME_EVENT_SECONDS
-from hadoctor.facts.logs.quoting import strip_log_prefix
+from hadoctor.facts.logs.explanations import explain_message
+from hadoctor.facts.logs.quoting import quote_line, strip_log_prefix
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import COROSYNC_CONF
@@ -131,7 +134,25 @@ def corosync_down(
         )._replace(about=about)
         unit = unit_of(services, "corosync")
         is_over = unit is not None and unit.retest is not None and unit.retest.holds is False
-        yield finding if is_over else _with_option_source(finding, defaults, start)
+        if stack.conf_error:
+            yield _with_rejection(finding, stack.conf_error, unit, start)
+        else:
+            yield finding if is_over else _with_option_source(finding, defaults, start)
+
+
+def _with_rejection(finding: Finding, error: str, unit: Service | None, start: str) -> Finding:
+    """Returns the finding with what `corosync -t` objects to now, which outranks what it logged earlier."""
+    meaning = explain_message(error)
+    step = advice_for_service_error(error, "", "", meaning.next_step if meaning else "")
+    objection = f"'corosync -t' fails: {quote_line(error)}"
+    message, then = f"corosync is not running: {objection}", f"then: {start_command(start)}"
+    is_held = unit and (
+        unit.masked or unit.has_bad_setting or unit.blockers or unit.unmet_condition
+    )
+    if is_held and finding.fix:
+        # systemd does not even try, which is a second fault.
+        message, then = f"{finding.message}; also, {objection}", finding.fix.title
+    return finding._replace(message=message, fix=guided(f"{step or 'correct that'}; {then}"))
 
 
 def _without_earlier_exit(log: Log | Unknown, unit: Service | None) -> Log | Unknown:

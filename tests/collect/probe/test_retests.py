@@ -8,7 +8,7 @@ from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import FailedExit, Log
 from hadoctor.facts.node.name_resolution import Names
-from hadoctor.facts.node.processes import COROSYNC_CONF
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
 from hadoctor.facts.node.services import Service, Services
 
 from .worlds import ADDRESSES, CONF, world
@@ -19,6 +19,7 @@ NAME = "corosync: [MAIN  ] failed to parse bindnet address 'beta'"
 NO_KEY = f"corosync: [MAIN  ] Could not open {KEY}: No such file or directory"
 LOG_FILE = "corosync: parse error in config: Can't open logfile '/logs/c.log' for reason: "
 REJECTED = "corosync: [MAIN  ] parse error in config: Invalid cipher type"
+NO_VOTES = "corosync: [SERV  ] failed to load for reason 'configuration error: votes is too high'"
 IN_USE = "corosync: [KNET  ] udp: Unable to bind listener socket: Address already in use"
 NOT_HERE = "corosync: [MAIN  ] parse error in config: No valid name found for local host"
 NO_ADDRESS = "corosync-qnetd: Can't bind {}:5403: Cannot assign requested address"
@@ -37,13 +38,14 @@ def node(conf_written=FAILED_AT - 1, files=(), stats=(), addresses=ADDRESSES, **
     )
 
 
-def retested(machine, *lines, name="corosync", log=None, **fields):
+def retested(machine, *lines, name="corosync", log=None, conf_error=None, **fields):
     fields = {"active_state": "failed", "last_lines": lines, "logged_at": FAILED_AT, **fields}
     facts = {
         Services: Services((Service(name, **fields),)),
         Identity: Identity("other"),
         Names: Names(()),
         Log: log,
+        Stack: Stack(conf_error=conf_error),
     }
     (unit,) = retest_failures(machine, facts).services
     return unit
@@ -82,8 +84,8 @@ def edited(address):
         (f"{LOG_FILE}No space left on device (28).", space(inodes_free=0), True, "still full"),
         (f"{LOG_FILE}Read-only file system (30).", space(read_only=True), True, "read-only"),
         (f"{LOG_FILE}Permission denied (13).", space(), None, "only a start shows"),
-        (REJECTED, node(), True, "has not been changed since"),
-        (REJECTED, node(FAILED_AT + 0.1), None, "has been changed since"),
+        (NO_VOTES, node(), True, "has not been changed since"),
+        (NO_VOTES, node(FAILED_AT + 0.1), None, "has been changed since"),
         (IN_USE, node(files={"/proc/net/udp": HEADING + SOCKET}), True, "udp/5405 is still"),
         (IN_USE, node(files={"/proc/net/udp": HEADING}), False, "port 5405 is free"),
         (IN_USE, node(), None, "/proc/net/udp"),
@@ -113,6 +115,13 @@ def test_the_reason_is_tested_again(line, machine, holds, words):
 )
 def test_other_reasons_get_no_verdict(line):
     assert retested(node(), line).retest is None
+
+
+@pytest.mark.parametrize(("conf_error", "holds"), [("", False), ("Invalid hash type", True)])
+def test_corosync_itself_says_whether_it_still_rejects_its_configuration(conf_error, holds):
+    assert retested(node(), REJECTED, conf_error=conf_error).retest.holds is holds
+    untestable = f"{LOG_FILE}Is a directory (21)."
+    assert retested(node(), untestable, conf_error=conf_error).retest is None
 
 
 def test_only_the_reason_counts_among_the_errors():

@@ -23,7 +23,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.name_resolution import Names
-from hadoctor.facts.node.processes import COROSYNC_CONF
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
 from hadoctor.model.address import parse
 from hadoctor.model.distributions import settings_files
@@ -66,6 +66,8 @@ def _retest(world: World, unit: Service, facts: Mapping[type, Any]) -> Retest | 
         return None
     start = _FailedStart(unit, need, time, facts)
     result = _TESTS[need.lack](world, start)
+    if result is None:
+        return None
     if isinstance(result, Unknown):
         return Retest(None, result.why, need.line)
     if result.holds and (changed := _config_without_subject(world, start)):
@@ -202,6 +204,16 @@ def _retest_port(world: World, start: _FailedStart) -> Retest | Unknown:
     return Retest(False, f"port {min(ports)} is free now")
 
 
+def _retest_conf(world: World, start: _FailedStart) -> Retest | None:
+    stack = start.facts.get(Stack)
+    # The test opens no log file.
+    if not isinstance(stack, Stack) or stack.conf_error is None or "logfile" in start.need.line:
+        return None
+    if stack.conf_error:
+        return Retest(True, "'corosync -t' still fails")
+    return Retest(False, "'corosync -t' passes now")
+
+
 def _retest_content(world: World, start: _FailedStart) -> Retest | Unknown:
     path = start.need.subject
     state = world.stat(world.real(path))
@@ -214,7 +226,7 @@ def _retest_content(world: World, start: _FailedStart) -> Retest | Unknown:
     return Retest(True, f"{path} has not been changed since")
 
 
-_TESTS: dict[Lack, Callable[[World, _FailedStart], Retest | Unknown]] = {
+_TESTS: dict[Lack, Callable[[World, _FailedStart], Retest | Unknown | None]] = {
     Lack.NAME: _retest_name,
     Lack.ADDRESS: _retest_address,
     Lack.OWN_NODE: _retest_own_node,
@@ -222,5 +234,6 @@ _TESTS: dict[Lack, Callable[[World, _FailedStart], Retest | Unknown]] = {
     Lack.WRITING: _retest_writing,
     Lack.ACCESS: _retest_access,
     Lack.PORT: _retest_port,
+    Lack.CONF: _retest_conf,
     Lack.CONTENT: _retest_content,
 }
