@@ -22,6 +22,7 @@ from hadoctor.engine import Cause
 from hadoctor.engine.duplicates import best_informed
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.packet_paths import PacketPath
+from hadoctor.facts.node.votequorum import DecisiveVote
 from hadoctor.finding import Reported
 
 
@@ -82,6 +83,9 @@ def _indirectness(
     If several nodes were examined, any defect on them ranks before a symptom that nothing explains. If two
     partitions report each other as missing, the smaller one has probably dropped out; if they are equally
     large, the one without quorum has."""
+    if isinstance(root.reported.finding.data, DecisiveVote):
+        # The device is there so that the cluster survives whatever else has happened.
+        return -1, False
     if not root.role.is_peer_symptom or len(roster.examined_names) == 1:
         return 0, False
     lacks_quorum = any(consequence.role.shows & Condition.NO_QUORUM for consequence in consequences)

@@ -17,6 +17,7 @@ from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.root_causes.network_paths import causes_on_paths
 from hadoctor.diagnosis.urgency import finding_sort_key
 from hadoctor.engine.registry import is_selected
+from hadoctor.facts.node.votequorum import DecisiveVote
 from hadoctor.thing import ThingKind, related
 
 
@@ -189,6 +190,8 @@ class CauseTree:
             not any(component.kind is ThingKind.RESOURCE for component in common),
             # Resources do not wait for a lost node, but for its fencing.
             number not in self._fencing_blockers,
+            # The lost node is to blame only if the quorum device cannot make up for it.
+            not isinstance(cause.finding.data, DecisiveVote),
             # Prefer a cause whose root is less severe than the symptom. An error is listed anyway, but a
             # warning would look unimportant without its effects.
             self.findings[self.root(number)].reported.severity >= symptom.reported.severity,

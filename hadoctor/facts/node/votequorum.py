@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, SymptomTopic, compared
-from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.vote_counting import (
     HIGHEST,
@@ -95,6 +95,15 @@ class QuorumState(NamedTuple):
         flags = (voter.device.split(",") for voter in self.voters if voter.nodeid == nodeid)
         has_device = any({"A", "V"} <= set(own) for own in flags)
         return sum(voter.votes for voter in self.voters if not voter.nodeid and has_device)
+
+    def lacks_only_device_vote(self, running: RunningMap) -> bool:
+        """Returns whether this partition has no quorum, but would with the votes of the quorum device."""
+        votes = parse_unsigned(running.keys.get("quorum.device.votes"))
+        # Unless they are set, they are what the nodes leave of the expected votes.
+        votes = votes or (
+            self.expected - sum(n.votes for n in running.nodes) if running.nodes else 0
+        )
+        return not self.quorate and self.total < self.quorum <= self.total + votes
 
     @property
     def missing_node_votes(self) -> int:
@@ -186,6 +195,10 @@ class QdeviceState(NamedTuple):
         """Returns whether its server cannot be reached. A connected server may have good reasons not to
         vote."""
         return bool(self.state) and self.state.lower() != "connected"
+
+
+class DecisiveVote(NamedTuple):
+    """The data of a finding about a quorum device whose missing vote would give quorum."""
 
 
 class QdeviceHealth(NamedTuple):

@@ -8,7 +8,8 @@ With a vote less the cluster loses quorum earlier than planned. A two-node clust
 one node fails.
 
 The state of corosync-qdevice tells a server that does not answer ("Connecting") from one that refuses the
-connection ("Connect failed").
+connection ("Connect failed"). If the missing vote would give quorum, this is an error and the first cause. Restart
+corosync-qdevice then: it reads its certificates only at its start, and a restart loses no vote.
 
 ## When to ignore it
 
@@ -46,12 +47,20 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.services import Service, Services, unit_of
 from hadoctor.facts.node.unit_notes import log_notes
-from hadoctor.facts.node.votequorum import QdeviceHealth, QdeviceState, QuorumState, Voter
+from hadoctor.facts.node.votequorum import (
+    DecisiveVote,
+    QdeviceHealth,
+    QdeviceState,
+    QuorumState,
+    Voter,
+)
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port
 
+ADVICE = "on the server, check its firewall and: systemctl status corosync-qnetd"
 CONNECTION_FAILURES = {
     "connecting": (
         "the server neither answers nor refuses the connection",
@@ -74,7 +83,7 @@ CONNECTION_FAILURES = {
     when=When.NOW,
     shows=Condition.QDEVICE_LOST,
     causes=Condition.NO_QUORUM,
-    advice="on the server, check its firewall and: systemctl status corosync-qnetd",
+    advice=ADVICE,
 )
 def qdevice_unreachable(
     health: QdeviceHealth,
@@ -88,7 +97,9 @@ def qdevice_unreachable(
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        yield _unconnected_finding(device, unit_of(services, "corosync-qdevice"), log, quorum)
+        finding = _unconnected_finding(device, unit_of(services, "corosync-qdevice"), log, quorum)
+        is_decisive = isinstance(quorum, QuorumState) and quorum.lacks_only_device_vote(running)
+        yield _as_cause_of_outage(finding) if is_decisive else finding
     # The device is the voter with ID 0, here with 0 votes. Each member sees it as alive (A), but not voting
     # (NV).
     gives_no_vote = Voter(0, 0) in voters and all(
@@ -121,6 +132,18 @@ def qdevice_unreachable(
                 fix=guided(f"on {name}: systemctl status corosync-qdevice"),
                 about=(daemon("corosync-qdevice"), node(name)),
             )
+
+
+def _as_cause_of_outage(finding: Finding) -> Finding:
+    """A restart can lose no vote, and is the only way to load new certificates or settings."""
+    restart = f"restart corosync-qdevice {WITH_FIX}"
+    return finding._replace(
+        severity=Severity.ERROR,
+        fix=guided(
+            f"{restart}; if that does not help, {finding.fix.title if finding.fix else ADVICE}"
+        ),
+        data=DecisiveVote(),
+    )
 
 
 def _unconnected_finding(
