@@ -34,6 +34,10 @@ class FenceDevices(NamedTuple):
     plugs: tuple[PlugAnswer, ...] | None = None
     """What the devices have answered on all examined nodes; None without --probe-fencing."""
 
+    def has_none_for(self, node: str) -> bool:
+        """Returns whether the fencer has answered that it has no device for a node."""
+        return not self.registered or Coverage(node, ()) in self.coverage
+
 
 class FenceEvent(NamedTuple):
     target: str

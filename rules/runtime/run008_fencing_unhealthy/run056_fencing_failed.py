@@ -10,6 +10,8 @@ is back, the next attempt will probably fail for the same reason. The history is
 While a lost node is not fenced, no resource is started or moved. If you cannot repair the device now, switch the node off by hand
 and make sure of it. Only then run `stonith_admin --confirm NODE`: if the node still runs, that can destroy shared data.
 
+If the fencer has no device for that node, the finding says so. It then stays until there is one, even after a confirmation.
+
 ## When to ignore it
 
 After the cause is corrected and tested: `stonith_admin --cleanup --history NODE`.
@@ -41,12 +43,14 @@ from hadoctor.command import sh
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FENCE_TEST, FenceDevices, FenceHistory
+from hadoctor.facts.node.fencing import FENCE_TEST, FenceDevices, FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
@@ -83,7 +87,8 @@ def fencing_failed(
     )
     # For each node, the devices that can fence it.
     coverage = () if isinstance(devices, Unknown) else devices.coverage
-    for target, last in history.last_failures.items():
+    uncovered = _failures_without_device(history, devices, cluster, running, pacemaker)
+    for target, last in (history.last_failures | uncovered).items():
         state = nodes.get(target)
         lost = state is not None and state.unclean
         by = f" by {last.delegate}" if last.delegate else ""
@@ -113,6 +118,9 @@ def fencing_failed(
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )
+        if target in uncovered:
+            yield _with_missing_device(finding, target, lost=lost)
+            continue
         finding = with_agent_message(
             finding, log, (agents[name] for name in device_names if name in agents)
         )
@@ -123,6 +131,48 @@ def fencing_failed(
         ):
             finding = finding._replace(fix=guided(f"{advice}; {finding.fix.title}"))
         yield finding
+
+
+def _failures_without_device(
+    history: FenceHistory,
+    devices: FenceDevices | Unknown,
+    cluster: ClusterState | Unknown,
+    running: RunningMap | Unknown,
+    pacemaker: Pacemaker | Unknown,
+) -> dict[str, FenceEvent]:
+    """Returns the last failed fencing of each node for which this node's fencer still has no device. A
+    person's confirmation has ended the wait for such a node, but not the fault."""
+    if isinstance(devices, Unknown) or isinstance(cluster, Unknown) or isinstance(running, Unknown):
+        return {}
+    here = cluster.name_of(running.local_nodeid)
+    if here is None or not cluster.fencing_enabled:
+        return {}
+    # A node's own device is usually banned from it, and a watchdog needs none.
+    peers = {member.name for member in cluster.nodes} - {here}
+    if isinstance(pacemaker, Pacemaker) and watchdog_timeout(pacemaker) and not devices.registered:
+        return {}
+    attempts = FenceHistory(tuple(event for event in history.events if not event.is_confirmation))
+    return {
+        target: event
+        for target, event in attempts.last_failures.items()
+        if target in peers and devices.has_none_for(target)
+        # Another node that has tried it has a device.
+        if event.delegate in ("", here)
+    }
+
+
+def _with_missing_device(finding: Finding, target: str, *, lost: bool) -> Finding:
+    then = sh("stonith_admin --reboot={}", target) if lost else FENCE_TEST
+    return finding._replace(
+        message=f"{finding.message}; the fencer still has no device for {target}",
+        common=finding.message,
+        notes=(Note(evidence(sh("stonith_admin -l {}", target), "0 fence devices found"), "now"),),
+        why=finding.why if lost else "its next fencing will fail too",
+        fix=guided(
+            f"give {target} a fence device that is enabled, may run on the other nodes,"
+            f" and names it in pcmk_host_list or pcmk_host_map; then: {then}"
+        ),
+    )
 
 
 def _host_map_advice(target: str, names: list[str], pacemaker: Pacemaker | Unknown) -> str:
