@@ -69,6 +69,8 @@ def next_command(
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
         return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
+    if step := _with_all_nodes_named(diagnosis):
+        return step
     if step := _step_for_faulty_resource(diagnosis, after_fix=after_fix, ssh_denied=ssh_denied):
         return step
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
@@ -95,6 +97,19 @@ def next_command(
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
+
+
+def _with_all_nodes_named(diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns the command that reaches the members which this one has missed, unless a service is down."""
+    missed = [host for host in diagnosis.snapshots.unreachable if host.all_named]
+    if (
+        not missed
+        or (overview := service_overview(diagnosis.snapshots)).outages
+        or overview.is_stack_down
+    ):
+        return None
+    purpose = f"with your ssh name of {listed(host.name for host in missed)} as HOST"
+    return NextCommand(sh("hadoctor diagnose --on {}", missed[0].all_named), purpose=purpose)
 
 
 def _step_for_faulty_resource(

@@ -43,3 +43,5 @@ class Unreachable(NamedTuple):
     why: str
     hint: str = ""
     """What the user can do about it."""
+    all_named: str = ""
+    """For a member that only a guessed route has missed: the value of --on, with HOST in its place."""

@@ -22,3 +22,13 @@ def test_only_a_planned_standby_without_an_outage_needs_no_repair(nginx, fields,
     case, (n1, n2) = Case(nginx, view="on n1"), STATE.nodes
     state = state_of(case)._replace(nodes=(n1, n2._replace(**fields)))
     assert next_command(diagnosed(case, state)).command == command
+
+
+@pytest.mark.parametrize(("nginx", "names_all"), [("running", True), ("stopped", False)])
+def test_the_form_that_has_missed_a_member_is_only_repeated_in_an_outage(nginx, names_all):
+    case, (n1, n2) = Case(nginx, view="n2 unreachable"), STATE.nodes
+    diagnosis = diagnosed(case, state_of(case)._replace(nodes=(n1, n2._replace(standby=True))))
+    missed = diagnosis.snapshots.unreachable[0]._replace(all_named="admin@web-a,admin@HOST")
+    snapshots = diagnosis.snapshots._replace(unreachable=(missed,))
+    step = next_command(diagnosis._replace(snapshots=snapshots))
+    assert (step.command == "hadoctor diagnose --on admin@web-a,admin@HOST") is names_all

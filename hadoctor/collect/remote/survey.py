@@ -17,7 +17,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.errors import ConnectionLostError, printable_last_line
-from hadoctor.collect.remote.missed_nodes import describe_missed_node, naming_hint
+from hadoctor.collect.remote.missed_nodes import (
+    all_named,
+    describe_missed_node,
+    with_other_node_hint,
+)
 from hadoctor.collect.remote.nodelist import MAX_NODES
 from hadoctor.collect.remote.reach import Connections
 from hadoctor.collect.remote.route import SshRoute
@@ -197,12 +201,14 @@ class _Surveyor:
 
         failed = self._failures_by_node()
         missed = [name for name in self._searched if name in failed]
-        hint = naming_hint(self._start_routes, missed)
+        logins = all_named(self._start_routes, missed)
         facts = [result.node.facts for result in self._node_results]
         unreachable = (
-            describe_missed_node(name, error, facts, hint if name in missed else "")
+            describe_missed_node(name, error, facts, logins if name in missed else "")
             for name, error in failed.items()
         )
+        if is_alone and not self._node_results and self._start_routes[0].destination:
+            unreachable = (with_other_node_hint(node) for node in unreachable)
         return Survey(
             tuple(sorted(self._node_results, key=position)),
             tuple(sorted(unreachable, key=position)),
