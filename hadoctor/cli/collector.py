@@ -13,6 +13,7 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.progress import counting_progress, showing_progress
 from hadoctor.cli.settings import ConfigAndRules, load_config_and_rules
 from hadoctor.cli.targets import parse_targets, targets_for_node
+from hadoctor.collect.awaited import AwaitedCommands
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.recent_log import with_recent_log
 from hadoctor.collect.sudo_user import sudo_user_if_root_lacks_keys
@@ -59,6 +60,7 @@ class Collector:
         self.settings = config.settings()
         self._request_entries: dict[str, RequestEntries] = {}
         """The requests in each node's own settings, during a poll for planned work."""
+        self._awaited = AwaitedCommands()
 
     def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
         """Collects new snapshots, and returns their diagnosis. With `progress`, the terminal shows how many
@@ -180,6 +182,7 @@ class Collector:
         else:
             with showing_progress("checking the node"):
                 probed = run_probes()
+        probed = probed._replace(node=self._awaited.recall(probed.node))
         if self.account:
             with showing_progress("reading the logs"):
                 probed = probed._replace(node=self._with_account(world, probed.node))
@@ -206,6 +209,7 @@ class Collector:
 
         def poll(world: RemoteWorld) -> NodeSnapshot:
             node = run_all_probes(world, thorough=thorough, is_repeated=bool(earlier))
+            node = self._awaited.recall(node)
             return self._with_account(world, node) if self.account else node
 
         named = parse_destinations(self._named or ())

@@ -7,4 +7,4 @@
 * `own_host` runs the few probes that `check` needs on a node.
 * `logs` reads the logs for `hadoctor history`.
 * `snapshots` holds the nodes that a diagnosis starts from. `recent_log` adds their latest events, and
-  `roster` knows their names."""
+  `roster` knows their names. `awaited` carries what a hanging action waits for to later snapshots."""

@@ -90,7 +90,7 @@ def best_informed(first: Reported, *others: Reported) -> Reported:
 
     For example, each node knows that an action failed, but only one has its log. The result also gets the
     notes of `first` that it lacks, as some things are asked only on the first node."""
-    best = max((first, *others), key=lambda reported: _count_sources(reported.finding))
+    best = max((first, *others), key=lambda reported: _information(reported.finding))
     if best is first:
         return first
     known_texts = {note.text for note in best.finding.notes}
@@ -98,5 +98,7 @@ def best_informed(first: Reported, *others: Reported) -> Reported:
     return best._replace(finding=best.finding._replace(notes=(*best.finding.notes, *extra_notes)))
 
 
-def _count_sources(finding: Finding) -> int:
-    return len({at.source.name for at in (finding.at, *(note.at for note in finding.notes))})
+def _information(finding: Finding) -> tuple[int, bool]:
+    """Returns the number of sources, and whether the message has a part that only its node knows."""
+    places = (finding.at, *(note.at for note in finding.notes))
+    return len({at.source.name for at in places}), bool(finding.common)

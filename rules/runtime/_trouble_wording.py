@@ -11,13 +11,16 @@ from hadoctor.facts.logs.headline import Headline
 from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import (
     FailedOn,
+    advice_for,
     effective_exit_code,
     explain_exit_code,
     headline_of,
     lacks_agent,
     leading_failure,
     merge_failures,
+    observations,
     summarize_failure,
+    timed_out,
 )
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.wording import evidence
@@ -130,9 +133,13 @@ def trouble_finding(
 
 
 def _headline(trouble: ResourceTrouble) -> Headline | None:
-    """Returns the headline of the leading failure. An exit reason applies to all nodes that gave it."""
     lead = leading_failure(trouble.failures)
-    return lead and headline_of(lead if lead.logged else merge_failures(trouble.failures)[0])
+    return lead and headline_of(_quoted(trouble, lead))
+
+
+def _quoted(trouble: ResourceTrouble, lead: Failure) -> Failure:
+    """Returns the failure that has the headline. An exit reason applies to all nodes that gave it."""
+    return lead if lead.logged else merge_failures(trouble.failures)[0]
 
 
 def _outranks_exit_code(headline: Headline, failure: Failure) -> bool:
@@ -149,16 +156,17 @@ def _correction(trouble: ResourceTrouble) -> str:
     agent = name.split(":")
     lead = leading_failure(trouble.failures)
     headline = _headline(trouble)
-    if lead and headline and headline.advice:
+    seen = next((item.advice for item in observations(trouble.failures) if item.advice), "")
+    if lead and (advice := seen or advice_for(_quoted(trouble, lead), trouble.instances, name)):
         # This node cannot read the logs of the others, so their cause may differ.
         nodes_failing_alike = dict.fromkeys(
             other.node
             for other in trouble.failures
             if other.node != lead.node and other.task == lead.task != "monitor"
         )
-        if nodes_failing_alike and lead.logged:
-            return f"{headline.advice}, and check the same on {listed(nodes_failing_alike)}"
-        return headline.advice
+        if nodes_failing_alike and (lead.logged or seen):
+            return f"{advice}, and check the same on {listed(nodes_failing_alike)}"
+        return advice
     if (
         headline
         and headline.is_specific
@@ -190,7 +198,7 @@ def _correction(trouble: ResourceTrouble) -> str:
         return f"on {trouble.failures[0].node}, correct the mode and owner of {path} or its files"
     if trouble.failures and agent[0] == "systemd":
         return f"correct the cause (on {trouble.failures[0].node}: {sh('journalctl -u {} -n 20', agent[-1])})"
-    if trouble.failures and trouble.failures[0].status.lower() == "timed out":
+    if trouble.failures and timed_out(trouble.failures[0]):
         return f"correct the cause, or raise its {trouble.failures[0].task} timeout"
     if lead and lead.task == "start" and not headline:
         return f"correct the cause (on {lead.node}: {_start_log_command(trouble.instances.id)})"

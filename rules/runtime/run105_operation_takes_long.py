@@ -6,7 +6,8 @@ A resource has been starting, stopping or changing its role for more than 20 sec
 
 Until the agent returns or its timeout has passed, Pacemaker reports no failure and plans nothing new: other
 resources wait too, and so does a shutdown. If a stop times out, the node is fenced by default. That also happens if
-you kill the agent, so look for what it waits for.
+you kill the agent. On its node, the finding names the command that the agent or unit has been waiting for. An agent
+that tries again and again has no such command.
 
 ## When to ignore it
 
@@ -57,6 +58,10 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
             step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
             message, notes = f"{unfinished} after {operation.seconds} s", []
+            if operation.awaited:
+                message += f"; it waits for {operation.awaited}"
+                step = f"on {operation.node}, find out why that does not finish"
+                notes.append(Note(evidence("ps axf", operation.awaited), f"on {operation.node}"))
             if operation.logged:
                 message += f"; it logged {quote_line(operation.logged[0])}"
                 # The empty string stands for how the service ended, which does not apply here.

@@ -77,7 +77,7 @@ def compare(
     # The servers in these files are not this machine's, so no packet may go to them.
     monkeypatch.setattr(destinations, "knock", lambda endpoints: {})
     ports = tuple(BoundPort("*", port) for port in (81, 82, 443, 9000))
-    monkeypatch.setattr(takeover, "_bound_ports", lambda _: ports)
+    monkeypatch.setattr(takeover, "bound_ports", lambda _: ports)
     peers = []
     for name, address, added in (("alice", b"10.10.0.1", first), ("bob", b"10.10.0.2", second)):
         own = [name.encode(), address]

@@ -9,14 +9,20 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.inputs.snapshot_secrets import mask_messages
 from hadoctor.collect.probe import configuration, identity
+from hadoctor.collect.probe.conf_test import with_conf_test
 from hadoctor.collect.probe.configuration import Texts
 from hadoctor.collect.probe.declarations import Probe, declared
-from hadoctor.collect.probe.failed_queries import FailureRecordingWorld, SharedAnswers, best_effort
+from hadoctor.collect.probe.failed_queries import (
+    FailureRecordingWorld,
+    SharedAnswers,
+    best_effort,
+    ignoring_failures,
+)
 from hadoctor.collect.probe.gather import call_or_unknown, gather
 from hadoctor.collect.probe.log.failed_actions import cluster_state
 from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
@@ -25,6 +31,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import Gaps, timed_out
+from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.services import Services
 
@@ -32,7 +39,9 @@ HEAD_START = 0.2
 """The probes that pause between two readings start first. The others are held back for at most this many
 seconds."""
 CHANGES_TIMEOUT = 10.0
-"""Seconds for finding the changes."""
+"""Seconds for finding the changes, and for each other step after the probes."""
+HANG_SECONDS = 4
+"""After this long, a pending action is asked what it waits for. Its timeout destroys that evidence."""
 
 
 class ProbedNode(NamedTuple):
@@ -87,6 +96,10 @@ def probe_node(
     facts = {**gathered.facts, Gaps: _collect_gaps(world_by_probe, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: _final_state(world, state, before))
+        facts[ClusterState] = _with_look_ups(
+            FailureRecordingWorld(world, shared), facts[ClusterState]
+        )
+    facts[Stack] = _tested_stack(world, facts)
     facts[Services] = _explained_services(world, facts)
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
@@ -97,6 +110,33 @@ def probe_node(
     return ProbedNode(node, dict(gathered.seconds))
 
 
+def _with_look_ups(world: FailureRecordingWorld, state: ClusterState | Unknown) -> Any:
+    """Returns the state with what the node shows about failed and hanging actions."""
+    if isinstance(state, Unknown):
+        return state
+    hangs = any(action.seconds >= HANG_SECONDS for action in state.pending_operations)
+    if not (world.root and (hangs or state.failures or state.failed_probes)):
+        return state
+    from hadoctor.collect.probe.log.look_ups import with_look_ups
+
+    return _refined(world, lambda asked: with_look_ups(ignoring_failures(asked), state), state)
+
+
+def _tested_stack(world: World, facts: Mapping[type, Any]) -> Any:
+    """Returns the fact `Stack`. If corosync is down, that says whether it accepts its configuration."""
+    stack = facts[Stack]
+    if isinstance(stack, Unknown) or stack.corosync or not (stack.has_corosync_conf and world.root):
+        return stack
+    return _refined(FailureRecordingWorld(world), partial(with_conf_test, facts=facts), stack)
+
+
+def _refined(world: FailureRecordingWorld, step: Callable[[World], Any], known: Any) -> Any:
+    """Returns the fact as a step refines it; unchanged if the step fails or takes too long."""
+    probe = Probe(type(known), "reasons", partial(world.run_probe, step))
+    result = gather(cast("World", world), [probe], timeout=CHANGES_TIMEOUT).facts[probe.kind]
+    return known if isinstance(result, Unknown) else result
+
+
 def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
     """Returns the fact `Services`, with the reasons why daemons are not up, and whether these still hold. A
     step that takes too long is left out."""
@@ -104,9 +144,7 @@ def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
 
     def after(step: Callable[..., Any], known: Any) -> Any:
         ask = partial(step, facts={**facts, Services: known})
-        probe = Probe(Services, "reasons", partial(FailureRecordingWorld(world).run_probe, ask))
-        result = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
-        return known if isinstance(result, Unknown) else result
+        return _refined(FailureRecordingWorld(world), ask, known)
 
     explained = after(explain_services, facts[Services])
     if isinstance(explained, Unknown) or not shows_trouble(facts):

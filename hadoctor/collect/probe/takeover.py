@@ -136,7 +136,7 @@ class _NodeInspector:
             for instances in by_resource(local.cluster)
             if local.node in instances.nodes
         }
-        self.provided = sorted(_provided_folders(self.pacemaker))
+        self.provided = sorted(provided_folders(self.pacemaker))
         mounts = world.measure(Mounts)
         self.hidden_folders = [
             *self.provided,
@@ -162,7 +162,7 @@ class _NodeInspector:
         return next((path for path in alternatives if self.states[path, user].kind != MISSING), "")
 
     def readiness(self) -> Readiness:
-        units = {resource: unit for resource in self.resources if (unit := _unit(resource))}
+        units = {resource: unit for resource in self.resources if (unit := resource_unit(resource))}
         shown = (
             self._ask(read_units, sorted({*units.values()}), self.hidden_folders) if units else {}
         )
@@ -218,7 +218,7 @@ class _NodeInspector:
         for number, resource in enumerate(tested):
             needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
-        ports = _bound_ports(best_effort(self.world))
+        ports = bound_ports(best_effort(self.world))
         compared = self._compared_settings(configs, settings)
         users = self._mount_users(units.values())
         questions = [self._question(resource, configs[resource]) for resource in self._programs]
@@ -236,7 +236,7 @@ class _NodeInspector:
                 yield resource
 
     def _question(self, resource: Resource, config: str) -> ServiceQuestion:
-        entry, unit, agent = self.entries[resource], _unit(resource), resource.agent
+        entry, unit, agent = self.entries[resource], resource_unit(resource), resource.agent
         is_catalogued = bool(agent and catalogue_entry(agent.name))
         names = entry.processes or map(posixpath.basename, entry.binary)
         return ServiceQuestion(
@@ -244,7 +244,7 @@ class _NodeInspector:
             is_running=resource.id in self.running,
             # An init script usually hands its work over to systemd.
             unit=unit_name(agent.type) if agent and agent.class_ == "lsb" else unit,
-            script="" if resource.agent_metadata or is_catalogued else _agent_path(resource),
+            script="" if resource.agent_metadata or is_catalogued else agent_path(resource),
             config=config,
             parameters=[] if unit else parameter_lines(resource),
             process_names=[name[:PROCESS_NAME_MAX] for name in names],
@@ -272,7 +272,9 @@ class _NodeInspector:
         services = {}
         for resource, entry in self.entries.items():
             units = tuple(place for key, _, place in settings[resource] if key == "unitfile")
-            is_loaded = ConfigSetting("loadstate", "loaded", _unit(resource)) in settings[resource]
+            is_loaded = (
+                ConfigSetting("loadstate", "loaded", resource_unit(resource)) in settings[resource]
+            )
             config = (configs[resource],) if entry.compare_settings and configs[resource] else ()
             # The lack of the unit or of the main file is reported as an unmet need.
             if config or (is_loaded and not (entry.compare_settings and entry.config)):
@@ -303,7 +305,7 @@ class _NodeInspector:
         entry, agent = self.entries[resource], resource.agent
         assert agent is not None
         user = entry.user[0] if entry.user else ""
-        if script := _agent_path(resource):
+        if script := agent_path(resource):
             kind = NeedKind.AGENT if agent.class_ == "ocf" else NeedKind.PROGRAM
             yield _Path(kind, (script,), agent.name, "", "x", certain=True)
         if agent.class_ == "ocf":
@@ -337,7 +339,7 @@ class _NodeInspector:
     def _created_at_start(self, resource: Resource) -> tuple[str, ...]:
         """Returns the files that RHEL's httpd-init.service will create. Apache's unit starts it; its agent
         does not."""
-        if _unit(resource) != "httpd.service":
+        if resource_unit(resource) != "httpd.service":
             return ()
         paths = (*_HTTPD_INIT_FILES, _HTTPD_INIT)
         self._inspect((path, "") for path in paths)
@@ -347,14 +349,14 @@ class _NodeInspector:
     @cached_property
     def _agent_scripts(self) -> dict[str, bytes]:
         """Returns the lines in which the agents name the programs that they need, by the agent's path."""
-        paths = sorted({_agent_path(resource) for resource in self.resources} - {""})
+        paths = sorted({agent_path(resource) for resource in self.resources} - {""})
         return self._ask(file_excerpts, paths, 1 << 18, _CHECKED_PROGRAM)
 
     def _agent_paths(self, resource: Resource, user: str) -> Iterator[_Path]:
         """Yields the paths in the parameters of an OCF agent, and the programs that it insists on."""
         agent, metadata = resource.agent, resource.agent_metadata
         assert agent is not None
-        script = self._agent_scripts.get(_agent_path(resource), b"")
+        script = self._agent_scripts.get(agent_path(resource), b"")
         names = [program.decode() for program in re.findall(rb'check_binary "?([\w.-]+)', script)]
         if fstype := setting_text(resource.param("fstype")):
             names.append(f"mount.{fstype}")
@@ -515,7 +517,7 @@ class _NodeInspector:
     def _test(self, resource: Resource, needs: list[Need], settings: list[ConfigSetting]) -> Need:
         entry = self.entries[resource]
         tester, config, data = map(self._first_existing, (entry.tester, entry.config, entry.data))
-        test = service_test(entry, (tester, config, data), _unit(resource), settings)
+        test = service_test(entry, (tester, config, data), resource_unit(resource), settings)
         user = entry.user[0] if entry.test_as_user and entry.user else ""
         if why := self._why_not_tested(resource, tester, config, user):
             return test.need._replace(why_unchecked=why)
@@ -601,7 +603,7 @@ def _entry(resource: Resource) -> ServiceEntry:
     return entry._replace(**absolute)
 
 
-def _agent_path(resource: Resource) -> str:
+def agent_path(resource: Resource) -> str:
     """Returns the path of an OCF agent or an init script, or an empty string."""
     agent = resource.agent
     if agent is None or "/" in agent.name:
@@ -610,7 +612,7 @@ def _agent_path(resource: Resource) -> str:
     return f"{folder}/{agent.type}" if folder else ""
 
 
-def _unit(resource: Resource) -> str:
+def resource_unit(resource: Resource) -> str:
     agent = resource.agent
     is_unit = agent is not None and agent.class_ in ("systemd", "service")
     return unit_name(agent.type) if agent and is_unit else ""
@@ -631,7 +633,7 @@ def _with_unit_settings(entry: ServiceEntry, settings: list[ConfigSetting]) -> S
 def _unit_needs(resource: Resource, settings: list[ConfigSetting]) -> Iterator[Need]:
     """Yields the unit of a resource, and the units that it requires."""
     problems = {"loaded": "", "not-found": "is missing", "masked": "is masked"}
-    unit, agent = _unit(resource), resource.agent
+    unit, agent = resource_unit(resource), resource.agent
     for keyword, state, name in settings:
         if keyword == "loadstate":
             is_agent_itself = (
@@ -649,7 +651,7 @@ def _unit_needs(resource: Resource, settings: list[ConfigSetting]) -> Iterator[N
             )
 
 
-def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
+def provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
     """Yields the paths that exist only where the cluster has mounted or linked them."""
     yield from mount_points(pacemaker)
     for resource in pacemaker.services:
@@ -659,13 +661,13 @@ def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
             yield posixpath.normpath(link)
         elif is_agent(resource, "ocf:heartbeat:ZFS"):
             yield f"/{setting_text(resource.param('pool')) or 'pool'}"
-        elif _unit(resource).endswith(".mount"):
-            yield "/" + _unit(resource).removesuffix(".mount").replace("-", "/").replace(
+        elif resource_unit(resource).endswith(".mount"):
+            yield "/" + resource_unit(resource).removesuffix(".mount").replace("-", "/").replace(
                 "\\x2d", "-"
             )
 
 
-def _bound_ports(world: World) -> tuple[BoundPort, ...]:
+def bound_ports(world: World) -> tuple[BoundPort, ...]:
     """Returns the listening TCP ports."""
     result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", required_text=":")
     lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]

@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from hadoctor.facts.logs.bystanders import HOST_PROGRAM, with_bystanders
+from hadoctor.facts.logs.bystanders import with_bystanders
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.events import Event, NodeLog, shorten_and_mask
 from hadoctor.facts.logs.executions import Execution, executions
@@ -18,7 +18,7 @@ from hadoctor.facts.logs.failed_actions import (
     LogRecords,
 )
 from hadoctor.facts.logs.failures import read_action
-from hadoctor.facts.logs.records import Record
+from hadoctor.facts.logs.records import HOST_PROGRAM, Record
 from hadoctor.facts.logs.service_logs import service_time
 from hadoctor.facts.logs.timestamps import DAY, QUARTER_HOUR
 from hadoctor.facts.logs.unit_runs import UNIT_FAILS, UNIT_STARTS, first_line_of_run
@@ -37,7 +37,9 @@ def with_service(action: FailedAction, agent: str) -> FailedAction:
 
     entry, (class_, _, name) = catalogue_entry(agent), agent.partition(":")
     unit = unit_name(name) if class_ in ("systemd", "service") else ""
-    return action._replace(agent=agent, unit=unit, processes=entry.processes if entry else ())
+    # Most agents are named after their program.
+    default = () if unit or not name else (name.rpartition(":")[2].lower(),)
+    return action._replace(agent=agent, unit=unit, processes=(entry and entry.processes) or default)
 
 
 def masked_log(log: ActionLog) -> ActionLog:

@@ -17,15 +17,11 @@ from hadoctor.facts.logs.failed_actions import (
 )
 from hadoctor.facts.logs.headline import choose_headline, is_general
 from hadoctor.facts.logs.quoting import strip_log_prefix
-from hadoctor.facts.logs.records import Record
+from hadoctor.facts.logs.records import HOST_PROGRAM, Record
 from hadoctor.facts.logs.service_errors import errors_in
 from hadoctor.facts.logs.service_logs import message_shape
 from hadoctor.facts.logs.trouble import Trouble, trouble_in
 
-HOST_PROGRAM = re.compile(
-    r"(?i)systemd|sshd|sudo|su$|runuser|cron|audit|dbus|polkit|rsyslog|chronyd|ntpd|NetworkManager|pcsd"
-)
-"""Matches the programs that log on any host, whatever its resources are."""
 _CONTROLLER = re.compile(r"pacemaker-controld|crmd")
 _NOT_ABOUT_THE_ACTION = re.compile(
     r"\b(?:pacemaker(?!-controld)|corosync|pengine|lrmd|cib\b|attrd|stonith|sbd\b|pmxcfs)|\w\([\w.:-]{1,200}\)"

@@ -64,6 +64,8 @@ class Wording(NamedTuple):
     is_echoed="echoed",
     explanation="says",
     next_step="do",
+    step_if_promoted="replica",
+    step_if_alone="alone",
     where_to_look="look",
     min_pasted_count="enough",
     resolved_by="until",
@@ -137,6 +139,9 @@ class MessageKind(NamedTuple):
     """Whether it only says that something has failed, so that a specific error is its cause."""
     rejected_scope: str = ""
     """The kind of file that it reports as rejected: `corosync` or `pacemaker`."""
+    step_if_promoted: str = ""
+    """Replaces `next_step` if another node is known to be promoted, as the next field does if none is."""
+    step_if_alone: str = ""
 
     @property
     def pattern(self) -> str:

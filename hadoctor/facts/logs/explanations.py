@@ -41,6 +41,9 @@ class MessageExplanation(NamedTuple):
     has_own_rule: bool = False
     """Whether a specific rule of the family RUN009 reports this kind, instead of the general rule
     RUN300."""
+    step_if_promoted: str = ""
+    """Replaces `next_step` if another node is known to be promoted, as the next field does if none is."""
+    step_if_alone: str = ""
 
 
 def explain_message(message: str, resource: str = "", node: str = "") -> MessageExplanation | None:
@@ -79,9 +82,12 @@ def explain_kind(
     if kind is None or not kind.explanation:
         return None
     sentence = _fill_template(kind.explanation, values, nodes or {}, quote=False)
-    next_step = _fill_template(kind.next_step, values, {}, quote=True)
+    steps = kind.next_step, kind.step_if_promoted, kind.step_if_alone
+    next_step, promoted, alone = (_fill_template(step, values, {}, quote=True) for step in steps)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
-    return MessageExplanation(kind.name, sentence, next_step, caused, shown, kind.has_own_rule)
+    return MessageExplanation(
+        kind.name, sentence, next_step, caused, shown, kind.has_own_rule, promoted, alone
+    )
 
 
 def reports_loss_of_quorum(name: str) -> bool:

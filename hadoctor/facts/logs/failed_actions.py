@@ -47,6 +47,10 @@ class FailedAction(NamedTuple):
     """The agent of the resource, if it is known."""
     is_zone_known: bool = True
     """False if the times of the logs were read as UTC, although they may be local."""
+    script: str = ""
+    """The path of its agent, if the programs that it starts are not known."""
+    parameters: tuple[str, ...] = ()
+    """The names of the files in its parameters, which may be such programs."""
 
 
 class LoggedLine(NamedTuple):

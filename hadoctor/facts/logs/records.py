@@ -30,6 +30,10 @@ _DAEMON_LOG_HEADER = re.compile(
     # Later releases of Pacemaker, and agents, which name no host.
     r"| +(?:(?P<host2>[\w.-]+) +)?(?P<program2>[^\s\[]+) *\[(?P<pid2>\d+)\]"
 )
+HOST_PROGRAM = re.compile(
+    r"(?i)systemd|sshd|sudo|su$|runuser|cron|audit|dbus|polkit|rsyslog|chronyd|ntpd|NetworkManager|pcsd"
+)
+"""Matches the programs that log on any host, whatever its resources are."""
 
 
 class Record(NamedTuple):

@@ -88,43 +88,58 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
     place = f"on {node}, " if node else ""
     if error := system_error_in(line):
         return place + SYSTEM_ERRORS[error]
-    settings = (re.search(form, line) for form in _SETTINGS)
-    setting = next(
-        (match for match in settings if match and not match["path"].endswith((".c", ".cc", ".py"))),
-        None,
-    )
-    # A program names the setting that it was applying, even if the fault is in the host.
-    paths = [path for path in re.findall(_PATH, line) if not setting or path != setting["path"]]
-    remedy = _remedy_on_host(line, paths)
+    setting, remedy = named_setting(line), _remedy_on_host(line)
     if usual and not setting:
         return usual
     if remedy:
         return place + remedy
     if setting:
         where = f"line {setting['line']} of {setting['path']}"
-        if any(re.search(rf"[\"']{re.escape(path)}", line) for path in paths):
+        if any(re.search(rf"[\"']{re.escape(path)}", line) for path in _paths(line)):
             return f"{place}check the file that {where} refers to, or correct that line"
         return f"{place}correct {where}"
     return f"find out why the service died on {node}" if ending == CRASHED else ""
 
 
-def _remedy_on_host(line: str, paths: list[str]) -> str:
-    """Returns the remedy for something that the host lacks according to a line, which names `paths`."""
+def named_setting(line: str) -> re.Match[str] | None:
+    """Returns the place in a configuration that a line names, with the groups `path` and `line`."""
+    matches = filter(None, (re.search(form, line) for form in _SETTINGS))
+    return next((one for one in matches if not one["path"].endswith((".c", ".cc", ".py"))), None)
+
+
+def _paths(line: str) -> list[str]:
+    """A program names the setting that it was applying, even if the fault is in the host."""
+    setting = named_setting(line)
+    return [path for path in re.findall(_PATH, line) if not setting or path != setting["path"]]
+
+
+def missing_path(line: str) -> str:
+    """Returns the path that a line reports as missing, if any. For a file to create, that is its folder."""
+    paths = _paths(line) if _MISSING.search(line) else []
+    return "".join(map(posixpath.dirname, paths[-1:]) if _CREATES.search(line) else paths[-1:])
+
+
+def denied_path(line: str) -> str:
+    """Returns the path to which a line reports denied access, if any."""
+    return "".join(_paths(line)[-1:]) if _DENIED.search(line) else ""
+
+
+def _remedy_on_host(line: str) -> str:
+    """Returns the remedy for something that the host lacks according to a line."""
     if module := re.search(r"No module named '?([\w.]{1,100})", line):
         return f"install the Python module {module[1]} for the interpreter that the service uses"
     if program := re.search(r"(?<!\S)([\w./+-]{1,100}): command not found$", line):
         return sh("install the program {}, or correct the path to it", program[1])
-    if paths and _MISSING.search(line):
-        path = paths[-1]
+    if path := missing_path(line):
         if not _CREATES.search(line):
             return sh("check why {} is missing", path)
-        if path.startswith(("/run/", "/var/run/")):
+        if f"{path}/".startswith(("/run/", "/var/run/")):
             return sh(
                 "check that the folder {} exists; /run is emptied at boot, so let tmpfiles.d create it",
-                posixpath.dirname(path),
+                path,
             )
-        return sh("check that the folder {} exists", posixpath.dirname(path))
+        return sh("check that the folder {} exists", path)
     if _DENIED.search(line):
-        listing = sh(": namei -l {}", paths[-1]) if paths else ""
+        listing = sh(": namei -l {}", path) if (path := denied_path(line)) else ""
         return f"look for denials of SELinux or AppArmor, and check the permissions{listing}"
     return next((text for words, text in _NETWORK_REMEDIES.items() if re.search(words, line)), "")

@@ -66,7 +66,7 @@ def unit_run(
         end = ends[-1]
     if end is None or (when and abs(records[end].time - when) > MAX_FAILURE_DELAY):
         return [], ""
-    starts = [n for n in range(end) if _is_from_systemd(records[n], UNIT_STARTS)]
+    starts = [n for n in range(end + 1) if _is_from_systemd(records[n], UNIT_STARTS)]
     # A unit that systemd considers started at once logs "Starting", its first lines, and "Started".
     begin = starts[-1] if starts else 0
     if starts[1:] and "Starting " in records[starts[-2]].line and "Started " in records[begin].line:

@@ -8,8 +8,10 @@ from typing import NamedTuple
 
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
+from hadoctor.facts.logs.remedies import named_setting
 from hadoctor.facts.logs.timestamps import wall_time
-from hadoctor.facts.node.cluster import Failure, without_instance_number
+from hadoctor.facts.node.cluster import Failure, Observation, without_instance_number
+from hadoctor.facts.node.instances import Instances
 from hadoctor.phrase import listed
 
 EXIT_CODE_NAMES = {
@@ -61,8 +63,12 @@ def failed_action(failure: Failure) -> FailedAction:
         failure.task,
         wall_time(failure.when) or 0.0,
         failure.reason,
-        failure.status.lower() == "timed out",
+        timed_out(failure),
     )
+
+
+def timed_out(failure: Failure) -> bool:
+    return failure.status.lower() == "timed out"
 
 
 def with_action_log(failure: Failure, log: ActionLog) -> Failure:
@@ -89,12 +95,44 @@ def headline_of(failure: Failure) -> Headline | None:
     )
 
 
+def observations(failures: Iterable[Failure]) -> tuple[Observation, ...]:
+    """Returns what one node shows about the failures of a resource, each thing once."""
+    known = [failure for failure in failures if failure.observed]
+    own = (failure for failure in known if failure.node == known[0].node)
+    return tuple(dict.fromkeys(seen for failure in own for seen in failure.observed))
+
+
+def advice_for(failure: Failure, instances: Instances, agent: str) -> str:
+    """Returns what to do about the headline of a failure, as far as the facts bear that out. `agent` is that
+    of the resource."""
+    from hadoctor.model.pacemaker.services import foreign_owner
+
+    headline = headline_of(failure)
+    if headline is None:
+        return ""
+    setting = named_setting(headline.line)
+    if setting and (owner := foreign_owner(setting["path"], agent)):
+        return (
+            f"{setting['path']} is a file of {owner}, but the resource runs {agent.rpartition(':')[2]}:"
+            " correct the parameter, option or include that names it"
+        )
+    if headline.meaning and headline.meaning.step_if_promoted and instances.first.role:
+        promoted = (item for item in instances.instances if item.role in ("Promoted", "Master"))
+        others = {node for item in promoted if not item.failed for node in item.nodes} - {
+            failure.node
+        }
+        return headline.meaning.step_if_promoted if others else headline.meaning.step_if_alone
+    return headline.advice
+
+
 def leading_failure(failures: Iterable[Failure]) -> Failure | None:
     """Returns the failure of a resource whose headline explains the others: the first for which the service
     has logged an error, or else the first with log lines, or else the first. A failed stop often only follows
     from a failed start, whose log has the cause."""
     return min(
-        failures, key=lambda failure: (not failure.by_service, not failure.logged), default=None
+        failures,
+        key=lambda failure: (not failure.by_service, not failure.logged, not failure.observed),
+        default=None,
     )
 
 

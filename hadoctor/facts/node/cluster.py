@@ -103,10 +103,12 @@ class Observation(NamedTuple):
     """What a node showed when it was asked why an action has failed there."""
 
     text: str
-    """A clause, such as "its unit is masked"; empty if it only corrects the advice."""
+    """A clause, such as "its unit is masked"."""
     advice: str = ""
     is_lasting: bool = False
     """Whether it is so now, and would let the action fail again."""
+    is_silence: bool = False
+    """Whether it only says that nothing was found."""
 
 
 class Failure(NamedTuple):

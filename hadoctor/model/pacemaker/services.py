@@ -230,6 +230,23 @@ def catalogue_entry(agent: str) -> ServiceEntry | None:
     return _first_match(agent, catalogue())
 
 
+def foreign_owner(path: str, agent: str) -> str:
+    """Returns the name of the service in whose folder a configuration is, if the agent is known to run
+    another service."""
+    own = catalogue_entry(agent)
+    owners = [
+        entry
+        for entry in catalogue()
+        for folder in map(posixpath.dirname, entry.config)
+        if folder.startswith("/etc/") and path.startswith(f"{folder}/")
+    ]
+    if not (own and own.config and owners):
+        return ""
+    # Two entries may describe the same program, or a fork of it.
+    is_own = any(entry.name == own.name or {*entry.units} & {*own.units} for entry in owners)
+    return "" if is_own else owners[0].name
+
+
 def _first_match(agent: str, entries: Iterable[ServiceEntry]) -> ServiceEntry | None:
     class_, _, name = agent.replace("::", ":").partition(":")
     if class_ in UNIT_CLASSES:

@@ -6,7 +6,7 @@ The cluster does not touch a resource any more, as its stop has failed.
 
 As long as the resource may still be running, the cluster must not start it elsewhere: two copies could damage
 the data. With fencing it fences the node to be certain. Without fencing, the resource stays blocked until
-somebody has stopped it and cleaned up the failure.
+somebody has stopped it and cleaned up the failure. For a file system, the finding names the processes that keep it busy.
 
 ## When to ignore it
 

@@ -7,7 +7,8 @@ A resource has failed and does not run.
 The exit code of the agent shows where to look: 5 means that something is not installed on that node, 6 that the
 parameters are wrong on every node, 7 that the service had stopped by itself. Agents use these codes loosely, so
 an error of the service itself outranks them. On the node where the action failed, hadoctor reads the output of the agent,
-the journal of the unit and the log of the service, and quotes the first error.
+the journal and the log of the service, and quotes the first error. It then adds what the node shows now, such as a
+unit's failed dependency, a log that cannot be written, or a process that the start has left.
 
 ## When to ignore it
 

@@ -50,7 +50,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.action_failures import explain_exit_code, headline_of
+from hadoctor.facts.node.action_failures import advice_for, explain_exit_code
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Finding, Severity, guided
@@ -100,7 +100,8 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
                 or "a failover to that node does not work",
                 about=resources(name),
             )
-            if (headline := headline_of(failure)) and (correction := headline.advice):
+            seen = next((item.advice for item in failure.observed if item.advice), "")
+            if correction := seen or advice_for(failure, instances, instances.first.agent):
                 cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
                 finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
             yield with_agent_error(finding, (failure,), failure.node)

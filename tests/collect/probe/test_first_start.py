@@ -37,7 +37,7 @@ def test_the_unit_creates_the_certificate(
         "_HTTPD_INIT_FILES": (certificate, f"{tmp_path}/site.key"),
         "_VOLATILE": (),
         "_entry": lambda _: entry,
-        "_bound_ports": lambda _: (),
+        "bound_ports": lambda _: (),
         "with_services_inspected": lambda world, pacemaker, readiness, *_: readiness,
     }
     for name, value in replaced.items():

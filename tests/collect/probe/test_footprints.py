@@ -100,7 +100,7 @@ def nodes(tmp_path, monkeypatch):
     # These tests may themselves run as a unit.
     monkeypatch.setattr("hadoctor.collect.probe.tasks.resource_processes.unit_of", lambda _: "")
     # A cluster of another test may have an executor in the same control group.
-    monkeypatch.setattr("hadoctor.collect.probe.tasks.resource_processes._EXECUTORS", ())
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.resource_processes.EXECUTORS", ())
     with ExitStack() as stack:
         yield Nodes(tmp_path, stack)
 

@@ -3,6 +3,7 @@
 * `daemon_events` finds the events in the logs of the cluster's daemons, and `journald` where the journal
   is stored.
 * `failed_actions` adds to the state of the cluster what the logs say about the actions that failed here.
+  `look_ups` adds what the node shows about them now.
 * `discarded` looks for configurations that Pacemaker has discarded."""
 
 from __future__ import annotations

@@ -129,6 +129,8 @@ def read_actions(
     silently."""
     from hadoctor.collect.inputs.node_subjects import pacemaker_of
     from hadoctor.collect.inputs.snapshot import NodeText
+    from hadoctor.collect.probe.footprints import parameter_lines
+    from hadoctor.collect.probe.takeover import agent_path
     from hadoctor.model.pacemaker.services import ServiceEntry, service_of
 
     if not actions:
@@ -137,12 +139,16 @@ def read_actions(
     cib, mounts = read_cib(world), world.measure(Mounts)
     pacemaker = pacemaker_of(cib, DEFAULT_TARGETS) if isinstance(cib, NodeText) else None
     requests = []
-    for action, stamp in actions[:ACTIONS_MAX]:
-        resource = pacemaker.resources.get(action.resource) if pacemaker else None
-        service = service_of(resource) if resource else ServiceEntry(action.resource)
+    for failed, stamp in actions[:ACTIONS_MAX]:
+        resource = pacemaker.resources.get(failed.resource) if pacemaker else None
+        service = service_of(resource) if resource else ServiceEntry(failed.resource)
         places = service_logs(service, mounts)
         agent = resource.agent.name if resource and resource.agent else ""
-        requests.append((with_service(action, agent)._asdict(), stamp, places._asdict()))
+        action = with_service(failed, agent)
+        if resource and not service.processes:
+            files = (line.split()[0].rpartition("/")[2] for line in parameter_lines(resource))
+            action = action._replace(script=agent_path(resource), parameters=tuple(files))
+        requests.append((action._asdict(), stamp, places._asdict()))
     logs = world.on_node(read_failed_actions, requests)
     return () if isinstance(logs, Unknown) else tuple(map(masked_log, logs))
 

@@ -14,6 +14,7 @@ from hadoctor.collect.probe.tasks.recent_logs import (
     read_journal,
     read_log_file,
 )
+from hadoctor.collect.probe.tasks.script_calls import without_prose
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.denials import AUDIT_LOG, DENIAL_CLUES
@@ -26,6 +27,7 @@ from hadoctor.facts.logs.failed_actions import (
     LogRecords,
 )
 from hadoctor.facts.logs.failures import read_action
+from hadoctor.facts.logs.records import HOST_PROGRAM
 from hadoctor.facts.logs.scan import JOURNAL
 from hadoctor.facts.logs.service_logs import service_records
 from hadoctor.facts.logs.timestamps import line_time
@@ -36,6 +38,7 @@ UNIT_LINES_MAX, PACEMAKER_LINES_MAX = 300, 3000
 SERVICE_LOG_BYTES = 256 * 1024
 """Maximum number of bytes to read from the end of a service's log."""
 SERVICE_LOGS_MAX = 4
+_CLUSTER = re.compile(r"pacemaker|corosync|crm|sbd$")
 _LOG_NAME = re.compile(r"(?!/(?:etc|proc|sys|dev|root)/).*(?:[/_]logs?/|log[^/]*$|\.(?:err|out)$)")
 
 
@@ -78,6 +81,9 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
             older_records = records_of_excerpt(JOURNAL, older)
             cluster = older_records if result_time(action, older_records.records) else file
         ended = result_time(action, cluster.records) or action.time
+        if has_journal and action.script and ended:
+            started = _programs_of_agent(world, action, ended)
+            action = action._replace(processes=tuple({*action.processes, *started}))
         matches = [f"SYSLOG_IDENTIFIER={name}" for name in action.processes]
         if action.unit:
             # Any user can log with UNIT=, but not with _UID=0.
@@ -98,6 +104,20 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
         audit = [audit_log, _denials_in_journal(world, ended)] if has_journal else [audit_log]
         logs.append(read_action(action, cluster, journal, files, audit))
     return tuple(logs)
+
+
+def _programs_of_agent(world: World, action: FailedAction, ended: float) -> list[str]:
+    """Returns the programs that have logged before the end of an action, and that its agent or parameters
+    name. Their unit would not tell, as all agents run in Pacemaker's."""
+    script = world.read(action.script, SERVICE_LOG_BYTES)
+    text = "" if isinstance(script, Unknown) else script.decode("utf-8", "replace")
+    code = re.sub(r"(?m)(?:^|\s)#.*", "", without_prose(text))
+    words = {*re.findall(r"[\w.-]+", code), *action.parameters, action.resource}
+    since, until = int(ended - MAX_FAILURE_DELAY), int(ended) + 2
+    matches = ["_TRANSPORT=syslog", "_TRANSPORT=journal", "_TRANSPORT=stdout"]
+    excerpt = read_journal(world, since, until, matches, PACEMAKER_LINES_MAX, {"": 0})
+    programs = {record.program for record in records_of_excerpt(JOURNAL, excerpt).records} & words
+    return [name for name in programs if not (HOST_PROGRAM.match(name) or _CLUSTER.match(name))]
 
 
 def _denials_in_journal(world: World, ended: float) -> LogRecords:

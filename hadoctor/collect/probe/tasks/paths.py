@@ -16,6 +16,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.tasks.processes import descriptors, process_link
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 
@@ -152,9 +153,12 @@ def foreign_users(world: World, folders: list[str], units: list[str]) -> dict[st
             user = "" if service.group(2) in own else user or service.group(1)
         if not user:
             continue
-        for link in (f"{process}/cwd", f"{process}/exe", *glob.glob(f"{process}/fd/*")):
-            with suppress(OSError):
-                target = os.readlink(link)
-                for folder in (folder for folder in folders if is_below(target, [folder])):
-                    users[folder].add(user)
+        for folder in folders_in_use(os.path.basename(process), folders):
+            users[folder].add(user)
     return {folder: tuple(sorted(names)) for folder, names in users.items()}
+
+
+def folders_in_use(pid: str, folders: Sequence[str]) -> list[str]:
+    """Returns those of the folders that a process uses. It touches none of them, as a dead mount hangs."""
+    targets = [process_link(pid, "cwd"), process_link(pid, "exe"), *descriptors(pid).values()]
+    return [folder for folder in folders if any(is_below(path, [folder]) for path in targets)]

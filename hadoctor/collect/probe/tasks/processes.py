@@ -82,6 +82,14 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
     return tuple(results)
 
 
+def all_processes() -> list[Process]:
+    """Returns the processes of this node, the oldest first."""
+    pids = (name for name in os.listdir("/proc") if name.isdigit())
+    processes = filter(None, (read_process(pid, True) for pid in pids))
+    # The clock is coarse, so a child may have the time of its parent.
+    return sorted(processes, key=lambda process: (process.started, int(process.pid)))
+
+
 def read_process(pid: str, with_groups: bool) -> Process | None:
     """Returns a process; None if it has ended."""
     try:

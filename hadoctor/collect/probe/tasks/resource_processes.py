@@ -6,20 +6,19 @@ is the last resort."""
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from hadoctor.collect.probe.tasks.processes import (
     Process,
+    all_processes,
     process_file,
     process_link,
-    read_process,
     socket_inodes,
 )
 from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, ServiceSources
 
-_EXECUTORS = ("pacemaker-execd", "lrmd", "pacemaker-remot", "pacemakerd")
+EXECUTORS = ("pacemaker-execd", "lrmd", "pacemaker-remot", "pacemakerd")
 _CLUSTER_UNITS = ("pacemaker.service", "pacemaker_remote.service")
 _PROXIES = ("docker-proxy", "conmon", "rootlessport")
 """The programs that listen on behalf of a container, which an agent may start."""
@@ -36,6 +35,12 @@ def arguments_of(process: Process) -> list[str]:
     return process_file(process.pid, "cmdline").split("\0")
 
 
+def instance_of(process: Process) -> str:
+    """Returns the resource whose agent has started a process, if its environment shows that."""
+    match = _INSTANCE.search(process_file(process.pid, "environ"))
+    return match[1] if match else ""
+
+
 class ResourceProcesses:
     """The processes of this node, and the resources that they belong to."""
 
@@ -48,16 +53,15 @@ class ResourceProcesses:
             service.id: service for service in running if service.script or not service.unit
         }
         self._sources = sources
-        pids = (name for name in os.listdir("/proc") if name.isdigit())
-        self.all = sorted(filter(None, (read_process(pid, True) for pid in pids)))
+        self.all = all_processes()
         self.by_resource: dict[str, list[Process]] = {service.id: [] for service in running}
         """The processes of each running resource, the oldest first."""
         self._others: list[Process] = []
         self._foreign_sockets: dict[str, str] | None = None
-        self._executor_groups = {item.groups for item in self.all if item.name in _EXECUTORS}
+        self._executor_groups = {item.groups for item in self.all if item.name in EXECUTORS}
         owners: dict[str, str] = {}
         # The children of the executor are running actions, such as monitors.
-        actions = {item.pid for item in self.all if item.name in _EXECUTORS}
+        actions = {item.pid for item in self.all if item.name in EXECUTORS}
         for process in self.all:
             if process.pid in actions or process.parent in actions:
                 actions.add(process.pid)
@@ -71,9 +75,9 @@ class ResourceProcesses:
             return self._by_unit.get(unit, "")
         if parent_owner in self._agents or not self._agents:
             return parent_owner if self._agents else ""
-        instance = _INSTANCE.search(process_file(process.pid, "environ"))
+        instance = instance_of(process)
         if instance:
-            return instance[1]
+            return instance
         # A daemon has left the process that started it. A user's command has not.
         matches = [*self._by_name(process)] if process.parent == "1" else []
         if matches[1:]:

@@ -12,6 +12,12 @@ from hadoctor.collect.probe.tasks.cib_backups import StoredCib, heads_since_spli
 from hadoctor.collect.probe.tasks.config_settings import read_settings
 from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.tasks.failure_traces import (
+    awaited_command,
+    folder_users,
+    left_processes,
+    unit_settings,
+)
 from hadoctor.collect.probe.tasks.mysql import MysqlAnswer, mysql_replica_status
 from hadoctor.collect.probe.tasks.old_logs import OldLogs, read_old_logs
 from hadoctor.collect.probe.tasks.paths import account_ids, foreign_users, inspect_paths
@@ -93,6 +99,7 @@ def _mysql_answer(answer: MysqlAnswer, masks: Masks) -> MysqlAnswer:
 
 MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     account_ids: _ONLY_NAMES,
+    awaited_command: _lines,
     changed_since: _NO_TEXT,
     check_footprints: _ONLY_NAMES,
     diff_with_copy: _lines,
@@ -100,11 +107,13 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     file_digests: _ONLY_NAMES,
     file_excerpts: _files,
     find_changed_files: _ONLY_NAMES,
+    folder_users: _ONLY_NAMES,
     foreign_users: _ONLY_NAMES,
     heads_since_split: _MASKS_ITSELF,
     inspect_paths: _ONLY_NAMES,
     inspect_services: _MASKS_ITSELF,
     key_summary: _NO_TEXT,
+    left_processes: _ONLY_NAMES,
     monotonic_origin: _NO_TEXT,
     mysql_replica_status: _mysql_answer,
     possible_units: _ONLY_NAMES,
@@ -126,6 +135,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     service_processes: _ONLY_NAMES,
     stored_cibs: _stored_cibs,
     timed_resolve: _ONLY_NAMES,
+    unit_settings: _lines,
     web_ports: _MASKS_ITSELF,
 }
 """A masking gets every result but an `Unknown`."""

@@ -1,0 +1,91 @@
+"""Finds on the node what a failed or hanging action has to do with its processes and its unit. Command lines
+can have secrets, so they are redacted here. This module also runs under Python 3.6."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.probe.tasks.local_files import LocalFiles
+from hadoctor.collect.probe.tasks.paths import folders_in_use
+from hadoctor.collect.probe.tasks.processes import Process, all_processes
+from hadoctor.collect.probe.tasks.redaction import redact_line
+from hadoctor.collect.probe.tasks.resource_processes import (
+    EXECUTORS,
+    ResourceProcesses,
+    arguments_of,
+    instance_of,
+    unit_of,
+)
+from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, ServiceSources
+from hadoctor.collect.probe.tasks.unit_arguments import EXEC_COMMAND
+from hadoctor.collect.probe.tasks.units import show_properties
+from hadoctor.collect.probe.world import World
+from hadoctor.util.secrets import mask_line
+
+
+def awaited_command(
+    world: World, resource: str, script: str, unit: str, seconds: int
+) -> tuple[str, ...]:
+    """Returns the command, if any, that an action has waited for during most of its `seconds`. An agent that
+    tries again and again has only young processes."""
+    uptime, processes = world.read("/proc/uptime", 100), all_processes()
+    if not isinstance(uptime, bytes):
+        return ()
+    old = [item for item in processes if float(uptime.split()[0]) - item.started >= seconds / 2]
+    executors = {item.pid for item in processes if item.name in EXECUTORS}
+    agents = [
+        item
+        for item in processes
+        if item.parent in executors
+        # An init script gets no variables.
+        if instance_of(item) == resource or (not instance_of(item) and script in arguments_of(item))
+    ]
+    chain = [item for item in old if unit_of(item) == unit][:1] if unit else agents[:1]
+    for process in old:
+        if chain and process.parent == chain[-1].pid:
+            chain.append(process)
+    # A subshell has the command line of its agent.
+    if not chain or (not unit and arguments_of(chain[-1]) == arguments_of(chain[0])):
+        return ()
+    return (_redacted(" ".join(arguments_of(chain[-1]))),)
+
+
+def left_processes(world: World, resource: str, names: list[str]) -> tuple[str, ...]:
+    """Returns the processes that the agent of a resource has started, or that have one of these names."""
+    service = ServiceQuestion(resource, is_running=True, process_names=names)
+    sources = {resource: ServiceSources(world, LocalFiles([]), service, [])}
+    own = ResourceProcesses([service], sources).by_resource[resource]
+    # The server itself says more than the shells that have started it.
+    return _described([item for item in own if item.name in names] or own)
+
+
+def folder_users(world: World, folder: str) -> tuple[str, ...]:
+    """Returns the processes that use a folder, except hadoctor itself."""
+    others = (item for item in all_processes() if item.pid != str(os.getpid()))
+    return _described([item for item in others if folders_in_use(item.pid, [folder])])
+
+
+def unit_settings(world: World, unit: str, names: list[str]) -> tuple[str, ...]:
+    """Returns those of these settings that a unit has, as `name=value`. A command whose failure systemd
+    ignores is left out."""
+
+    def lines(properties: Sequence[tuple[str, str]]) -> Iterator[str]:
+        for name, value in sorted(properties, key=lambda pair: names.index(pair[0])):
+            command = EXEC_COMMAND.match(value)
+            if command:
+                yield f"{name}={_redacted(command.group(1) + command.group(2))}"
+            elif value not in ("", "infinity") and not name.startswith("Exec"):
+                yield name + "=" + re.sub(r" \(ignore_errors=\w+\)", "", value)
+
+    shown = show_properties(world, [unit], ",".join(names)).get(unit, [])
+    return tuple(lines([pair for pair in shown if pair[0] in names]))
+
+
+def _described(processes: Sequence[Process]) -> tuple[str, ...]:
+    return tuple(f"{item.name} (PID {item.pid})" for item in processes)
+
+
+def _redacted(command: str) -> str:
+    return redact_line(mask_line(" ".join(command.split())))
