@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import logins
-from hadoctor.collect.remote import masters
+from hadoctor.collect.remote import lock_out, masters
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import Survey
-from hadoctor.collect.sudo_user import as_typed
+from hadoctor.collect.sudo_user import as_typed, without_sudo
 from hadoctor.command import sh
 from hadoctor.facts.unreachable import ConnectionFailure
 
@@ -31,7 +31,7 @@ class Terminal(io.StringIO):
 def tried(monkeypatch):
     """Returns the logins that some answers lead to. The account `bad` is denied."""
 
-    def run(answers, stdin=Terminal, **parameters):
+    def run(answers, stdin=Terminal, stdout=Terminal, **parameters):
         attempts = []
 
         def log_in(route, account):
@@ -43,9 +43,10 @@ def tried(monkeypatch):
             patch.setattr(logins, "default_account", lambda _: "me")
             patch.setattr(logins, "print_text", print)
             patch.setattr(sys, "stdin", stdin(answers))
-            patch.setattr(sys, "stdout", Terminal())
+            patch.setattr(sys, "stdout", stdout())
             with logins.LOGINS.during_command(parameters):
                 assert logins.LOGINS.offer(SURVEY) == bool(attempts)
+                assert attempts or not logins.LOGINS.offer(SURVEY)
         return attempts
 
     return run
@@ -56,6 +57,7 @@ def tried(monkeypatch):
     [
         ("y\n", ["me@n1", "me@n2"]),
         ("\n", []),
+        ("n\ny\n", []),
         ("", []),
         ("-oX=y\nops\n", ["ops@n1", "ops@n2"]),
         ("bad\nn\n", ["bad@n1"]),
@@ -75,6 +77,7 @@ def test_one_answer_holds_until_a_login_fails(tried, answers, attempts):
         {"watch": True},
         {"format_": "json"},
         {"stdin": io.StringIO},
+        {"stdout": io.StringIO},
     ],
 )
 def test_a_script_is_offered_nothing(tried, how):
@@ -101,6 +104,49 @@ def test_only_the_denial_of_the_node_shows_that_its_port_is_open(monkeypatch, sa
     assert (masters.try_new_connection(SshRoute("n1", socket="/s")) is None) == is_open
 
 
+REFUSED = (255, "ssh: connect to host n1 port 22: Connection refused")
+ASKS_FOR_LOGIN = (255, "me@n1: Permission denied (password).")
+
+
+def answer_ssh(monkeypatch, new_connection, *, has_master=False):
+    def ssh(command, **_):
+        code, said = (0 if has_master else 255, "") if "check" in command else new_connection
+        return subprocess.CompletedProcess(command, code, "", said)
+
+    monkeypatch.setattr(subprocess, "run", ssh)
+
+
+@pytest.mark.parametrize(
+    ("route", "has_master", "new_connection", "is_locked_out"),
+    [
+        pytest.param(SshRoute("n1", socket="/s"), False, REFUSED, True, id="our master"),
+        pytest.param(SshRoute("n1"), True, REFUSED, True, id="the user's master"),
+        pytest.param(SshRoute("n1"), False, REFUSED, False, id="the next login will show it"),
+        pytest.param(SshRoute(), True, REFUSED, False, id="this machine"),
+        pytest.param(SshRoute("n1"), True, ASKS_FOR_LOGIN, False, id="sshd answers"),
+        pytest.param(SshRoute("n1"), True, (0, ""), False, id="it needs no credentials"),
+    ],
+)
+def test_a_shared_connection_hides_no_lock_out(
+    monkeypatch, route, has_master, new_connection, is_locked_out
+):
+    answer_ssh(monkeypatch, new_connection, has_master=has_master)
+    assert bool(lock_out.force_new_connection(route)) is is_locked_out
+
+
+@pytest.mark.parametrize(
+    ("new_connection", "kind"),
+    [(REFUSED, ConnectionFailure.REFUSED), (ASKS_FOR_LOGIN, ConnectionFailure.LOGIN)],
+)
+def test_a_failed_login_leaves_no_route(monkeypatch, tmp_path, new_connection, kind):
+    answer_ssh(monkeypatch, new_connection)
+    opened = masters.Masters()
+    monkeypatch.setattr(opened, "_socket_folder", lambda: tmp_path)
+    monkeypatch.setattr(opened, "_start", lambda _: False)
+    assert opened.log_in(ROUTES["n1"], "me").kind is kind
+    assert opened.find([ROUTES["n1"]]).kind is kind
+
+
 def test_a_master_that_has_ended_is_a_lost_connection(monkeypatch, tmp_path):
     opened = masters.Masters()
     monkeypatch.setattr(opened, "_socket_folder", lambda: tmp_path)
@@ -118,6 +164,12 @@ def test_a_printed_command_has_the_users_sudo(monkeypatch, user, prefix):
     assert as_typed(sh("hadoctor undo")) == f"{prefix}hadoctor undo"
     compound = as_typed(sh("true && false"))
     assert compound == ("sudo sh -c 'true && false'" if prefix else "true && false")
+
+
+def test_only_root_acts_as_the_user_behind_sudo(monkeypatch):
+    monkeypatch.setenv("SUDO_USER", "nobody")
+    monkeypatch.setattr(os, "geteuid", lambda: 1000)
+    assert without_sudo() == {}
 
 
 @pytest.mark.real

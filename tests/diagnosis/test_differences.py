@@ -8,10 +8,12 @@ import pytest
 
 from hadoctor.collect.inputs.saved_facts import load_facts, saved_kinds
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.diagnosis.comparison.items import items_of_facts
+from hadoctor.diagnosis.comparison.differences import _is_secret
+from hadoctor.diagnosis.comparison.items import SnapshotItem, items_of_facts
 from hadoctor.diagnosis.comparison.saved_facts import MismatchError, compare_with_saved
 from hadoctor.facts.compared import COMPARISON_SPECS
 from hadoctor.report.fold import fold
+from hadoctor.util.masks import Masks
 
 from .recorded import causes, diagnosed, recorded
 
@@ -143,6 +145,24 @@ def test_the_cib_without_secrets_and_without_what_moves():
         nodes["n1"]["texts"]["cib.xml"] = {"origin": "cibadmin", "text": CIB.format(*values)}
     now["n1"]["texts"]["hosts"]["text"] += "10.1.1.1 hunter2-x\n"
     assert texts(now, then) == ["CIB, 'vip': nic changes from 'eth0' to 'eth1'"]
+
+
+@pytest.mark.parametrize(
+    ("label", "value", "is_secret"),
+    [
+        pytest.param("unit passwd", "", True, id="its name"),
+        pytest.param("options", "a ***", True, id="masked on its node"),
+        pytest.param("map totem.key", "", True, id="the key"),
+        pytest.param("options", "-v3 -l authPriv -a SHA -A summerrain", True, id="in its value"),
+        pytest.param("options", "-v3 -l authPriv -a SHA", False, id="options without one"),
+        pytest.param("mount cifs://a:summerrain@b/c", None, True, id="in its label"),
+        pytest.param("options", "hunter2-x", True, id="a password of the CIB"),
+        pytest.param("map totem.token", "3000", False, id="a timeout"),
+    ],
+)
+def test_what_makes_an_item_secret(label, value, is_secret):
+    masks = Masks([CIB.format("hunter2-x", "eth0").encode()])
+    assert _is_secret(SnapshotItem(label, value), masks) is is_secret
 
 
 def test_a_password_is_not_compared_but_the_token_timeout_is():

@@ -4,7 +4,11 @@ import json
 
 import pytest
 
-from hadoctor.collect.remote.membership import describe_foreign_host, read_membership
+from hadoctor.collect.remote.membership import (
+    describe_foreign_host,
+    describe_wrong_host,
+    read_membership,
+)
 from tests.collect.probe.worlds import world
 from tests.collect.remote.standin import conf
 
@@ -96,3 +100,34 @@ def test_a_private_link_with_the_same_addresses_on_both_sites():
     named = host("n1", "10.0.0.1 10.5.0.1", with_link(OURS))
     assert belongs(host("n2", "10.9.0.2 10.5.0.2", with_link(OURS)), named)
     assert not belongs(host("n2", "10.9.0.2 10.5.0.2", with_link(THEIRS)), named)
+
+
+def test_the_running_corosync_completes_a_nodelist():
+    running = "runtime.members.2.ip (str) = r(0) ip(10.0.0.2)"
+    named = host("n1", "10.0.0.1", OURS.replace("10.0.0.2", "n2"), running=running)
+    assert belongs(host("n2", "10.0.0.2"), named)
+
+
+def test_a_cluster_without_a_name_is_not_another_one():
+    unnamed = OURS.replace("cluster_name: test", "")
+    assert belongs(host("n2", "10.9.0.2", unnamed), host("n1", "10.0.0.1", OURS))
+
+
+def test_a_node_with_the_listed_address_may_use_another_one_too():
+    named = host("n1", "10.0.0.1 10.9.0.1", OURS)
+    assert belongs(host("n2", "10.0.0.2 10.9.0.2", THEIRS), named)
+
+
+@pytest.mark.parametrize(
+    ("name", "address", "wrong"),
+    [
+        pytest.param("other", "10.0.0.2", "", id="the address that was meant"),
+        pytest.param("n2", "10.0.0.3", "", id="the name that was meant"),
+        pytest.param("n3", "10.0.0.3", "n3", id="another node"),
+        pytest.param("n3", "10.9.0.3", "", id="only the name of another node"),
+        pytest.param("other", "10.9.0.2", "", id="only the nodelist"),
+    ],
+)
+def test_which_host_is_another_node(name, address, wrong):
+    named = host("n1", "10.0.0.1", conf(3))
+    assert describe_wrong_host(host(name, address, conf(3)), named.nodelist[1], named) == wrong
