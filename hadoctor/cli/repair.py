@@ -130,5 +130,6 @@ def make_planner(
         has_selection=bool(options.select),
         with_infos=dialogue.report_options.verbose,
         can_ask=dialogue.consent.is_reviewed(dialogue),
+        is_dialogue=dialogue.consent.dialogue_with(dialogue) is not None,
     )
     return RepairPlanner(request, diagnosis, collector, full_collector, dialogue)

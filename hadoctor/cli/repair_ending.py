@@ -285,7 +285,7 @@ def _print_steps(remainder: Remainder, dialogue: RepairDialogue) -> None:
     for work in remainder.to_follow:
         if work.procedure.lines:
             dialogue.say(f"next{_place(work, dialogue)}, as root:")
-            dialogue.show(procedure_lines(work.procedure))
+            dialogue.show(procedure_lines(work.procedure, verbose=dialogue.is_verbose))
         else:
             dialogue.say(
                 f"not done{_place(work, dialogue)}: {work.procedure.title}: {work.procedure.why}"

@@ -19,6 +19,7 @@ from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_outage
 from hadoctor.repair.permit.operator import RepairOperator
+from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import for_scripts
 from hadoctor.repair.permit.plan_consent import PLAN_CHANGED
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
@@ -30,7 +31,7 @@ from hadoctor.repair.work.step_events import starts_corosync
 
 class Agenda:
     """The present plan, and what the earlier ones have shown. `outage_codes` are the findings that an
-    earlier diagnosis has traced an outage to."""
+    earlier diagnosis has traced an outage to. `outage` is what the run knows of an outage of services."""
 
     def __init__(
         self,
@@ -39,12 +40,14 @@ class Agenda:
         operator: RepairOperator,
         operations: Operations,
         outage_codes: Collection[str],
+        outage: OutageOrder,
     ) -> None:
         self._options = options
         self._consent = consent
         self._operator = operator
         self._operations = operations
         self._outage_codes = set(outage_codes)
+        self._outage = outage
         self._repairs_outage = False
         self._stopped_nodes: set[str] = set()
         """The nodes on which this run has stopped Pacemaker."""
@@ -55,17 +58,27 @@ class Agenda:
         self.addresses_to_announce: set[str] = set()
         """The addresses whose announcement a person has seen in a plan."""
         self.postponed: tuple[Job, ...] = ()
+        self.left_alone: tuple[Job, ...] = ()
+        """What a person is not asked about, as it may be intentional and the service is back."""
 
     def adopt(self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess) -> None:
         """Makes a plan the present one, and shows what is new."""
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
+        self.postponed = ()
         if not self._options.is_reviewed(self._operator):
             plan = for_scripts(plan)
         elif not self._options.select:
             plan = self._without_advice(plan, diagnosis.report)
-        approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
-        jobs = one_for_each_finding(plan.jobs, approved)
-        plan = plan._replace(jobs=outage_first(jobs, diagnosis.report))
+        jobs = plan.jobs
+        if self._consent.is_dialogue:
+            choice = self._outage.choose(jobs, diagnosis, has_selection=bool(self._options.select))
+            jobs, self.left_alone = choice.jobs, choice.left_alone
+            self.postponed += choice.postponed
+        approved = [job for job in jobs if self._consent.is_decided(job, diagnosis)]
+        jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)
+        if self._consent.is_dialogue:
+            jobs = self._outage.in_order(jobs, diagnosis)
+        plan = plan._replace(jobs=jobs)
         self.plan = plan
         new_jobs = tuple(job for job in plan.jobs if self._is_new(job, diagnosis))
         is_first = self.first_plan is None
@@ -80,6 +93,7 @@ class Agenda:
         self.shown += new_jobs
 
     def note_done(self, job: Job) -> None:
+        self._outage.note_done(job)
         if isinstance(job.work, Repair) and STOP_PACEMAKER in job.work.steps:
             self._stopped_nodes.add(job.node)
 
@@ -135,7 +149,7 @@ class Agenda:
         """Returns a start without the question whether the stop was intended, if this run has made it."""
         nodes = job.work.nodes if isinstance(job.work, Rollout) else (job.node,)
         if ClusterEvent.JOIN in job.events and self._stopped_nodes.issuperset(nodes):
-            return job._replace(intent=job.prediction.risk)
+            return job._replace(intent=job.prediction.risk, who="")
         return job
 
     def _without_advice(self, plan: RepairPlan, report: Report) -> RepairPlan:

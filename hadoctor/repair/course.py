@@ -29,6 +29,7 @@ from hadoctor.repair.permit.needs import (
     other_nodes,
 )
 from hadoctor.repair.permit.operator import RepairOperator, UsageError
+from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
@@ -56,6 +57,7 @@ class RepairCourse:
         self._operations = operations
         self._loops: list[RepairLoop] = []
         self._outage_codes: set[str] = set()
+        self._outage = OutageOrder()
         self._silent_nodes: tuple[str, ...] = ()
         self._ssh_failed = False
         self._ssh_denied = False
@@ -159,7 +161,7 @@ class RepairCourse:
         if need := self._need(plan):
             return need
         is_asked = self._consent.dialogue_with(self._operator) is not None
-        return need_to_look(plan, self.planner.diagnosis.report) if is_asked else None
+        return need_to_look(plan, self.planner.diagnosis) if is_asked else None
 
     def _need(self, plan: RepairPlan) -> Need | None:
         """Returns why the other nodes are needed; None if they are not."""
@@ -239,6 +241,7 @@ class RepairCourse:
             self._operations,
             self._outage_codes,
             self._approvals,
+            self._outage,
         )
         self._loops.append(loop)
         with self.planner.access() as access:

@@ -8,6 +8,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.shell import shell_of
@@ -33,6 +34,7 @@ from hadoctor.repair.plan.cib_aside import sets_cib_aside
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
 from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import Execute, Rollout, flatten
@@ -82,6 +84,9 @@ class JobRun:
         self._before = planner.report_on(job.node)
         self._snapshots_before = planner.diagnosis.snapshots
         self._addresses_to_announce = addresses_to_announce
+        self._retry = Retry(job, self._snapshots_before)
+        self._is_watched = False
+        """Whether the new start of a resource has passed the monitor that had failed."""
         self._has_announced = False
         self._lock_out = ""
         """Why a new ssh connection has failed after the change."""
@@ -211,7 +216,10 @@ class JobRun:
                 limit,
                 self._is_reacting,
                 self._tell,
+                is_hopeless=lambda: bool(self._new_failures()),
+                is_patient=self._job.is_trial,
             )
+            why = why or self._watch_new_start()
         except RefusedError as error:
             return str(error)
         if why:
@@ -223,6 +231,27 @@ class JobRun:
         losses = self._unaccepted_losses()
         reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
         return "; ".join(describe_losses(reversible))
+
+    def _new_failures(self) -> tuple[Failure, ...]:
+        return self._retry.new_failures(self._planner.diagnosis.snapshots)
+
+    def _watch_new_start(self) -> str:
+        """A program may die soon after its start, which only its monitor shows. Returns that failure."""
+        seconds = self._retry.monitor_interval(self._planner.diagnosis.snapshots)
+        if not 0 < seconds <= MAX_WATCH:
+            return ""
+        self._tell(f"watching {self._retry.resource} until its next monitor, for {seconds:g} s")
+        earlier = len(self._new_failures())
+
+        def has_failed() -> bool:
+            answer = self._operations.poll(self._sessions.access, self._nodes).pacemaker()
+            return bool(answer and self._retry.failures_in(answer[1].cluster)[earlier:])
+
+        if not happens_soon(has_failed, seconds):
+            self._is_watched = True
+            return ""
+        self._planner.diagnose_again()
+        return f"{self._retry.resource} has failed again"
 
     def _force_new_connections(self) -> str:
         """Tests ssh where the job could have locked it out. Returns what has failed, or an empty string."""
@@ -251,6 +280,8 @@ class JobRun:
 
     def _is_excused(self, finding: Reported, *, is_new: bool) -> bool:
         if self._awaited() and is_due_to_waiting(finding, is_new=is_new):
+            return True
+        if self._job.is_trial and self._retry.excuses(finding, self._planner.diagnosis.snapshots):
             return True
         if not is_new:
             return False
@@ -340,6 +371,9 @@ class JobRun:
             result = self._after_kept_job(result)
         elif result.has_changed:
             result = self._after_failed_job(result)
+        if result.has_changed and self._job.cleanups:
+            now = self._planner.diagnosis.snapshots
+            result = result._replace(retry=self._retry.result(now, is_watched=self._is_watched))
         return self._with_announcements(self._with_outages(result))
 
     def _with_announcements(self, result: JobResult) -> JobResult:

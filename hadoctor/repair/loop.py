@@ -15,8 +15,8 @@ An interrupted rollout is in no plan. It is finished first if the user agrees, a
 The gate's prediction for it only informs the user; each of its steps must pass the gate when it is due.
 
 `permit/permissions.py` has a row for each scope. Only plain `--fix` on one node goes on after a failure, and
-it has no rollouts. Only `--all --fix` in a script locks just some nodes. Only a run for the whole cluster
-skips a node that it cannot lock, without failing."""
+it has no rollouts. Any run goes on after the trial of a failed resource. Only `--all --fix` in a script locks
+just some nodes. Only a run for the whole cluster skips a node that it cannot lock, without failing."""
 
 from __future__ import annotations
 
@@ -41,6 +41,7 @@ from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.operator import RepairOperator
+from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import permission_for
 from hadoctor.repair.permit.plan_consent import PLAN_CHANGED
 from hadoctor.repair.permit.saved_plan import Approvals
@@ -63,6 +64,7 @@ class RepairLoop:
         operations: Operations,
         outage_codes: Collection[str] = (),
         approvals: Approvals | None = None,
+        outage: OutageOrder | None = None,
     ) -> None:
         self._planner = planner
         self._options = options
@@ -71,7 +73,9 @@ class RepairLoop:
         self._is_local = planner.scope.is_local
         self._permission = permission_for(planner.scope, can_ask=options.is_reviewed(operator))
         self._consent = JobConsent(options, operator, planner.diagnosis, approvals)
-        self._agenda = Agenda(options, self._consent, operator, operations, outage_codes)
+        self._agenda = Agenda(
+            options, self._consent, operator, operations, outage_codes, outage or OutageOrder()
+        )
         self._handled: set[object] = set()
         """The keys of the jobs that have had their turn: they have run, or were refused or blocked."""
         self._probed: set[object] = set()
@@ -110,6 +114,7 @@ class RepairLoop:
             why_no_changes=self._why_no_changes,
             is_declined=self._consent.is_declined,
             postponed=self._agenda.postponed,
+            left_alone=self._agenda.left_alone,
             # A job that has ended with an exception has no result.
             diagnoses_before=tuple(self._diagnoses_before[: len(self._results)]),
             is_worse=self._has_loss_without_job or any(result.worse for result in self._results),
@@ -292,7 +297,7 @@ class RepairLoop:
             return False
         if result.worse or result.interrupted:
             return True
-        return not self._permission.goes_on_after_failure
+        return not (self._permission.goes_on_after_failure or result.job.is_trial)
 
     def _showing_progress(self) -> AbstractContextManager[None]:
         """Returns the display for a running job. A script gets a line for each step instead."""

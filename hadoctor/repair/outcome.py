@@ -30,6 +30,8 @@ class RepairOutcome(NamedTuple):
     """Whether the user has said no to a whole plan."""
     postponed: tuple[Job, ...] = ()
     """The advice that was left out of the last plan, as the run repairs an outage."""
+    left_alone: tuple[Job, ...] = ()
+    """What may be intentional, and was not offered, as the service is back."""
     diagnoses_before: tuple[Diagnosis, ...] = ()
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()

@@ -40,6 +40,7 @@ from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
+from hadoctor.repair.trials import with_trials
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Disruption, Repair
@@ -79,6 +80,8 @@ class PlanRequest(NamedTuple):
     """Whether info findings are repaired too."""
     can_ask: bool = False
     """Whether a person confirms the plan, so that it may contain choices that are only probably right."""
+    is_dialogue: bool = False
+    """Whether that person is asked during the run, so that each cleanup can be a trial."""
 
 
 class RepairPlanner:
@@ -211,6 +214,7 @@ class RepairPlanner:
                 if scope is Scope.OWN_SHARE:
                     plans[name] = self._with_own_share(plans[name], access)
                     absent = absent_nodes(facts[name])
+                plans = self._for_this_user(plans)
 
                 def predict(rollout: Rollout) -> Prediction:
                     if rollout.peers:
@@ -226,7 +230,7 @@ class RepairPlanner:
             )
             if permission.has_rollouts and not self.has_approved_key_copy:
                 files = without_separate_key_copy(files, self.hosts(), self._steady_findings())
-            plans = self._node_plans(files, access)
+            plans = self._for_this_user(self._node_plans(files, access))
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
@@ -250,6 +254,11 @@ class RepairPlanner:
                 files, procedures, plans, facts, gate, cache(gate.rollout), can_ask=with_proposals
             )
         return permission.jobs(planned)
+
+    def _for_this_user(self, plans: dict[str, Plan]) -> dict[str, Plan]:
+        if not self._request.is_dialogue:
+            return plans
+        return {name: with_trials(plan, self.full_diagnosis) for name, plan in plans.items()}
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         (node,) = diagnosis.snapshots.members

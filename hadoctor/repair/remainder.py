@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -185,6 +185,10 @@ def remainder_of(
         manual = _manual_work(plan.by_node if scope.is_local else plan.by_hand)
         steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
         remainder = remainder._replace(to_follow=steps, to_mention=())
+    elif not has_selection:
+        offered = {cure.key for job in outcome.for_a_person for cure in job.cures}
+        own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
+        remainder = remainder._replace(to_follow=tuple(own))
     if outcome.ssh_denied:
         remainder = remainder._replace(to_follow=tuple(map(_without_ssh, remainder.to_follow)))
     if lost:
@@ -193,11 +197,20 @@ def remainder_of(
     return remainder
 
 
+def _is_offered(procedure: Procedure, offered: Collection[object]) -> bool:
+    """Returns whether a terminal would do this work. A refusal keeps its way forward."""
+    keys = [cure.key for cure in procedure.cures]
+    return bool(keys) and not procedure.unmet and all(key in offered for key in keys)
+
+
 def _without_ssh(work: ManualWork) -> ManualWork:
-    lines = work.procedure.lines
-    if lines[: len(WITH_SSH)] != WITH_SSH:
+    procedure, count = work.procedure, len(WITH_SSH)
+    if procedure.lines[:count] != WITH_SSH:
         return work
-    return work._replace(procedure=work.procedure._replace(lines=lines[len(WITH_SSH) :]))
+    rest = procedure._replace(
+        lines=procedure.lines[count:], way_forward=procedure.way_forward[count:]
+    )
+    return work._replace(procedure=rest)
 
 
 def needs_all_steps(

@@ -9,7 +9,7 @@ import pytest
 from hadoctor.collect.probe.outage import meter, pollers
 from hadoctor.repair.drill import drill, drill_wait
 from hadoctor.repair.observe import status, waiting
-from hadoctor.repair.verify import client_requests, verification
+from hadoctor.repair.verify import client_requests, retries, verification
 
 SHORTEST_SLEEP = 5.0
 """With longer pauses, a wait of minutes needs few polls."""
@@ -44,7 +44,16 @@ def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
 
 def stop_time(monkeypatch: pytest.MonkeyPatch) -> Clock:
     fake = Clock()
-    for module in (waiting, verification, client_requests, drill, drill_wait, meter, pollers):
+    for module in (
+        waiting,
+        verification,
+        client_requests,
+        retries,
+        drill,
+        drill_wait,
+        meter,
+        pollers,
+    ):
         monkeypatch.setattr(module, "time", fake)
     monkeypatch.setattr(
         status, "in_parallel", lambda ask, names: {name: ask(name) for name in names}

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe.conf_test import quiet_check_command
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
-from hadoctor.repair.observe.conf_checks import quiet_check_command
 from hadoctor.repair.plan.planners import start_overrides
 from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.step import Disruption, WriteFile

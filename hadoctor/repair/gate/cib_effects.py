@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
+from hadoctor.repair.work.step import Argv, ClusterEvent, Repair, Run, Step
 
 _PACEMAKER_TOOLS = ("crm", "pcs", "cibadmin", "attrd_updater", "stonith_admin")
 """The prefixes of their names."""
@@ -48,9 +48,15 @@ def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
     return None
 
 
+def cleanups_of(work: object) -> tuple[Cleanup, ...]:
+    steps = work.steps if isinstance(work, Repair) else ()
+    effects = (cib_effect(step.do) for step in steps if isinstance(step, Run))
+    return tuple(effect for effect in effects if isinstance(effect, Cleanup))
+
+
 def unsimulated_commands(steps: Iterable[Step]) -> list[Argv]:
     """Returns the commands that may act on the CIB in a way that the simulation would not see."""
-    unknown = []
+    unknown: list[Argv] = []
     for step in steps:
         if isinstance(step, Run):
             is_known = cib_effect if ClusterEvent.CIB_CHANGE in step.events else _leaves_cib_alone

@@ -35,7 +35,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
-from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
+from hadoctor.repair.gate.cib_effects import cleanups_of, unsimulated_commands
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
@@ -283,7 +283,7 @@ class Gate:
                 simulation.join_all()
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
-            if any(isinstance(cib_effect(command), Cleanup) for command in commands):
+            if cleanups_of(repair):
                 # If the start fails again, it is tried on any other node.
                 checklist.add(copies_after_edit(self._access, self.status, None))
 

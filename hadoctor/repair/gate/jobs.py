@@ -14,10 +14,12 @@ from typing import NamedTuple
 
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.finding import Reported
 from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import NEW_KEY_TITLE
+from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
 from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Stake
 from hadoctor.repair.plan.activation import with_standby
@@ -76,6 +78,12 @@ class Job(NamedTuple):
     is_proposed: bool = False
     """Whether it rests on a choice to which a person must agree."""
     evidence: tuple[str, ...] = ()
+    who: str = ""
+    """The part of `intent` that says who has set the state, and when."""
+    note: str = ""
+    """What its planner wants the user to know."""
+    is_trial: bool = False
+    """Whether it is a cleanup that tries one node, and leaves the failures of the others on record."""
 
     @property
     def key(self) -> object:
@@ -119,6 +127,20 @@ class Job(NamedTuple):
     @property
     def clears_failures(self) -> bool:
         return is_cleanup(self.work)
+
+    @property
+    def cleanups(self) -> tuple[Cleanup, ...]:
+        return cleanups_of(self.work)
+
+    @property
+    def retried_nodes(self) -> tuple[str, ...]:
+        """Returns the nodes on which a cleanup is predicted to start its resource."""
+        starts = {
+            (without_instance_number(action.resource), action.node)
+            for action in self.prediction.reactions
+            if action.task in ("start", "move", "restart")
+        }
+        return tuple(cleanup.node for cleanup in self.cleanups if cleanup in starts)
 
     @property
     def is_share(self) -> bool:
@@ -356,7 +378,7 @@ class _WorkSorter:
     def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
         """Warns about printed steps to which the gate objects."""
         is_printed = procedure.lines and procedure.urgency is not Urgency.LATER
-        if not is_printed or _UNSAFE_WARNING in procedure.lines:
+        if not is_printed or procedure.way_forward:
             return procedure
         prediction = self._gate.procedure(node, procedure)
         if prediction.objections:
@@ -384,6 +406,7 @@ def _node_job(
     if prediction.objections:
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
+    note = repair.risk
     unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
@@ -393,16 +416,18 @@ def _node_job(
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     prediction = _with_later_effect(prediction, repair)
-    notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
-    intent = _with_risk(notes, prediction)
+    who = next(filter(None, (plan.intents.get(symptom.key) for symptom in repair.cures)), "")
     return Job(
         title=repair.title,
         work=repair,
         node=node,
         cures=repair.cures,
         prediction=prediction,
-        intent=intent,
+        intent=_with_risk(who, prediction),
         is_proposed=repair.is_proposed,
+        who=who,
+        note=note,
+        is_trial=repair in plan.trials,
     )
 
 
@@ -431,7 +456,7 @@ def _cluster_job(
             prediction = prediction.with_doubts(procedure.doubts)
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)
-            stopped = _with_risk(_orderly_stops(rollout, facts), prediction)
+            who = next(_orderly_stops(rollout, facts), "")
             title = _job_title(procedure, rollout)
             cures = procedure.cures
             return Job(
@@ -440,7 +465,8 @@ def _cluster_job(
                 node="",
                 cures=cures,
                 prediction=prediction,
-                intent=stopped,
+                intent=_with_risk(who, prediction),
+                who=who,
                 is_proposed=procedure.is_proposed,
                 evidence=procedure.evidence,
             )
@@ -473,9 +499,9 @@ def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Pred
     return prediction.with_unpredictable(Risk(work.later_effect))
 
 
-def _with_risk(intents: Iterable[str | None], prediction: Prediction) -> str:
+def _with_risk(who: str, prediction: Prediction) -> str:
     """Returns what a job's own question is about."""
-    return "; ".join(filter(None, (prediction.risk, next(filter(None, intents), ""))))
+    return "; ".join(filter(None, (prediction.risk, who)))
 
 
 def _as_planned(procedure: Procedure, job: Job) -> Procedure:
@@ -506,13 +532,15 @@ def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
         lines=(*prediction.way_forward, *lines),
         rollouts=(),
         unmet=prediction.unmet,
+        way_forward=prediction.way_forward,
     )
 
 
 def _with_check(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Warns the person who follows a procedure. Its rollouts stay, as they are judged with all nodes."""
     why = "; ".join((procedure.why, *prediction.objections))
-    return procedure._replace(why=why, lines=_mark_unsafe(procedure, prediction).lines)
+    lines = _mark_unsafe(procedure, prediction).lines
+    return procedure._replace(why=why, lines=lines, way_forward=prediction.way_forward)
 
 
 def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:

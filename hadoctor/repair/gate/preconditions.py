@@ -71,6 +71,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
+from hadoctor.repair.work.step_events import step_events
 from hadoctor.scheduler.cib_xml import expected_members
 
 _RESTART_IF_ALL_ARE_SILENT = (
@@ -319,11 +320,13 @@ def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
         if name not in occasion.restarting:
             exposed |= _to_be_fenced(occasion, name, doubtful - {name})
     if exposed:
-        text = (
-            f"if {either(sorted(exposed))} stays cut off, the new quorum fences it; if no node has"
-            " quorum, first stop Pacemaker on all nodes"
+        danger = f"if {either(sorted(exposed))} stays cut off, the new quorum fences it"
+        text = f"{danger}; if no node has quorum, first stop Pacemaker on all nodes"
+        # A quorum device is meant to let one node go on alone.
+        sentence = "" if ClusterEvent.JOIN in (step_events(occasion.step) or ()) else danger
+        yield Risk(
+            text, is_failover=True, needs_person=True, stake=Stake.FENCING, sentence=sentence
         )
-        yield Risk(text, is_failover=True, needs_person=True, stake=Stake.FENCING)
     elif _may_give_quorum_to_unread_nodes(occasion):
         # No Pacemaker shows an unclean node here, so a script that names this repair may accept it.
         text = (

@@ -13,6 +13,7 @@ from hadoctor.repair.observe.health import (
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
 from hadoctor.repair.work.step import ClusterEvent, Disruption
+from hadoctor.scheduler.transition import ClusterAction
 
 T = TypeVar("T")
 _OUTAGES = (
@@ -116,6 +117,8 @@ class Prediction(NamedTuple):
     """Those objections that are about the stop or standby of a node."""
     affected: frozenset[str] = frozenset()
     """The primitives that are stopped, moved, demoted or reloaded at any time."""
+    reactions: tuple[ClusterAction, ...] = ()
+    """What Pacemaker does after an edit of the CIB, a cleanup, or the return of the quorum device."""
     risks: tuple[Risk, ...] = ()
     unmet: tuple[Unmet, ...] = ()
     """Those objections that are preconditions of an event."""
@@ -180,6 +183,7 @@ class Prediction(NamedTuple):
             joining=self.joining | other.joining,
             unsafe_stops=_united(self.unsafe_stops, other.unsafe_stops),
             affected=self.affected | other.affected,
+            reactions=_united(self.reactions, other.reactions),
             risks=_united(self.risks, other.risks),
             unmet=_united(self.unmet, other.unmet),
             unchecked=_united(self.unchecked, other.unchecked),

@@ -54,6 +54,7 @@ from hadoctor.repair.observe.strays import (
 )
 from hadoctor.repair.on_node.store import backup_of
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
+from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import (
     COROSYNC,
     PACEMAKER,
@@ -83,6 +84,7 @@ from hadoctor.scheduler.transition import ClusterAction
 
 _LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
 """The losses that every standby causes, so they need no consent of their own."""
+_NO_COORDINATOR = "Pacemaker has not elected a coordinator, so it is not known where services run"
 
 
 def starts_pacemaker(command: Argv) -> bool:
@@ -129,6 +131,7 @@ class Simulation:
         self._isolated: set[str] = set()
         self._joined: set[str] = set()
         self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
+        self._reactions: list[ClusterAction] = []  # those of them that follow an edit of the CIB
         self._pending: tuple[ClusterAction, ...] = ()  # what it does without the change
         self._stopped_outside: set[str] = set()  # the resources that stop in another partition
         self._side_effects: list[LiveLoss] = []  # lasting losses that the scheduler cannot see
@@ -168,6 +171,7 @@ class Simulation:
                 name for name, node in nodes.items() if node.members > old[name].members
             ),
             affected=affected_resources(self._actions) | self._stopped_outside,
+            reactions=tuple(dict.fromkeys(self._reactions)),
         ).plus(self._further)
 
     def tasks(self, tasks: Iterable[Task]) -> None:
@@ -215,6 +219,8 @@ class Simulation:
         elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
             self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
             self._join_by_configuration([node])
+        elif words == RESTART_DEVICE.do:
+            self._gain_vote(node)
         elif words == STOP_PACEMAKER.do:
             self._stop_outside(node)
             self._side_effects.append(
@@ -223,7 +229,7 @@ class Simulation:
             if self._status.running(PACEMAKER) == (node,):
                 self._side_effects.append(self._side_effects[-1]._replace(subject=""))
         elif (effect := cib_effect(words)) and (state := self._state(managed=False)):
-            self._advance("", self._changed(node, state, effect))
+            self._reactions += self._advance("", self._changed(node, state, effect))
             self._check_takeover(state)
 
     def _changed(
@@ -241,7 +247,9 @@ class Simulation:
                     cib = cib_xml.with_attribute(state.cib, uname, name, value)
                 return state._replace(cib=cib)
             case Cleanup():
-                self._record_actions("", early_stops(self._scheduler, state, effect), state, state)
+                stops = early_stops(self._scheduler, state, effect)
+                self._record_actions("", stops, state, state)
+                self._reactions += (stop._replace(task="restart") for stop in stops)
                 return after_cleanup(state, effect)
 
     def undo_command(self, node: str, words: Argv) -> None:
@@ -261,6 +269,19 @@ class Simulation:
             self._lines.append(f"{when}, resources may start there")
             self._advance(when, state._replace(cib=cib_xml.with_quorum(state.cib)))
         self.join_all()
+
+    def _gain_vote(self, node: str) -> None:
+        """Simulates that the quorum device gives a partition quorum. The precondition of that event leaves
+        the fencing of the lost nodes to a person, so it is no objection."""
+        state = None if self._status.nodes[node].quorate else self._state()
+        if state is None:
+            return
+        earlier = len(self._objections)
+        actions = self._advance("", state._replace(cib=cib_xml.with_quorum(state.cib)))
+        self._reactions += actions
+        self._check_takeover(state)
+        fenced = self._show_fencings("", actions)
+        self._leave_to_a_person(earlier, but=Stake.FENCING if fenced else None)
 
     def join_all(self) -> None:
         """Simulates that the network no longer keeps out any node on which Pacemaker runs."""
@@ -371,14 +392,22 @@ class Simulation:
             # By default, Pacemaker restarts what it finds on two nodes.
             actions = tuple(ClusterAction("stop", *instance) for instance in sorted(instances))
             self._record_actions(when, actions, live, live, instances)
-        for objection in dict.fromkeys(self._objections[earlier:]):
-            self._add_risk(objection, self._stakes.get(objection, Stake.OUTAGE))
-        del self._objections[earlier:]
+        self._leave_to_a_person(earlier)
         for stop in dict.fromkeys(planned_stops(actions)):
             if stop[:2] in instances and not stop.is_demotion:
                 self._lines.append(
                     f"{stop.resource} may already run on {stop.node}; to avoid this, first stop it there"
                 )
+        return self._show_fencings(when, actions)
+
+    def _leave_to_a_person(self, earlier: int, but: Stake | None = None) -> None:
+        """Turns the objections after the `earlier` ones into risks."""
+        for objection in dict.fromkeys(self._objections[earlier:]):
+            if (stake := self._stakes.get(objection, Stake.OUTAGE)) is not but:
+                self._add_risk(objection, stake)
+        del self._objections[earlier:]
+
+    def _show_fencings(self, when: str, actions: Iterable[ClusterAction]) -> list[str]:
         fenced = [action.node for action in actions if action.task == "fence"]
         self._show(
             when, [LiveLoss(LossKind.FENCED, name, f"the cluster fences {name}") for name in fenced]
@@ -417,6 +446,10 @@ class Simulation:
         state = resource_health(self._access, self._status)
         if isinstance(state, Unknown):
             raise SchedulerError(state.why)
+        if state and not state.cluster.dc and self._scheduler.run(state.cib).fenced:
+            # Before the first election, the status has no node. The scheduler takes them all for lost.
+            self._add_risk(_NO_COORDINATOR, Stake.OUTAGE)
+            return None
         return state
 
     def _state(self, *, managed: bool = True) -> ResourceHealth | None:

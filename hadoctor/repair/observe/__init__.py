@@ -1,7 +1,7 @@
 """Says what the nodes have and do. It changes nothing.
 
-* From a diagnosis: `hosts`, `cluster_context` and `down_services`. `conf_checks` reads and tests a
-  corosync.conf.
+* From a diagnosis: `hosts`, `cluster_context`, `failures` and `down_services`. `conf_checks` reads
+  and tests a corosync.conf.
 * From the live nodes: `status`, `file_source`, `cib_choice`, `strays`, `dependent_units`, and the
   `run_record` of a rollout. `waiting` polls.
 * Between two moments: `health`, `interruptions` and `address_copies`."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import lru_cache
 
 from hadoctor.collect.inputs.corosync import corosync_subject
-from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
@@ -23,12 +22,6 @@ HARMLESS_OPTIONS = frozenset(option.path for option in (*timers.OPTIONS, *loggin
 """Options that may differ between the nodes for a while. With different keys, nodes, links or
 votes, a reload can split the cluster."""
 TWO_NODE = "quorum.two_node"
-_LOGGING_OFF = "to_logfile: no\nto_syslog: no\n"
-NO_LOGGING = f"\nlogging {{\n{_LOGGING_OFF}logger_subsys {{\nsubsys: MAIN\n{_LOGGING_OFF}}}\n}}\n"
-"""Appended to the tested text, where later values win, to turn logging off: `corosync -t` logs "exiting
-normally", which reads like a stop of the daemon."""
-_APPEND_AND_RUN = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $0 is the file
-_SHELL_EXEC_ERRORS = (126, 127)
 
 
 @lru_cache(maxsize=32)
@@ -68,15 +61,3 @@ def conf_test(path: str, corosync: Target) -> Argv:
     if corosync.since("3.0"):
         return "corosync", "-t", "-c", path
     return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
-
-
-def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
-    return "sh", "-c", _APPEND_AND_RUN, path, NO_LOGGING, *conf_test("/dev/stdin", corosync)
-
-
-def check_conf_quietly(world: World, corosync: Target) -> CommandResult | Unknown:
-    result = world.run(*quiet_check_command(corosync), limit=15.0)
-    if isinstance(result, CommandResult) and result.code in _SHELL_EXEC_ERRORS:
-        why = world.run("corosync", "-v")  # tells why it cannot be run
-        return why if isinstance(why, Unknown) else result
-    return result

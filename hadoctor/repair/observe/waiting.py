@@ -21,10 +21,12 @@ def wait(
     *,
     times: int = 1,
     progressing: Callable[[], bool] = lambda: False,
+    is_hopeless: Callable[[], bool] = lambda: False,
     longest_pause: float = MAX_PAUSE,
 ) -> str:
     """Polls until `obstacle` has returned an empty string `times` times in a row. Gives up after `limit`
-    seconds in which `progressing` was never true, and then returns the last obstacle."""
+    seconds in which `progressing` was never true, or as soon as it `is_hopeless`. It then returns the last
+    obstacle."""
     start = last_progress = time.monotonic()
     successes, announced = 0, set()
     while True:
@@ -34,7 +36,7 @@ def wait(
             return ""
         now = time.monotonic()
         last_progress = now if why and progressing() else last_progress
-        if why and (now >= last_progress + limit or now >= start + MAX_WAIT):
+        if why and (now >= last_progress + limit or now >= start + MAX_WAIT or is_hopeless()):
             return why
         if why and why not in announced and now > start + NOTIFY_AFTER:
             announced.add(why)

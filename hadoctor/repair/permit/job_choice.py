@@ -28,23 +28,23 @@ def cure_the_same(first: Job, second: Job) -> bool:
 
 def outage_first(jobs: Sequence[Job], report: Report) -> tuple[Job, ...]:
     """Moves the repairs that cannot help to end an outage behind the jobs that do."""
-    urgent = [job for job in jobs if repairs_outage(job, report)]
-    if not urgent:
+    if not any(repairs_outage(job, report) for job in jobs):
         return tuple(jobs)
+    return tuple(sorted(jobs, key=lambda job: can_follow(job, jobs, report)))
+
+
+def can_follow(job: Job, jobs: Sequence[Job], report: Report) -> bool:
+    """Returns whether a job neither ends an outage, nor prepares one of the `jobs` that does."""
+    if not isinstance(job.work, Repair) or job.is_prerequisite:
+        return False
+    if _only_enables_units(job.work):
+        return True
     joining = {
-        node for job in jobs if ClusterEvent.JOIN in job.events for node in job.changed_nodes
+        node for item in jobs if ClusterEvent.JOIN in item.events for node in item.changed_nodes
     }
-
-    def can_follow(job: Job) -> bool:
-        if not isinstance(job.work, Repair) or job.is_prerequisite:
-            return False
-        if _only_enables_units(job.work):
-            return True
-        # Before a node joins, its clock and files should be right, and so should all names and firewalls.
-        prepares_join = job.node in joining or (bool(joining) and job.work.may_disconnect)
-        return job not in urgent and not prepares_join
-
-    return tuple(sorted(jobs, key=can_follow))
+    # Before a node joins, its clock and files should be right, and so should all names and firewalls.
+    prepares_join = job.node in joining or (bool(joining) and job.work.may_disconnect)
+    return not (repairs_outage(job, report) or prepares_join)
 
 
 def _only_enables_units(repair: Repair) -> bool:

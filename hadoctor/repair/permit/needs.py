@@ -10,6 +10,7 @@ from enum import Enum, auto
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, causal_role
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of, may_be_deliberate, when_of
 from hadoctor.engine import Cause, Report
 from hadoctor.facts import Facts
@@ -20,6 +21,7 @@ from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.failures import facts_by_uname
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import CuredSymptom, Repair, Run
@@ -63,12 +65,16 @@ def _has_job(cause: Cause, plan: RepairPlan) -> bool:
     return any(symptom.key == key for job in plan.jobs for symptom in job.cures)
 
 
-def need_to_look(plan: RepairPlan, report: Report) -> Need | None:
+def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
     """Returns why a person should let hadoctor see the other nodes, although this node's plan needs none."""
-    if may_join(plan, report):
+    if may_join(plan, diagnosis.report):
         return Need.JOIN
     if any(item.stake for job in plan.jobs for item in job.prediction.unchecked):
         return Need.START
+    failed_on = {cleanup.node for job in plan.jobs for cleanup in job.cleanups}
+    if failed_on - facts_by_uname(diagnosis.snapshots).keys():
+        # Only that node has the reason, and the cleanup erases what leads to it.
+        return Need.CAUSE
     return None
 
 
@@ -155,10 +161,13 @@ def codes_of_outage(report: Report) -> set[str]:
 def is_advice(job: Job, report: Report) -> bool:
     """Returns whether a job only improves the cluster's configuration, such as with a failure-timeout. The
     repair of a host is never advice: it touches no service, and often prevents the next outage."""
-    if not _changes_cluster(job) or repairs_outage(job, report):
-        return False
+    return _changes_cluster(job) and not repairs_outage(job, report) and is_for_warning(job, report)
+
+
+def is_for_warning(job: Job, report: Report) -> bool:
+    """Returns whether a job only cures warnings about the setup or the past."""
     causes = _causes_of(job.cures, report)
-    return bool(causes) and all(_is_only_warning(cause) for cause in causes)
+    return bool(causes) and not job.prediction.joining and all(map(_is_only_warning, causes))
 
 
 def _changes_cluster(job: Job) -> bool:

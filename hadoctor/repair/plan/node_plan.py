@@ -45,6 +45,8 @@ class Plan(NamedTuple):
     """Planning functions that raised an exception: bugs in hadoctor."""
     intents: Mapping[tuple[str, tuple[Thing, ...]], str] = {}
     """By a finding's code and subjects: who caused it and when; empty unless it may be on purpose."""
+    trials: tuple[Repair, ...] = ()
+    """Those of the repairs that try a failed resource on one node: see `repair/trials.py`."""
 
 
 def all_planners() -> Iterator[Planner]:

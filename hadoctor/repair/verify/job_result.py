@@ -9,6 +9,7 @@ from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.verify.retries import RetryResult
 
 
 class JobResult(NamedTuple):
@@ -36,6 +37,8 @@ class JobResult(NamedTuple):
     """What ran before the job and does not serve after it, even if the user has accepted that."""
     announcements: tuple[Announcement, ...] = ()
     """One for each address whose second copy has gone. Those that are not sent are left to the user."""
+    retry: RetryResult | None = None
+    """What a cleanup has shown."""
 
     @property
     def succeeded(self) -> bool:

@@ -233,11 +233,15 @@ def why_unresolved(
     limit: float,
     reacting: Callable[[], bool] = lambda: False,
     notify: Notify = lambda _: None,
+    *,
+    is_hopeless: Callable[[], bool] = lambda: False,
+    is_patient: bool = False,
 ) -> str:
     """Returns why a change has not helped, or nothing if the findings `cures` are gone and no error is new.
 
     Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
-    row, as something may undo the change at once. A result while the cluster is `reacting` does not count."""
+    row, as something may undo the change at once. A result while the cluster is `reacting` does not count.
+    The wait ends early once the change `is_hopeless`. If it `is_patient`, it outlasts the reaction."""
     # Preparations are the findings that must be fixed before a planned upgrade.
     preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
     prepared = {symptom.key for symptom in cures if symptom in preparations}
@@ -249,7 +253,14 @@ def why_unresolved(
             return why
         return _REACTING if reacting() and time.monotonic() < deadline else ""
 
-    why = wait(obstacle, limit, notify, times=2)
+    why = wait(
+        obstacle,
+        limit,
+        notify,
+        times=2,
+        progressing=lambda: is_patient and reacting(),
+        is_hopeless=lambda: is_hopeless() and not reacting(),
+    )
     return "" if why == _REACTING else why
 
 

@@ -63,6 +63,8 @@ class Procedure(NamedTuple):
     """What its commands do, for the gate, also if hadoctor must not carry them out."""
     unmet: tuple[Unmet, ...] = ()
     """The preconditions for which the gate has refused it."""
+    way_forward: tuple[str, ...] = ()
+    """If the gate objects: the first of `lines`, which say what to do instead of the refused steps."""
     evidence: tuple[str, ...] = ()
     """What speaks for a proposed change."""
     later_effect: str = ""

@@ -210,8 +210,8 @@ def test_a_person_is_offered_ssh_before_storage_starts_and_a_script_is_told(
     gaps = tuple(copies_after_edit(cluster.access, status, {("data", "n1")}))
     assert [gap.stake for gap in gaps] == [Stake.SECOND_MOUNT] * is_named
     job = fakes.repair(prediction=Prediction(unchecked=gaps))
-    report = fakes.FakeCluster().diagnosis(Scope.NODE).report
-    assert need_to_look(RepairPlan(jobs=(job,)), report) is (Need.START if is_named else None)
+    diagnosis = fakes.FakeCluster().diagnosis(Scope.NODE)
+    assert need_to_look(RepairPlan(jobs=(job,)), diagnosis) is (Need.START if is_named else None)
     assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator()) == ""
 
 

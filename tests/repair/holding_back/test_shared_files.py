@@ -1,6 +1,7 @@
 """When the planners of the authkey, mcastaddr, bindnetaddr and two_node hold back."""
 
 from hadoctor.collect.inputs.corosync import corosync_subject
+from hadoctor.collect.probe.conf_test import quiet_check_command
 from hadoctor.defect import Drift
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.changes import Change, Changes, NodeChangeKind
@@ -14,7 +15,6 @@ from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.choose.transfer import Excluded, conf_transfer, key_transfer
 from hadoctor.repair.choose.wanted import Wanted, _free_group, _with_free_group, choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
-from hadoctor.repair.observe.conf_checks import quiet_check_command
 from hadoctor.repair.observe.hosts import assume_alike
 from hadoctor.repair.plan.planners import corosync_files
 from hadoctor.repair.plan.planners.cluster_files import restrict_key

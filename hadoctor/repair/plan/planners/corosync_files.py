@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.probe.conf_test import check_conf_quietly
 from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, sh
@@ -35,7 +36,6 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import (
     TWO_NODE,
     check_conf,
-    check_conf_quietly,
     conf_test,
     may_differ,
     parse_conf,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.collect.probe.conf_test import check_conf_quietly
 from hadoctor.collect.probe.systemd.unit_failures import LOADER_EXIT_CODE, VERSION_COMMANDS
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
@@ -23,7 +24,6 @@ from hadoctor.phrase import INTENTIONAL, listed, masked_reason
 from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cib_choice import listed_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
-from hadoctor.repair.observe.conf_checks import check_conf_quietly
 from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cluster_files import chmod_exec
@@ -96,8 +96,8 @@ def start_daemons(
     has quorum fences the others: if that is possible, a human gets a procedure instead."""
     down = context.with_code(*_STARTABLE_CODES)
     names = [name for name in _stopped_daemons(stack) if _is_down(name, down)]
-    if not names:
-        return
+    if not names or (COROSYNC in names and stack.conf_error):
+        return  # The finding has the line that corosync rejects.
     units = [unit for name in names if (unit := services.get(name)) is not None]
     cures = tuple(hit for hit in down if any(daemon(name) in hit.finding.about for name in names))
     why = _objection(context, stack, services, units) if services.systemd else _NO_UNIT

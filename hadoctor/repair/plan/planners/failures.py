@@ -35,6 +35,7 @@ from hadoctor.repair.work.step import (
 )
 from hadoctor.scheduler.history import without_failures
 
+FAILURE_CODES = ("RUN006", "RUN008", "RUN110")
 _CLEANUP = ("crm_resource", "--cleanup", "--force")
 """--force limits the cleanup to the named resource; otherwise it covers the whole group or clone."""
 OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED = 2, 4, 5, 6
@@ -46,7 +47,7 @@ NOT_EXECUTED = "unable to execute file"
 _CLEANUP_RISK = "it fails again unless the cause is fixed; the failure history cannot be restored"
 
 
-@repairs("RUN006", "RUN008", "RUN110", "RES", "OPS", "FEN")
+@repairs(*FAILURE_CODES, "RES", "OPS", "FEN")
 def clear_failures(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
     """Clears failures, unless a rule finds an error. The cluster then probes the resource and may start
     it."""
@@ -57,7 +58,7 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         related = [
             hit for hit in context.related if {*thing.resources(rsc.id)} & {*hit.finding.about}
         ]
-        failures = [hit for hit in related if hit.within(("RUN006", "RUN008", "RUN110"))]
+        failures = [hit for hit in related if hit.within(FAILURE_CODES)]
         cures = tuple(
             item for item in failures if item in context.findings and not _is_only_stopped(item)
         )
@@ -162,6 +163,10 @@ def is_cleanup(work: object) -> bool:
     return bool(steps) and all(isinstance(step, Run) and "--cleanup" in step.do for step in steps)
 
 
+def cleanup_title(resource: str, nodes: Sequence[str]) -> str:
+    return f"clear the failures of '{resource}' on {', '.join(nodes)}"
+
+
 def cleanup_command(resource: str, node: str) -> Argv:
     return (*_CLEANUP, f"--resource={resource}", f"--node={node}")
 
@@ -175,7 +180,7 @@ def _cleanup(
     # The cluster reacts to each command. With another node first, it would begin to move a group there.
     order = sorted(nodes, key=lambda node: node not in prediction.start_nodes)
     yield context.repair(
-        f"clear the failures of '{rsc.id}' on {', '.join(nodes)}",
+        cleanup_title(rsc.id, nodes),
         *(Run(cleanup_command(rsc.id, node), EDITS_CIB, limit=30.0) for node in order),
         wait_step(),
         cures=cures,

@@ -5,20 +5,29 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.command import is_plain, sh
-from hadoctor.facts.node.votequorum import QdeviceState
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.votequorum import DecisiveVote, QdeviceState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.work.actions import DEVICE
 from hadoctor.repair.work.remote_shell import on_all, on_each, scp_host
+from hadoctor.repair.work.step import Disruption, Run
+from hadoctor.repair.work.step_events import start_events
 from hadoctor.thing import daemon
 
 QDEVICE_DIR = "/etc/corosync/qdevice/net"
+RESTART_DEVICE = Run(("systemctl", "restart", DEVICE), start_events([DEVICE]), limit=60.0)
 CHECK_CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
 
 
 @repairs("RUN004", "FW007")
-def reconnect_qnetd(context: Context, device: QdeviceState) -> Repairs:
+def reconnect_qnetd(
+    context: Context, device: QdeviceState, services: Services | Unknown
+) -> Repairs:
     """Plans to restore the connection to qnetd, unless the firewall of this node blocks it."""
     cures = context.about(daemon("corosync-qnetd"))
     blocks = (reported.finding.data for reported in context.findings if reported.code == "FW007")
@@ -26,6 +35,18 @@ def reconnect_qnetd(context: Context, device: QdeviceState) -> Repairs:
         isinstance(item, FirewallObstacle) and item.service == "qnetd" for item in blocks
     ):
         return
+    unit = unit_of(services, DEVICE)
+    is_wanted = context.lowest is Certainty.PROPOSED or context.with_data(DecisiveVote)
+    if is_wanted and device.out_of_reach and unit and unit.active_state == "active":
+        # The daemon reads its certificates only at its start, and has no vote that it could lose.
+        yield context.repair(
+            f"restart {DEVICE}",
+            RESTART_DEVICE,
+            cures=cures,
+            disruption=Disruption.RESTART,
+            settle_seconds=20.0,
+            is_proposed=True,
+        )
     host, _, port = device.host.rpartition(":")
     yield context.procedure(
         "restore the vote of the quorum device",

@@ -1,0 +1,105 @@
+"""Says what a cleanup has shown: whether its resource has failed again, and what is still open."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+from hadoctor import thing
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.diagnosis.member_view import best_member_view
+from hadoctor.facts.node.cluster import ClusterState, Failure
+from hadoctor.finding import Reported
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.failures import instances_in, instances_of
+from hadoctor.repair.plan.planners.failures import FAILURE_CODES
+
+MAX_WATCH = 30.0
+"""The most seconds for which a new start is watched."""
+_MONITOR_TIME = 2.0
+"""Seconds for a monitor to run, and for its result to reach the status."""
+_PAUSE = 1.0
+
+
+class RetryResult(NamedTuple):
+    resource: str
+    failures: tuple[Failure, ...] = ()
+    """The new ones."""
+    is_same_error: bool = False
+    untried_nodes: tuple[str, ...] = ()
+    """The nodes whose failures are gone, although the resource has not run there since."""
+    open_monitor: float = 0.0
+    """If the monitor that had failed has not run again: its interval in seconds."""
+
+
+class Retry:
+    """Compares the failures after a job with those that it clears. A job that clears none has no new ones."""
+
+    def __init__(self, job: Job, before: Snapshots) -> None:
+        self._nodes = [cleanup.node for cleanup in job.cleanups]
+        self.resource = job.cleanups[0].resource if job.cleanups else ""
+        instances = instances_of(self.resource, before) if job.cleanups else None
+        self._old = instances.failures if instances else ()
+        self._ran_on = instances.nodes if instances else ()
+
+    def failures_in(self, state: ClusterState) -> tuple[Failure, ...]:
+        old = set(map(_event, self._old))
+        instances = instances_in(self.resource, state)
+        failures = instances.failures if instances else ()
+        return tuple(failure for failure in failures if _event(failure) not in old)
+
+    def new_failures(self, now: Snapshots) -> tuple[Failure, ...]:
+        view = best_member_view(now) if self.resource else None
+        return self.failures_in(view.state) if view else ()
+
+    def _started_on(self, now: Snapshots) -> set[str]:
+        instances = instances_of(self.resource, now) if self.resource else None
+        return set(instances.nodes if instances else ()) - set(self._ran_on)
+
+    def monitor_interval(self, now: Snapshots) -> float:
+        """Returns the seconds between two runs of the monitor that had failed; 0 if none had, or if the
+        resource has not started anew."""
+        intervals = [old.interval for old in self._old if old.node in self._nodes]
+        return max(intervals, default=0) / 1000 if self._started_on(now) else 0.0
+
+    def excuses(self, finding: Reported, now: Snapshots) -> bool:
+        """Returns whether a finding can only be about the failures that a trial leaves on other nodes."""
+        is_about_it = not set(thing.resources(self.resource)).isdisjoint(finding.finding.about)
+        instances = instances_of(self.resource, now)
+        if not (finding.within(FAILURE_CODES) and is_about_it and instances):
+            return False
+        failed_on = {item.node for item in instances.failures}
+        failed_on.update(count.node for count in instances.fail_counts)
+        has_recovered = self._nodes[0] not in failed_on and not self.new_failures(now)
+        # A node that is not needed now gets no start.
+        return has_recovered and bool(instances.nodes) and not instances.unpromoted
+
+    def result(self, now: Snapshots, *, is_watched: bool) -> RetryResult:
+        failures = self.new_failures(now)
+        tried = {*self._ran_on, *self._started_on(now), *(failure.node for failure in failures)}
+        return RetryResult(
+            self.resource,
+            failures,
+            is_same_error=set(map(_error, failures)) <= set(map(_error, self._old)),
+            untried_nodes=tuple(node for node in self._nodes if node not in tried),
+            open_monitor=0.0 if is_watched or failures else self.monitor_interval(now),
+        )
+
+
+def _event(failure: Failure) -> tuple[str, str, str]:
+    return failure.task, failure.node, failure.when
+
+
+def _error(failure: Failure) -> tuple[str, int, str]:
+    return failure.task, failure.code, failure.reason
+
+
+def happens_soon(has_failed: Callable[[], bool], interval: float) -> bool:
+    """Polls through one run of a monitor, and returns at once if it fails."""
+    deadline = time.monotonic() + min(interval + _MONITOR_TIME, MAX_WATCH)
+    while not has_failed():
+        if time.monotonic() >= deadline:
+            return False
+        time.sleep(_PAUSE)
+    return True

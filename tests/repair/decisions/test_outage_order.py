@@ -1,0 +1,227 @@
+"""For a person, a cleanup is a trial: after the cure, before the end of a standby, and on one node."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from hadoctor import thing
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.engine import Cause, Report
+from hadoctor.facts.node.cluster import ClusterState, Observation
+from hadoctor.finding import Severity
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.permit.needs import Need, need_to_look
+from hadoctor.repair.permit.outage_order import OutageOrder
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.failures import cleanup_command
+from hadoctor.repair.trials import with_trials
+from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
+from hadoctor.repair.verify.verification import why_unresolved
+from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Repair, Run
+from hadoctor.scheduler.transition import ClusterAction
+from hadoctor.target import DEFAULT_TARGETS
+from tests.repair.changes import patch
+from tests.repair.fake_clock import fake_clock
+from tests.repair.fake_cluster import APP, Cluster
+from tests.repair.tables import table
+
+from . import fakes
+
+__all__ = ["fake_clock"]
+ABOUT_APP = thing.resources("app")
+
+
+def reported(code, severity=Severity.ERROR, about=()):
+    found = fakes.finding(code, severity)
+    return found._replace(finding=found.finding._replace(about=tuple(about)))
+
+
+FAILED = reported("RUN044", about=ABOUT_APP)._replace(group="RUN006")
+FINDINGS = (
+    FAILED,
+    reported("PCM005"),
+    reported("RUN002"),
+    reported("OPS005", Severity.WARNING),
+    reported("SYS014", Severity.WARNING),
+    reported("SEC003"),
+)
+
+
+def state(on="", failed="12", **fields) -> ClusterState:
+    """`app` has failed on these nodes. `fields` are those of each failure."""
+    failures = tuple(("app", "start", f"n{digit}") for digit in failed)
+    cluster = Cluster("12").running(APP._replace(on=on)).having(failures=failures)
+    polled = cluster.status.nodes["n1"].cluster
+    return polled._replace(failures=tuple(item._replace(**fields) for item in polled.failures))
+
+
+def diagnosis(*states: ClusterState) -> Diagnosis:
+    """There is one state for each examined node."""
+    members = [
+        make_member(name, NodeSnapshot(name, 0.0, {}, {ClusterState: seen}), DEFAULT_TARGETS)
+        for name, seen in zip(fakes.NODES, states, strict=False)
+    ]
+    report = SimpleNamespace(findings=FINDINGS, causes=[Cause(item) for item in FINDINGS])
+    return Diagnosis(report, Snapshots(tuple(members)))
+
+
+DOWN, BACK = diagnosis(state()), diagnosis(state(on="1", failed="2"))
+
+
+def cleanup(*nodes, starts_on="", losses=()) -> Job:
+    steps = tuple(Run(cleanup_command("app", node), EDITS_CIB) for node in nodes)
+    cures = (CuredSymptom("RUN044", "", tuple(ABOUT_APP)),)
+    reactions = (ClusterAction("start", "app", starts_on),) if starts_on else ()
+    prediction = Prediction(reactions=reactions, losses=frozenset(losses))
+    return Job("retry", Repair("retry", cures, (*steps, wait_step())), "n1", cures, prediction)
+
+
+def edit(title, code, about=(), **fields) -> Job:
+    cures = (CuredSymptom(code, "", tuple(about)),)
+    return Job(title, Repair(title, cures, (Run(patch(), EDITS_CIB),)), "n1", cures, **fields)
+
+
+RETRY = cleanup("n2", starts_on="n2")
+STANDBY = edit("standby", "PCM005", who="root set it")
+TIMEOUT = edit("timeout", "OPS005", ABOUT_APP)
+CURE = fakes.repair("cure", code="RUN002")
+WARNING = fakes.repair("warning", code="SYS014")
+ERROR = fakes.repair("error", code="SEC003")
+
+
+def offered(jobs, *diagnoses, has_selection=False):
+    order = OutageOrder()
+    for latest in diagnoses:
+        choice = order.choose(jobs, latest, has_selection=has_selection)
+    return [job.title for job in order.in_order(choice.jobs, latest)]
+
+
+@table("jobs, diagnoses, titles", {
+    "the cure comes first": ([STANDBY, RETRY, CURE], [DOWN], ["cure", "retry", "standby"]),
+    "so does a longer timeout": ([RETRY, TIMEOUT], [DOWN], ["timeout", "retry"]),
+    "an unrelated error follows": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby", "error"]),
+    "an unrelated warning waits": ([WARNING, RETRY], [DOWN], ["retry"]),
+    "also once the service is back": ([WARNING, ERROR], [DOWN, BACK], ["error"]),
+    "but not without an outage": ([WARNING], [BACK], ["warning"]),
+    "the standby stays once it is back": ([STANDBY], [DOWN, BACK], []),
+    "without an outage, it is offered": ([STANDBY], [BACK], ["standby"]),
+    "nothing would retry it": ([cleanup("n2"), STANDBY], [DOWN], ["standby"]),
+    "nor once the service is back": ([cleanup("n2")], [DOWN, BACK], []),
+    "a later run clears it": ([cleanup("n2")], [BACK], ["retry"]),
+    "nothing else can end the outage": ([cleanup("n2")], [DOWN], ["retry"]),
+    "a clone gets its instance back": ([RETRY], [DOWN, BACK], ["retry"]),
+    "a retry would move the service again": (
+        [cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app", "")])], [DOWN, BACK], []
+    ),
+})  # fmt: skip
+def test_what_a_person_is_offered_and_in_which_order(jobs, diagnoses, titles):
+    assert offered(jobs, *diagnoses) == titles
+
+
+def test_what_was_selected_is_offered_after_the_outage_too():
+    jobs = [STANDBY, cleanup("n2"), WARNING]
+    assert offered(jobs, DOWN, BACK, has_selection=True) == ["standby", "retry", "warning"]
+
+
+def test_a_node_is_tried_only_once():
+    order = OutageOrder()
+    order.note_done(RETRY)
+    other = cleanup("n1", starts_on="n1")
+    assert order.choose([RETRY, other], DOWN, has_selection=False).jobs == (other,)
+
+
+LASTING = {"observed": (Observation("its unit is masked", is_lasting=True),)}
+SEEN = {"observed": (Observation("it waited for curl"),)}
+
+
+@table("states, cleared", {
+    "an outage": ([state()], [["n1"], ["n2"]]),
+    "no outage": ([state(on="1")], [["n1", "n2"]]),
+    "the cause is in view on n1": ([state(**LASTING)], [["n2"]]),
+    "also without an outage": ([state(on="1", **LASTING)], [["n2"]]),
+    "on both": ([state(**LASTING), state(**LASTING)], []),
+    "it may be gone": ([state(**SEEN)], [["n1"], ["n2"]]),
+})  # fmt: skip
+def test_which_nodes_a_cleanup_tries(states, cleared):
+    plan = with_trials(Plan((cleanup("n1", "n2").work, CURE.work), ()), diagnosis(*states))
+    assert CURE.work in plan.repairs
+    jobs = [Job("", repair) for repair in plan.repairs if repair is not CURE.work]
+    assert [[item.node for item in job.cleanups] for job in jobs] == cleared
+
+
+@table("node, need", {"here": ("n1", None), "on the other node": ("n2", Need.CAUSE)})
+def test_a_person_is_offered_ssh_to_the_node_that_knows_the_cause(node, need):
+    assert need_to_look(RepairPlan(jobs=(cleanup(node),)), DOWN) is need
+
+
+def retry_after(before: ClusterState, *nodes) -> Retry:
+    return Retry(cleanup(*nodes), diagnosis(before).snapshots)
+
+
+@table("now, failed_on, is_same, untried", {
+    "it runs": (state(on="1", failed=""), [], True, ("n2",)),
+    "the old failures are not cleared yet": (state(when="old"), [], True, ("n1", "n2")),
+    "it fails in the same way": (state(when="new"), ["n1", "n2"], True, ()),
+    "in another way": (state(failed="1", when="new", reason="other"), ["n1"], False, ("n2",)),
+})  # fmt: skip
+def test_what_a_cleanup_has_shown(now, failed_on, is_same, untried):
+    retry = retry_after(state(when="old"), "n1", "n2")
+    result = retry.result(diagnosis(now).snapshots, is_watched=False)
+    assert [failure.node for failure in result.failures] == failed_on
+    assert (result.is_same_error, result.untried_nodes) == (is_same, untried)
+
+
+@table("before, now, seconds", {
+    "a monitor had failed": (state(task="monitor", interval=15_000), state("1", ""), 15),
+    "a start had failed": (state(), state("1", ""), 0),
+    "on a node that is not cleared": (state(failed="2", interval=15_000), state("1", ""), 0),
+    "it does not start anew": (state(on="1", interval=15_000), state("1", ""), 0),
+})  # fmt: skip
+def test_how_long_a_new_start_must_be_watched(before, now, seconds):
+    assert retry_after(before, "n1").monitor_interval(diagnosis(now).snapshots) == seconds
+
+
+@table("interval, fails_after, expected, latest", {
+    "it fails": (20, 7, True, 10),
+    "it keeps running": (10, 99, False, 15),
+    "the watch has a limit": (30, 99, False, MAX_WATCH),
+})  # fmt: skip
+def test_the_watch_ends_with_the_failure(interval, fails_after, expected, latest, clock):
+    assert happens_soon(lambda: clock.elapsed >= fails_after, interval) is expected
+    assert clock.elapsed == latest
+
+
+@table("finding, now, is_excused", {
+    "it runs on the tried node": (FAILED, state("1", "2", when="old"), True),
+    "it is still down": (FAILED, state("", "2", when="old"), False),
+    "the tried node has its failure": (FAILED, state("1", when="old"), False),
+    "it has failed anew elsewhere": (FAILED, state("1", "2", when="new"), False),
+    "another resource has failed": (reported("RUN006"), state("1", "2", when="old"), False),
+    "another kind of error": (reported("SEC003", about=ABOUT_APP), state("1", "2", when="old"), False),
+})  # fmt: skip
+def test_a_trial_is_not_blamed_for_the_failures_that_it_keeps(finding, now, is_excused):
+    retry = retry_after(state(when="old"), "n1")
+    assert retry.excuses(finding, diagnosis(now).snapshots) is is_excused
+
+
+@pytest.mark.parametrize(
+    ("options", "reacts_for", "seconds"),
+    [
+        ({}, 0, 25),
+        ({"is_hopeless": lambda: True}, 0, 0),
+        ({"is_hopeless": lambda: True}, 10, 10),
+        ({}, 60, 25),
+        ({"is_patient": True}, 60, 80),
+    ],
+)
+def test_how_long_a_failure_is_waited_for(options, reacts_for, seconds, clock):
+    report = Report("", DEFAULT_TARGETS, (), (FAILED,), (), (), 0, 0, ())
+    why = why_unresolved(
+        RETRY.cures, report, lambda: report, 25, lambda: clock.elapsed < reacts_for, **options
+    )
+    assert (why.partition(":")[0], clock.elapsed) == ("still found", seconds)
