@@ -147,6 +147,21 @@ def test_what_is_said_about_the_key_beside_a_file(cli, write, folder, mode, find
 
 
 @pytest.mark.parametrize(
+    ("folder", "options", "code"),
+    [
+        ("etc/corosync", "", 1),
+        ("etc/corosync", "--pre-commit", 0),
+        ("web", "", 0),
+        ("web", "--count all", 1),
+    ],
+)
+def test_when_the_key_beside_a_file_counts(cli, write, folder, options, code):
+    root = write({f"{folder}/corosync.conf": CONF, f"{folder}/authkey": "secret"})
+    (root / folder / "authkey").chmod(0o666)
+    assert cli(f"check {folder}/corosync.conf --select SEC003 {options}").code == code
+
+
+@pytest.mark.parametrize(
     ("address", "codes"),
     [("192.168.5.0", ["NET006"]), ("192.168.0.255", ["NET001"]), ("192.168.0.0", [])],
 )

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import re
+import socket
 
 import pytest
 
 import hadoctor
 from hadoctor.collect import own_host
 from hadoctor.collect.inputs import local_files
+from hadoctor.engine.registry import HOST_TOPICS, KEY_MODE, TIME_SYNC
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import Authkey, FileState
 from hadoctor.source import Source
@@ -47,6 +50,19 @@ def test_only_a_plain_check_of_the_own_file_sees_the_host(cli, node):
 def test_a_host_outside_the_nodelist(cli, node, address):
     node(address, CONF.replace("192.168.0.1", "127.0.0.1"))
     assert "SEC003" not in cli("check corosync.conf").out
+
+
+def test_a_host_is_also_recognised_by_its_name(cli, node):
+    name = re.search(r"(?m)^\s*name: (\S+)", CONF)[0]
+    node("192.168.0.9", CONF.replace(name, f"name: {socket.gethostname()}"))
+    assert "SEC003" in cli("check corosync.conf").out
+
+
+@pytest.mark.parametrize(("topic", "code"), [(KEY_MODE, 1), (TIME_SYNC, 0)])
+def test_an_error_about_the_time_does_not_count(cli, node, monkeypatch, topic, code):
+    node()
+    monkeypatch.setitem(HOST_TOPICS, "SEC003", topic)
+    assert cli("check corosync.conf").code == code
 
 
 def test_a_suppression_and_a_baseline(cli, node):

@@ -6,7 +6,10 @@ import pytest
 
 from hadoctor.diagnosis import coverage, services
 from hadoctor.diagnosis.stop import judge
+from hadoctor.engine.dropped_input import NO_RULE_RAN, notable_gaps
+from hadoctor.facts import Facts
 from hadoctor.facts.node.replication import CopyState, Replications
+from hadoctor.facts.subject import COROSYNC, SETUP, Input, Subject
 
 BROKEN, CATCHING_UP = CopyState.BROKEN, CopyState.CATCHING_UP
 OTHER_STATES = [state for state in CopyState if state not in (BROKEN, CATCHING_UP)]
@@ -66,3 +69,26 @@ def test_which_fault_speaks_against_a_standby(monkeypatch, condition, is_seen, a
     stop = SimpleNamespace(cluster=cluster, state=None, leaving=())
     changes = [SimpleNamespace(resource="db", action=action)]
     assert bool(judge._StopJudge._service_faults(stop, changes)) is objects
+
+
+CONFIGURATION = Subject(Input("corosync.conf", "corosync.conf"), Facts({}), scope=COROSYNC)
+STEPS = (Input("a.sh", SETUP),)
+
+
+@pytest.mark.parametrize(
+    ("subjects", "fields", "is_gap"),
+    [
+        ([CONFIGURATION], {}, True),
+        ([], {"inputs": STEPS}, True),
+        ([], {"uncounted": SimpleNamespace(checked=0, inputs=STEPS)}, True),
+        ([], {}, False),
+        ([CONFIGURATION], {"checked": 1}, False),
+        ([CONFIGURATION], {"uncounted": SimpleNamespace(checked=1, inputs=())}, False),
+        ([CONFIGURATION], {"findings": ["one"]}, False),
+        ([CONFIGURATION], {"cut_off": ["one"]}, False),
+    ],
+)
+def test_a_check_without_any_rule_says_so(subjects, fields, is_gap):
+    empty = dict.fromkeys(("checked", "uncounted", "inputs", "findings", "cut_off", "skipped"), ())
+    gaps = notable_gaps(SimpleNamespace(**empty | fields), subjects)
+    assert (NO_RULE_RAN in str(gaps)) is is_gap

@@ -156,6 +156,8 @@ def test_the_cib_without_secrets_and_without_what_moves():
         pytest.param("options", "-v3 -l authPriv -a SHA -A summerrain", True, id="in its value"),
         pytest.param("options", "-v3 -l authPriv -a SHA", False, id="options without one"),
         pytest.param("mount cifs://a:summerrain@b/c", None, True, id="in its label"),
+        pytest.param("export DB_PW=summerrain", None, True, id="a setting in its label"),
+        pytest.param("note password: summer7rain", None, True, id="a phrase in its label"),
         pytest.param("options", "hunter2-x", True, id="a password of the CIB"),
         pytest.param("map totem.token", "3000", False, id="a timeout"),
     ],
