@@ -62,6 +62,9 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
                 message += f"; it waits for {operation.awaited}"
                 step = f"on {operation.node}, find out why that does not finish"
                 notes.append(Note(evidence("ps axf", operation.awaited), f"on {operation.node}"))
+            for seen in operation.observed[:1]:
+                message, step = f"{message}; {seen.text}", seen.advice
+                notes.append(Note(evidence(operation.node, seen.text), "now"))
             if operation.logged:
                 message += f"; it logged {quote_line(operation.logged[0])}"
                 # The empty string stands for how the service ended, which does not apply here.

@@ -40,6 +40,9 @@ def test_a_hanging_action_says_what_it_waits_for():
     slow = finding("RUN105", resources(in_transition=True, pending_operations=(action,)))
     assert slow.message.endswith('it waits for "curl x"')
     assert "ps axf" not in slow.fix.title
+    action = action._replace(awaited="", observed=(Observation("no log", "let it write"),))
+    slow = finding("RUN105", resources(in_transition=True, pending_operations=(action,)))
+    assert (slow.message.endswith("; no log"), slow.fix.title) == (True, "let it write")
 
 
 @pytest.mark.parametrize(

@@ -157,6 +157,8 @@ class Operation(NamedTuple):
     log: str = ""
     awaited: str = ""
     """What its agent or unit waits for, such as a command in quotation marks."""
+    observed: tuple[Observation, ...] = ()
+    """What keeps its service from starting. Some agents wait for it until their timeout."""
 
 
 class FailCount(NamedTuple):

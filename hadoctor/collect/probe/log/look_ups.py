@@ -99,7 +99,7 @@ def with_look_ups(world: World, state: ClusterState) -> ClusterState:
         failures=tuple(map(observed, state.failures)),
         failed_probes=tuple(map(observed, state.failed_probes)),
         pending_operations=tuple(
-            action._replace(awaited=pending[action].awaited(action) if action in pending else "")
+            pending[action].explain(action) if action in pending else action
             for action in state.pending_operations
         ),
     )
@@ -135,12 +135,15 @@ class _Inspector:
             return None
         return explain_unit(self.world, read_service(name, shown[self.unit]))
 
-    def awaited(self, action: Operation) -> str:
+    def explain(self, action: Operation) -> Operation:
         unit = self._unit_state()
         if unit and unit.queued:
-            return unit.blockers[-1].unit
+            return action._replace(awaited=unit.blockers[-1].unit)
         question = self.resource.id, self.script, self.unit, action.seconds
-        return "".join(f'"{command}"' for command in self._ask(awaited_command, *question))
+        for command in self._ask(awaited_command, *question):
+            return action._replace(awaited=f'"{command}"')
+        is_silent = action.task == "start" and not action.logged
+        return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
 
     def observe(self, failure: Failure) -> tuple[Observation, ...]:
         """Returns what the node shows about a failure, the most telling first."""
