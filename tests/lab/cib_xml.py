@@ -53,3 +53,10 @@ def preference(resource: str, node: str, score: str) -> str:
     """This is a location constraint."""
     name = f"{resource}-prefers-{node}"
     return f'<rsc_location id="{name}" rsc="{resource}" node="{node}" score="{score}"/>'
+
+
+def unthrottled(cib: str) -> str:
+    """On a busy machine, Pacemaker runs one action at a time. A probe can then end in time to prevent a stop
+    that an idle machine would execute."""
+    option = '<nvpair id="no-throttling" name="load-threshold" value="0%"/>'
+    return cib.replace("</cluster_property_set>", f"{option}</cluster_property_set>")

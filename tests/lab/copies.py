@@ -10,12 +10,14 @@ from pathlib import Path
 
 from .inside import peek
 from .plan import FLOATING
-from .services import NGINX
+from .services import MARIADB, NGINX
 
 Copies = frozenset[tuple[str, str]]
 """These are pairs of a service and a machine."""
 ADDRESS, PRIMARY = "the address", "the primary"
 WEB_ADDRESS = "the address of nginx"
+DISK = "the shared disk"
+"""A mount at any directory counts."""
 
 
 def copies_on(machines: Mapping[str, int | None]) -> Copies:
@@ -29,6 +31,8 @@ def _services(pid: int | None) -> Iterator[str]:
         yield ADDRESS
     if f"{NGINX.address}\n" in routes:
         yield WEB_ADDRESS
+    if f" ext4 {MARIADB.device} " in peek(pid, "mountinfo"):
+        yield DISK
     if "primary" in peek(pid, "root/run/replicated.role"):
         yield PRIMARY
     if "nginx" in peek(pid, f"root/proc/{peek(pid, 'root/run/nginx.pid').strip()}/comm"):
