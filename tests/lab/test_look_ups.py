@@ -121,12 +121,13 @@ FAULTS = (
     ),
     Fault(
         "busy-mount",
-        "mkdir -p /srv/shop; "
+        # The agent insists on modprobe.
+        "mkdir -p /srv/shop; command -v modprobe || ln -s /bin/true /usr/sbin/modprobe; "
         + only_on_n1(
             "Filesystem params device=tmpfs fstype=tmpfs directory=/srv/shop force_unmount=false"
             " op stop timeout=6s"
         )
-        + f"; until mountpoint -q /srv/shop; do sleep 0.2; done; crm_resource --wait;"
+        + "; until mountpoint -q /srv/shop; do sleep 0.2; done; crm_resource --wait;"
         f" {RUN} /bin/sleep --background --chdir /srv/shop 613;"
         " crm_resource -r shop --meta -p target-role -v Stopped",
         ("/srv/shop is in use by sleep (PID",),
@@ -168,37 +169,70 @@ def test_the_first_screen_has_the_answer(cluster: Cluster, fault: Fault) -> None
 
 
 @pytest.mark.exhaustive
+def test_a_retry_shows_what_the_start_has_waited_for(cluster: Cluster) -> None:
+    node = cluster["n1"]
+    try:
+        node.sh(agent("sleep 614", "op start timeout=10s"), timeout=LIMIT, check=True)
+        assert until(lambda: failed(cluster, node), bool)
+        settle(cluster)
+        ran = node.hadoctor(*"diagnose --fix --yes --allow failover".split(), timeout=LIMIT)
+        print(ran.out, ran.err)
+        assert 'it waited for "sleep 614"' in " ".join((ran.out + ran.err).split())
+    finally:
+        node.sh(REMOVE, timeout=LIMIT)
+
+
+@pytest.mark.exhaustive
 def test_a_log_that_the_service_cannot_write(lab: Lab) -> None:
+    """The agent waits for the pid file until its timeout."""
+    words = (f"redis cannot write its log: {REDIS.log} has the owner root",)
     with lab.cluster(**options(REDIS)) as cluster:
         node = REDIS.standby(cluster)
         node.sh(
-            f"chown root: {REDIS.log}; crm_resource --restart -r redis --node {node.name}",
+            "set -e; cibadmin -Q -o resources | sed -E '/name=.start/s/timeout=.120s?./timeout=\"30s\"/'"
+            " | cibadmin --replace -o resources -p;"
+            f" crm_resource --ban -r redis-clone --node {node.name}; crm_resource --wait;"
+            f" chown root: {REDIS.log}; crm_resource --clear -r redis-clone",
             timeout=LIMIT,
+            check=True,
         )
-        assert until(lambda: failed(cluster, node), bool, LIMIT)
-        settle(cluster)
-        assert_shown(
-            cluster, node, (f"redis cannot write its log: {REDIS.log} has the owner root",)
-        )
+        text = until(lambda: first_screen(node), lambda text: "RUN105" in text, 40)
+        assert "RUN105" in text
+        assert words[0] in text
+        assert until(lambda: failed(cluster, node), bool)
+        assert_shown(cluster, node, words)
         assert "tmpfiles.d" not in first_screen(node)
 
 
 @pytest.mark.exhaustive
+def test_corosync_rejects_a_file_beside_its_configuration(lab: Lab) -> None:
+    path = "/etc/corosync/uidgid.d/monitoring"
+    with lab.cluster(full=True, ssh=True) as cluster:
+        node = cluster["n1"]
+        node.sh("systemctl stop corosync; mkdir -p /etc/corosync/uidgid.d", check=True)
+        node.write(path, "uidgid {\n    uid: nobody\n    gid:\n}\n")
+        node.sh("systemctl start corosync")
+        assert_shown(cluster, node, ("'corosync -t' fails", f"correct line 3 of {path}"))
+        node.sh(f"rm {path}", check=True)
+        assert "'corosync -t' passes now" in first_screen(node)
+
+
+@pytest.mark.exhaustive
 def test_a_failed_fencing_without_a_device_outlasts_the_confirmation(lab: Lab) -> None:
-    with lab.cluster(pacemaker=True, full=True, ssh=True) as cluster:
+    with lab.cluster(pacemaker=True) as cluster:
         one, two = cluster.nodes
-        one.sh(
-            configured("location nowhere fence-n2 -inf: n1") + "; crm_resource --wait", check=True
-        )
+        ban = "crm_resource --ban -r fence-n2 --node n1; crm_resource --wait"
+        one.sh(ban, timeout=LIMIT, check=True)
         two.power("off")
-        words = "the fencer still has no device for n2"
-        text = until(lambda: first_screen(one), lambda text: words in text, LIMIT)
-        print(text)
-        assert words in text
+
+        def is_named() -> bool:
+            text = " ".join(one.hadoctor("diagnose", "-v").out.split())
+            return "the fencer still has no device for n2" in text
+
+        assert until(is_named, bool, 30)
         one.sh("stonith_admin --confirm n2", check=True)
         two.power("on")
-        two.wait_booted()
-        assert until(lambda: two.sh("crm_mon -1 | grep 'Online:.*n1 n2'").out, bool, LIMIT)
-        assert_shown(cluster, one, (words,))
-        one.sh("crm configure delete nowhere; crm_resource --wait", check=True)
-        assert "RUN056" not in until(lambda: first_screen(one), lambda text: "RUN056" not in text)
+        assert until(lambda: one.sh("crm_mon -1 | grep 'Online:.*n1 n2'").out, bool, 30)
+        assert is_named()
+        one.sh("crm_resource --clear -r fence-n2; crm_resource --wait", timeout=LIMIT)
+        assert until(lambda: not is_named(), bool)
