@@ -118,6 +118,26 @@ class Fix(NamedTuple):
         """Returns what speaks for the edits of a guided fix, if they leave no value to fill in."""
         return ""
 
+    @property
+    def before_cleanup(self) -> str:
+        """Returns what a person must do first, if `title` ends with the cleanup of a resource."""
+        return ""
+
+
+class _FixWithCleanup(Fix):
+    """A fix that has `before_cleanup`. That is cut from the title, in which secrets get masked."""
+
+    ending: str = ""
+
+    @property
+    def before_cleanup(self) -> str:
+        return self.title.removesuffix(self.ending) if self.title.endswith(self.ending) else ""
+
+    def _replace(self, **fields: Any) -> _FixWithCleanup:
+        fix = super()._replace(**fields)
+        fix.ending = self.ending
+        return fix
+
 
 class _FixWithEvidence(Fix):
     """A fix that has `evidence`."""
@@ -158,6 +178,14 @@ def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
     it."""
     fix = _FixWithEvidence(title, tuple(edits), Applicability.GUIDED)
     fix.evidence = evidence
+    return fix
+
+
+def cure_and_cleanup(cure: str, cleanup: str) -> Fix:
+    """Returns the fix of a failed resource. `diagnose --fix` offers the command `cleanup` by itself."""
+    ending = f"; then: {cleanup}"
+    fix = _FixWithCleanup(cure + ending, (), Applicability.GUIDED)
+    fix.ending = ending
     return fix
 
 

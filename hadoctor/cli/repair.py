@@ -16,7 +16,7 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import Destination, write_outputs
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_documents import repair_document
-from hadoctor.cli.repair_ending import print_ending, print_left_out, print_undo
+from hadoctor.cli.repair_ending import left_out_lines, print_ending, undo_line
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
@@ -76,7 +76,8 @@ def run_repairs(
         fail(str(error), Exit.USAGE)
     except (RefusedError, ConnectionLostError, RemoteCallError, NoNodeAnswers) as error:
         if results := course.outcome.results:
-            print_undo(course.outcome, dialogue)
+            if undo := undo_line(course.outcome, dialogue):
+                dialogue.say(undo)
             write_documents(course.outcome)
         if isinstance(error, NoNodeAnswers):
             raise
@@ -88,7 +89,8 @@ def run_repairs(
     if dialogue.human:
         print_ending(outcome, course.planner, dialogue, code)
     else:
-        print_left_out(outcome, dialogue)
+        for line in left_out_lines(outcome, dialogue):
+            dialogue.say(line)
         if outcome.why_no_changes and outcome.shown:
             dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
     write_documents(outcome)

@@ -1,9 +1,10 @@
-"""What `diagnose --fix` says and asks while it runs: a short diagnosis, one plan, and each result."""
+"""What `diagnose --fix` says and asks while it runs: what is wrong, and each change with its question and
+its result."""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 
 from hadoctor.cli.dialogue import Dialogue
@@ -16,22 +17,28 @@ from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
-from hadoctor.facts.unreachable import Unreachable
+from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
+from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.permit.consent import Consent, intent_clause
 from hadoctor.repair.permit.needs import Need
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.plan_consent import SKIPPED
+from hadoctor.repair.remainder import failed_nodes
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.report import jobs, short_plan
-from hadoctor.report.diagnosis import short_causes
+from hadoctor.report import jobs
+from hadoctor.report.change import Change, capitalized, change_lines, question
+from hadoctor.report.diagnosis import ShortCause, short_causes
+from hadoctor.report.job_change import change_of, job_name
 from hadoctor.report.job_result import result_lines
-from hadoctor.report.joins import join_warning
 from hadoctor.report.services import services_line
-from hadoctor.report.text import Piece, plural, printable
+from hadoctor.report.text import Piece, indented_line, printable
 
 _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
@@ -52,17 +59,25 @@ class RepairDialogue(Dialogue):
         super().__init__(options)
         self._options, self._scope, self._on = options, scope, on
         self.requested_scope, self.consent = scope, consent
-        self._asks = consent.dialogue_with(self) is not None
+        self.asks = consent.dialogue_with(self) is not None
         self.is_verbose = options.verbose
         self._services: list[Piece] = []
         """The latest line about the services."""
-        self._known_codes: set[str] = set()
-        """The codes of the causes that have been shown."""
+        self._causes: set[tuple[str, str]] = set()
+        """The codes and messages of the causes that have been shown."""
+        self._advised: set[tuple[str, str]] = set()
+        """Those of them that were shown with their fix."""
+        self._explained: set[str] = set()
+        """The names of the things that those are about."""
+        self._unreached: set[str] = set()
+        self._cautions: Mapping[object, tuple[Caution, ...]] = {}
         self._identities: dict[tuple[str, str], str] = {}
         """For the node and ID of each result, the name by which `hadoctor undo` knows it. That depends on
         the scope in which the job ran."""
-        self._numbers: dict[tuple[str, str], int] = {}
-        """The number that each job has in the plans, by its title and node."""
+        self._changes: dict[tuple[str, str], Change] = {}
+        """How each job was shown last, by its title and node. They are numbered in this order."""
+        self._is_batch = False
+        """Whether the latest question has covered several changes."""
         self._step = ""
         """What the running job is doing."""
 
@@ -105,6 +120,13 @@ class RepairDialogue(Dialogue):
         )
         return sh("hadoctor diagnose {}", [*same, "--fix", *words])
 
+    def diagnose_command(self, *words: str) -> str:
+        return as_typed(sh("hadoctor {}", ["diagnose", *self.node_options, *words]))
+
+    @property
+    def all_nodes_command(self) -> str:
+        return self.diagnose_command(*(() if self.node_options else ("--all",)))
+
     def undo_command(self, identities: Sequence[str]) -> str:
         command = sh("hadoctor undo {}", [*self.node_options, *identities])
         return as_typed(command) if self.human else command
@@ -113,39 +135,33 @@ class RepairDialogue(Dialogue):
         return sys.stdin.isatty() and sys.stdout.isatty()
 
     def confirm_job(self, job: Job) -> bool:
-        name = self._job_name(job)
-        question = f"{name} ({job.intent})?" if job.intent else f"{name}?"
-        return ask_yes_or_no(printable(f"{join_warning([job])} {question}".lstrip()))
+        change = change_of(job, 0, with_node=self.names_nodes)
+        self.say(capitalized(change.title))
+        for risk in change.risks:
+            self.say(f"  risk: {risk}")
+        return ask_yes_or_no(question([change]))
 
     def confirm_connecting(
         self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
     ) -> bool:
-        self.summarize(diagnosis, codes)
+        # The other nodes know why a resource has failed there, so that cause is shown after the login.
+        self.summarize(diagnosis, codes, with_failures=False)
         account = sudo_account()
         login = f", as root or else as {account.pw_name}" if account else ""
-        question = f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh{login}?"
-        agrees = ask_yes_or_no(printable(question))
-        if agrees and account:
+        agrees = ask_yes_or_no(
+            printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh{login}?")
+        )
+        if agrees:
             LOGINS.accept_own_account()
         return agrees
 
-    def confirm_plan(self, planned: Sequence[Job]) -> bool:
-        numbers = sorted(map(self.number, planned))
-        if len(planned) < len(self._numbers):
-            names = listed(map(str, numbers), len(numbers))
-            question = f"Apply change{'s' if numbers[1:] else ''} {names}?"
-        else:
-            question = (
-                f"Apply these {len(numbers)} changes?" if numbers[1:] else "Apply this change?"
-            )
-        return ask_yes_or_no(printable(f"{join_warning(planned)} {question}".lstrip()))
-
-    def confirm_stakes(self, job: Job) -> bool:
-        return ask_yes_or_no(printable(short_plan.question_about(job, self.number(job))))
+    def confirm_changes(self, jobs: Sequence[Job]) -> bool:
+        self._is_batch = bool(jobs[1:])
+        return ask_yes_or_no(question(self._show_jobs(jobs, is_asked=True)))
 
     def tell_step(self, text: str) -> None:
         """A script's log has no progress line, so it gets each step."""
-        if self._asks and not self.is_verbose:
+        if self.asks and not self.is_verbose:
             self._step = text
             return
         with progress_paused():
@@ -159,8 +175,8 @@ class RepairDialogue(Dialogue):
                 self.say_unreached(nodes)
             case events.PlanMade():
                 self._show_plan(event)
-            case events.CautionsFound(cautions):
-                self.show(jobs.caution_lines(cautions))
+            case events.JobRefused(_, why) if self.asks and why == SKIPPED:
+                pass  # The person has just said no.
             case events.JobRefused(job, why):
                 # The plan above has said what is at stake.
                 news = why.removesuffix(intent_clause(job)) if self.human else why
@@ -168,11 +184,11 @@ class RepairDialogue(Dialogue):
             case events.JobBlocked(job, prerequisite):
                 first = self._job_name(prerequisite)
                 self.say(f"- {self._job_name(job)}: not applied: this must come first: {first}")
-            case events.JobStarted(job) if not self._asks:
+            case events.JobStarted(job) if not self.asks:
                 self.say(f"- {self._job_name(job)} …")
             case events.JobEnded(result):
                 self._show_result(result)
-            case events.JobNotTried(job):
+            case events.JobNotTried(job) if not self.asks or self.number(job):
                 self.say(f"- {self._job_name(job)}: not tried")
             case events.RepairRecovered(node, entry):
                 self._say_recovered(node, entry)
@@ -183,10 +199,11 @@ class RepairDialogue(Dialogue):
                 self.say(f"FAILED while the unmanaged resources were probed: {'; '.join(losses)}")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
-            case events.InterruptedRunFound(diagnosis, job):
+            case events.InterruptedRunFound(diagnosis, job, is_asked):
                 self.summarize(diagnosis)
-                self._show_jobs([job])
-                self.say("these are all steps of that run; hadoctor continues where it stopped")
+                self.say("an earlier run was interrupted; hadoctor continues where it stopped")
+                if not is_asked:
+                    self._show_jobs([job], is_asked=False)
             case events.InterruptedRunLeft(run):
                 self.say(
                     run.why_blocked or "unless that run is still at work, it is continued first"
@@ -198,7 +215,12 @@ class RepairDialogue(Dialogue):
 
     def say_unreached(self, nodes: Sequence[Unreachable]) -> None:
         for node in nodes:
-            hint = f" ({node.hint})" if node.hint else ""
+            if node.name in self._unreached:
+                continue
+            self._unreached.add(node.name)
+            # A person has just been offered a login.
+            is_needless = self.asks and node.kind is ConnectionFailure.LOGIN
+            hint = f" ({node.hint})" if node.hint and not is_needless else ""
             self.say(f"no ssh to {node.name}: {node.why}{hint}")
 
     def show_diagnosis(self, diagnosis: Diagnosis) -> None:
@@ -225,69 +247,114 @@ class RepairDialogue(Dialogue):
 
     @property
     def has_shown_causes(self) -> bool:
-        return bool(self._known_codes)
+        return bool(self._causes)
+
+    def has_shown(self, reported: Reported) -> bool:
+        return _identity(reported) in self._causes
+
+    def has_explained(self, resources: Collection[str]) -> bool:
+        return self._explained.issuperset(resources)
 
     def number(self, job: Job) -> int:
-        """Returns the number of a job, which stays the same in later plans."""
-        return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
+        """Returns the number of a job, which stays the same in later plans; 0 if it was not shown."""
+        change = self._changes.get((job.title, job.node))
+        return change.number if change else 0
 
-    def summarize(self, diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> None:
+    def summarize(
+        self,
+        diagnosis: Diagnosis,
+        to_repair: Sequence[str] = (),
+        needs_fix: Callable[[Reported], bool] = lambda _: False,
+        *,
+        with_failures: bool = True,
+    ) -> None:
         """Shows the services and the causes, as far as they have not been shown. `to_repair` has the codes
         of the findings that the run is about to repair."""
         if self.is_verbose:
             self.show_diagnosis(diagnosis)
             return
         services = services_line(service_overview(diagnosis.snapshots))
-        lines = [] if services == self._services else [services]
-        causes = short_causes(diagnosis, to_repair)
-        # The other nodes often only confirm the cause that this node has found.
-        lines += (cause.line for cause in causes if cause.code not in self._known_codes)
+        if services != self._services:
+            self.show(iter([services]))
         self._services = services
-        self._known_codes.update(cause.code for cause in causes)
-        self.show(iter(lines))
+        causes = short_causes(diagnosis, to_repair)
+        failed = {cause.finding.code: failed_nodes(cause) for cause in diagnosis.report.causes}
+        if not with_failures:
+            causes = [cause for cause in causes if not failed.get(cause.reported.code)]
+        self._show_causes(causes, lambda item: bool(failed.get(item.code)) or needs_fix(item))
+
+    def _show_causes(
+        self, causes: Sequence[ShortCause], needs_fix: Callable[[Reported], bool]
+    ) -> None:
+        # The other nodes often only confirm the cause that this node has found.
+        known_codes = {code for code, _ in self._causes}
+        for cause in causes:
+            identity = _identity(cause.reported)
+            has_advice = needs_fix(cause.reported) and identity not in self._advised
+            if has_advice or cause.reported.code not in known_codes:
+                self.show(iter([cause.line, *(cause.fix_lines if has_advice else ())]))
+                self._causes.add(identity)
+            if has_advice:
+                self._advised.add(identity)
+                self._explained.update(thing.name for thing in cause.reported.finding.about)
 
     def _show_plan(self, made: events.PlanMade) -> None:
+        self._cautions = made.cautions
         if not made.new_jobs:
             return
+        # A cleanup only lets the cluster try again, so the cure is left to the user.
+        cleared = [cure for job in made.new_jobs if job.clears_failures for cure in job.cures]
+        keys = {cure.key for cure in cleared}
+
+        def needs_fix(reported: Reported) -> bool:
+            is_failure = isinstance(reported.finding.data, FailedOn)
+            return is_failure or (reported.code, reported.finding.about) in keys
+
         if made.is_first:
             codes = [symptom.code for job in made.new_jobs for symptom in job.cures]
-            self.summarize(made.diagnosis, codes)
-            choices = jobs.choice_lines if self.is_verbose else short_plan.choice_lines
-            self.show(choices(made.plan))
-        cleared = [cure for job in made.new_jobs if job.clears_failures for cure in job.cures]
-        if not self.is_verbose:
-            if cleared:
-                self.summarize(made.diagnosis, [cure.code for cure in cleared])
-            self.show(short_plan.advice_before_cleanup(made.diagnosis, cleared))
-        self._show_jobs(made.new_jobs)
+            self.summarize(made.diagnosis, [*(cure.code for cure in cleared), *codes], needs_fix)
+            chosen = (indented_line("plain", text, 0) for text in jobs.chosen_versions(made.plan))
+            self.show(jobs.choice_lines(made.plan) if self.is_verbose else chosen)
+        elif not self.is_verbose:
+            causes = short_causes(made.diagnosis, [cure.code for cure in cleared])
+            untold = [item for item in causes if not self.has_advised_on(item.reported)]
+            self._show_causes([item for item in untold if needs_fix(item.reported)], needs_fix)
+        if not made.is_asked:
+            self._show_jobs(made.new_jobs, is_asked=False)
 
-    def _show_jobs(self, planned: Sequence[Job]) -> None:
-        if not self.human:
-            return
-        known = sum((job.title, job.node) in self._numbers for job in planned)
-        if known == len(planned):
-            self.say("the plan has changed:")
-        else:
-            kind = "more change" if self._numbers else "change"
-            self.say("")
-            self.say(f"plan: {plural(len(planned), kind)}")
+    def has_advised_on(self, reported: Reported) -> bool:
+        """A message changes with each new failure, although its cause is the same."""
+        return reported.code in {code for code, _ in self._advised}
+
+    def _show_jobs(self, planned: Sequence[Job], *, is_asked: bool) -> list[Change]:
+        """Shows the jobs, and of those that were shown before only what is new."""
+        changes = []
         for position, job in enumerate(planned):
-            if self.is_verbose:
-                self.show(jobs.job_lines(job, self.number(job)))
-            else:
-                number, earlier = self.number(job), planned[:position]
-                self.show(
-                    short_plan.job_lines(job, number, with_node=self.names_nodes, earlier=earlier)
-                )
-                if self.consent.dry_run or not self._asks:
-                    self.show(short_plan.question_lines(job))
+            shown = self._changes.get((job.title, job.node))
+            change = change_of(
+                job,
+                shown.number if shown else len(self._changes) + 1,
+                self._cautions.get(job.key, ()),
+                with_node=self.names_nodes,
+                verbose=self.is_verbose,
+                earlier=planned[:position],
+            )
+            self._changes[job.title, job.node] = change
+            changes.append(change)
+            gap: list[list[Piece]] = [] if position and not self.is_verbose else [[]]
+            self.show(iter([*gap, *change_lines(change, shown, is_asked=is_asked)]))
+        return changes
 
     def _show_result(self, result: JobResult) -> None:
         self._step = ""
         self.undo_identity(result)  # The scope may change before the run ends.
-        first, *more = result_lines(result)
+        first, *more = result_lines(result, with_reason=self.is_verbose or not self.asks)
+        if self.asks and not self._is_batch:
+            first = capitalized(first) + ("." if result.succeeded or result.retry else "")
+        else:
+            first = f"{f'change {self.number(result.job)}:' if self.human else ' '} {first}"
         with progress_paused():
-            self.say(f"{f'change {self.number(result.job)}:' if self.human else ' '} {first}")
+            self.say(first)
             for line in more:
                 self.say(f"  {line}")
 
@@ -302,6 +369,10 @@ class RepairDialogue(Dialogue):
         self.say(f"  to undo it: {self.undo_command([run.identity])}")
 
     def _job_name(self, job: Job) -> str:
-        if self._asks:
+        if self.asks and self.number(job):
             return f"change {self.number(job)}"
-        return jobs.job_title(job) if self.names_nodes else job.title
+        return job_name(job, with_node=self.names_nodes)
+
+
+def _identity(reported: Reported) -> tuple[str, str]:
+    return reported.code, reported.finding.message

@@ -30,7 +30,7 @@ from hadoctor.report.job_result import announcement_object, result_object
 from hadoctor.report.json import document
 from hadoctor.report.json_summary import next_object, summary_object
 from hadoctor.report.repairs import plan_object
-from hadoctor.report.short_plan import describe_job
+from hadoctor.report.saved_change import describe_job
 
 
 def repair_document(

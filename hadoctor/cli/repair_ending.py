@@ -1,24 +1,18 @@
-"""The end of `diagnose --fix`: the services, the result of each change, what is left, and the verdict.
-
-Long instructions come first, so that all of that is on the last screen."""
+"""The end of `diagnose --fix`: whether the services are back, what is still wrong, and what to do next."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
-from hadoctor.cli.exit import Exit
-from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import next_command, with_users_sudo
+from hadoctor.cli.repair_log import log_lines
+from hadoctor.cli.repair_next import next_steps
+from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
-from hadoctor.diagnosis.urgency import when_of
-from hadoctor.diagnosis.without_ssh import pcs_command
-from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
-from hadoctor.phrase import FIX_COMMAND, listed
-from hadoctor.repair.achievements import repaired_causes, undo_offer
+from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.phrase import listed
+from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
@@ -26,41 +20,35 @@ from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.remainder import (
     FinalReport,
     ManualWork,
-    Referral,
     Remainder,
     codes_left_on_other_nodes,
+    cure_by_hand,
+    failed_nodes,
     final_report,
-    has_worked,
     is_only_advice,
-    lacks_next_step,
     needs_all_steps,
-    needs_cure_first,
-    next_with_saved_plan,
-    next_without_sudo,
     planned_copies,
     remainder_of,
+    remaining_failures,
     remaining_outages,
+    without_cleanups,
 )
 from hadoctor.report import jobs
-from hadoctor.report.diagnosis import advice_lines, short_report_lines
+from hadoctor.report.diagnosis import short_causes, short_report_lines
 from hadoctor.report.distribution import remaining_steps
-from hadoctor.report.job_result import announcement_lines, failure_state, outage_lines
-from hadoctor.report.joins import doubt_after_join
-from hadoctor.report.next_step import next_line
+from hadoctor.report.ending import Ending, ending_lines, with_outages
+from hadoctor.report.job_change import job_name
 from hadoctor.report.repairs import procedure_lines, selection_of
-from hadoctor.report.services import operation_line, services_line
-from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.rule import When
+from hadoctor.report.services import state_sentences, unexamined_remark
+from hadoctor.report.text import Lines, Piece, indented_line, plural
 
 NEEDS_A_PERSON = "it needs a terminal or an approved plan"
-_FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
 
 
 def print_ending(
     outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue, exit_code: int
 ) -> None:
-    diagnosis, plan = planner.diagnosis, outcome.last_plan
-    has_selection = bool(dialogue.report_options.select)
+    diagnosis = planner.diagnosis
     with_all_steps = needs_all_steps(
         dialogue.consent, dialogue, planner.scope, is_verbose=dialogue.is_verbose
     )
@@ -68,12 +56,12 @@ def print_ending(
         outcome,
         diagnosis,
         planner.scope,
-        has_selection=has_selection,
+        has_selection=bool(dialogue.report_options.select),
         with_all_steps=with_all_steps,
     )
-    choices = [] if plan.jobs or outcome.failed else list(jobs.choice_lines(plan))
-    if outcome.results:
-        dialogue.say("")
+    is_brief = dialogue.asks and not dialogue.is_verbose
+    has_plan = outcome.last_plan.jobs or outcome.failed
+    choices = [] if has_plan else list(jobs.choice_lines(outcome.last_plan))
     extent = final_report(
         outcome,
         diagnosis,
@@ -81,192 +69,215 @@ def print_ending(
         has_choices=bool(choices),
         has_shown_causes=dialogue.has_shown_causes,
     )
-    match extent:
-        case FinalReport.FULL:
-            dialogue.show_diagnosis(diagnosis)
-        case FinalReport.ADVICE:
-            dialogue.show(short_report_lines(diagnosis, with_advice=True))
-        case FinalReport.ONLY_ADVICE:
-            dialogue.summarize(diagnosis)
-            dialogue.show(advice_lines(diagnosis))
-        case FinalReport.SHORT:
-            dialogue.show(short_report_lines(diagnosis))
-        case FinalReport.SERVICES:
-            dialogue.show(iter([services_line(service_overview(diagnosis.snapshots))]))
-        case FinalReport.NEWS:
-            dialogue.summarize(diagnosis)
-    if extent is not FinalReport.FULL:
-        unreached = diagnosis.snapshots.unreachable
-        dialogue.say_unreached([node for node in unreached if node.kind.is_denial])
-    dialogue.show(iter(choices))
-    if planner.scope is Scope.FILES:
-        _print_activation(outcome, planner, dialogue)
-    _print_steps(remainder, dialogue)
-    _print_results(outcome, dialogue)
-    _print_changes(outcome, diagnosis, dialogue)
-    if codes := codes_left_on_other_nodes(outcome, planner.scope):
-        command = _diagnose_command(dialogue, "--fix", "--select", ",".join(codes))
-        dialogue.say(f"before a failover, on each other node: {command}")
-    _print_remainder(remainder, dialogue)
-    print_left_out(outcome, dialogue)
-    if exit_code and (outcome.failed or not outcome.why_no_changes):
-        dialogue.say(
-            f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
-        )
-    _print_announcements(outcome, dialogue)
-    had_no_work = extent in (FinalReport.FULL, FinalReport.ONLY_ADVICE)
-    if lost := remainder.to_confirm:
-        dialogue.say(
-            f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
-        )
-        dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
-    elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
-        dialogue.show(iter([next_line(with_users_sudo(step, diagnosis))]))
-    elif outcome.is_worse:
-        pass  # The verdict has the next step.
-    elif needs_cure_first(outcome, remainder):
-        dialogue.say("next, by hand: do what 'fix' says above; a cleanup alone does not help")
-    elif remainder.referral:
-        _print_step_beyond_this_node(remainder.referral, outcome, diagnosis, dialogue)
-        if any(work.procedure.unmet for work in remainder.to_follow):
-            dialogue.say("once each node has had its run, follow the steps above")
-    elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):
-        _print_next_command(outcome, planner, dialogue)
-    for node_plan in plan.by_node.values():
-        for broken in node_plan.broken:
-            dialogue.say(f"bug in hadoctor, please report it: {broken}")
-    _print_verdict(outcome, diagnosis, dialogue)
+    if outcome.shown:
+        dialogue.say("")
+    if is_brief and cure_by_hand(outcome, diagnosis, remainder):
+        remainder = without_cleanups(remainder)
+    _show_diagnosis(extent, outcome, diagnosis, dialogue, is_brief=is_brief)
+    before = next(iter(outcome.diagnoses_before), None)
+    ending = Ending(
+        details=(*choices, *_steps_by_hand(outcome, remainder, planner, dialogue)),
+        log=()
+        if is_brief
+        else tuple(log_lines(outcome, remainder, diagnosis, dialogue, exit_code)),
+        state=(
+            *_what_was_changed(outcome, diagnosis, dialogue),
+            *_state(outcome, diagnosis, before),
+        ),
+        remarks=(
+            *(_still_wrong(outcome, diagnosis, dialogue) if is_brief else ()),
+            *_remarks(outcome, remainder, planner, dialogue),
+        ),
+        undo=undo_line(outcome, dialogue),
+        later=tuple(_what_can_wait(outcome, diagnosis, dialogue)) if is_brief else (),
+        steps=tuple(next_steps(outcome, remainder, planner, dialogue, extent)),
+    )
+    if outages := remaining_outages(outcome, diagnosis):
+        ending = with_outages(ending, outages, dialogue.diagnose_command("--fix"))
+    dialogue.show(ending_lines(ending))
 
 
-def _print_announcements(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
-    for announcement in outcome.announcements:
-        for line in announcement_lines(announcement):
-            dialogue.say(line)
-
-
-def _print_next_command(
-    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+def _show_diagnosis(
+    extent: FinalReport,
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+    dialogue: RepairDialogue,
+    *,
+    is_brief: bool,
 ) -> None:
-    step = next_command(planner.diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
-    if step and not outcome.failed:
-        dialogue.show(iter([next_line(with_users_sudo(step, planner.diagnosis))]))
-        if step.node and planner.scope.is_local:
-            _print_pcs_command(outcome, planner.diagnosis, dialogue)
-    elif outcome.results or outcome.failed:
-        dialogue.say(f"next: {_diagnose_command(dialogue)}")
+    """A person who has seen the changes only gets the news, among the remarks."""
+    if extent is FinalReport.FULL and not (is_brief and remaining_failures(diagnosis)):
+        dialogue.show_diagnosis(diagnosis)
+        return
+    if not outcome.shown and (is_brief or extent is not FinalReport.ADVICE):
+        needs_advice = extent is not FinalReport.NEWS
+        dialogue.summarize(diagnosis, needs_fix=lambda _: needs_advice)
+    elif not is_brief and extent in (FinalReport.ADVICE, FinalReport.SHORT):
+        dialogue.show(short_report_lines(diagnosis, with_advice=extent is FinalReport.ADVICE))
+    dialogue.say_unreached(
+        [item for item in diagnosis.snapshots.unreachable if item.kind.is_denial]
+    )
 
 
-def _why_not_clean(
-    exit_code: int, outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
-) -> str:
-    if outcome.is_worse:
-        return "a change has had an effect that was not accepted, or could not be checked"
-    if outcome.failed:
-        return "a change has failed, or could not be made"
-    if outcome.missed:
-        return "an approved change was not made"
-    if exit_code == Exit.INTERNAL:
-        return "a rule has crashed"
-    lowest = failing_severity(dialogue.report_options)
-    if exit_code != Exit.FINDINGS or lowest is None:
-        return "not everything could be examined"
-    left = [item for item in diagnosis.report.with_changes().findings if item.severity >= lowest]
-    if has_worked(outcome, diagnosis):
-        if all(map(is_only_advice, left)):
-            return "recommendations remain, but the repair has worked"
-        return "another error remains, but the repair has worked"
-    codes = list(dict.fromkeys(item.code for item in left))
-    return f"{listed(codes)} {'is' if len(codes) == 1 else 'are'} still found"
-
-
-def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
-    """Prints one line for each change that was planned."""
-
-    def name(title: str, node: str) -> str:
-        needs_node = node and dialogue.names_nodes and not title.endswith(f" on {node}")
-        return f"{title} (on {node})" if needs_node else title
-
-    for result in outcome.results:
-        title = name(result.job.title, result.job.node)
-        if not (result.succeeded or result.resumed):
-            dialogue.say(f"failed: {title}")
-            dialogue.say(f"  {failure_state(result)}; the reason is above")
-        elif result.awaited:
-            dialogue.say(f"done as far as possible without {listed(result.awaited)}: {title}")
-        elif result.job.is_temporary:
-            dialogue.say(f"done, but only until a reboot: {title}")
-        else:
-            dialogue.say(f"done: {title}")
-    for change in outcome.no_longer_needed:
-        dialogue.say(f"no longer needed: {name(change.title, change.node)}")
-    if outcome.refusals and not outcome.results:
-        return  # The lines right above say why nothing was applied.
-    for change, why in outcome.not_tried:
-        dialogue.say(f"not tried: {name(change.title, change.node)}: {why}")
-
-
-def print_left_out(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
-    for job in outcome.for_a_person:
-        title = jobs.job_title(job) if dialogue.names_nodes else job.title
-        dialogue.say(f"left out, as {NEEDS_A_PERSON}: {title}")
-    for change, why in outcome.missed:
-        place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
-        dialogue.say(f"approved, but not done{place}: {change.title}: {why}")
-
-
-def _print_activation(
-    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
-) -> None:
-    """Shows how the daemons come to use the files, after a run that may only copy them."""
-    copies = planned_copies(outcome)
-    if steps := list(manual_steps(copies, planner.hosts())):
+def _steps_by_hand(
+    outcome: RepairOutcome, remainder: Remainder, planner: RepairPlanner, dialogue: RepairDialogue
+) -> Lines:
+    copies = planned_copies(outcome) if planner.scope is Scope.FILES else []
+    # A run that may only copy files shows how the daemons come to use them.
+    if copies and (steps := list(manual_steps(copies, planner.hosts()))):
         all_installed = {*planner.installed}.issuperset(copies)
         title = "what is left to do" if all_installed else "only after all files are installed"
-        dialogue.show(remaining_steps(title, steps))
+        yield from remaining_steps(title, steps)
+    for work in remainder.to_follow:
+        procedure, place = work.procedure, _place(work, dialogue)
+        if procedure.lines:
+            yield indented_line("plain", f"next{place}, as root:", 0)
+            yield from procedure_lines(procedure, verbose=dialogue.is_verbose)
+        else:
+            yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
 
 
-def _print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
-    """Prints the last lines. A cluster that has lost its resources would pass for a working one."""
-    if outages := remaining_outages(outcome, diagnosis):
-        for line in outage_lines(outages, _diagnose_command(dialogue, "--fix")):
-            dialogue.say(line)
-    elif outcome.is_worse:
-        dialogue.say(f"next: {_diagnose_command(dialogue)}")
-        dialogue.say("the cluster is not as before: see above")
-    else:
-        verdict = operation_line(diagnosis)
-        if doubt := doubt_after_join(result.job for result in outcome.results if result.succeeded):
-            verdict.append(("warning", printable(f"; {doubt}")))
-        dialogue.show(iter([verdict]))
+def _place(work: ManualWork, dialogue: RepairDialogue) -> str:
+    return f" on {work.node}" if dialogue.names_nodes else ""
 
 
-def _diagnose_command(dialogue: RepairDialogue, *words: str) -> str:
-    return as_typed(sh("hadoctor {}", ["diagnose", *dialogue.node_options, *words]))
-
-
-def _print_changes(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
-    has_findings = bool(diagnosis.report.causes)
-    if any(result.succeeded or result.resumed for result in outcome.results):
-        for cause in repaired_causes(outcome, diagnosis.report):
-            nodes = f"each of {listed(cause.nodes)}" if cause.nodes[1:] else listed(cause.nodes)
-            place = f" on {nodes}" if cause.nodes and dialogue.names_nodes else ""
-            dialogue.show(iter([_labelled(f"was wrong{place}", cause.message)]))
-        print_undo(outcome, dialogue)
-    elif outcome.why_no_changes and outcome.shown:
-        dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
-    elif dialogue.consent.approved and not (outcome.results or outcome.missed or outcome.failed):
-        dialogue.say("nothing was changed: no approved work is left to do")
+def _what_was_changed(
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> Iterator[Piece]:
+    if outcome.results:
+        return
+    if outcome.why_no_changes and outcome.shown:
+        yield "plain", f"Nothing was changed: {outcome.why_no_changes}."
+    elif dialogue.consent.approved and not (outcome.missed or outcome.failed):
+        yield "plain", "Nothing was changed: no approved work is left to do."
     elif diagnosis.report.findings and not outcome.shown and dialogue.report_options.select:
-        dialogue.say("nothing was changed; if another problem comes first, leave out --select")
-    elif (outcome.shown or has_findings) and not outcome.results:
-        dialogue.say("nothing was changed")
+        yield "plain", "Nothing was changed; if another problem comes first, leave out --select."
+    elif (outcome.shown or diagnosis.report.causes) and not outcome.is_worse:
+        yield "plain", "Nothing was changed."
 
 
-def print_undo(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
-    """Prints the one command that undoes the changes of this run, the latest first."""
+def _state(outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | None) -> list[Piece]:
+    if outcome.is_worse or remaining_outages(outcome, diagnosis):
+        # A cluster that has lost its resources would pass for a working one.
+        return [("error", "The cluster is not as before.")]
+    return state_sentences(diagnosis, before)
+
+
+def _still_wrong(
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> Iterator[str]:
+    """Yields the problems that the top of the screen does not have. A failure is never left to the
+    recommendations, as the next failover would meet its cause."""
+    if not outcome.shown:
+        return
+    has_problem = any(is_current_problem(cause.findings) for cause in diagnosis.report.causes)
+    if not has_problem:
+        yield from _kept_failures(diagnosis, dialogue)
+        return
+    retries = [result.retry for result in outcome.results if result.retry]
+    is_unchanged = bool(retries) and all(item.failures and item.is_same_error for item in retries)
+    is_down = bool(service_overview(diagnosis.snapshots).outages)
+    for reported in (cause.reported for cause in short_causes(diagnosis)):
+        is_repetition = is_unchanged and is_down and dialogue.has_advised_on(reported)
+        if not (dialogue.has_shown(reported) or is_repetition):
+            yield f"still wrong: {reported.finding.message}"
+
+
+def _kept_failures(diagnosis: Diagnosis, dialogue: RepairDialogue) -> Iterator[str]:
+    for cause in diagnosis.report.causes:
+        failures = failed_nodes(cause)
+        if failures and not dialogue.has_explained(failures):
+            yield f"still wrong: {cause.finding.finding.message}"
+            continue
+        for resource, nodes in failures.items():
+            yield f"still wrong: {resource} has failed on {listed(nodes)}, for the reason above"
+
+
+def _remarks(
+    outcome: RepairOutcome, remainder: Remainder, planner: RepairPlanner, dialogue: RepairDialogue
+) -> Iterator[str]:
+    diagnosis = planner.diagnosis
+    for result in outcome.results:
+        if result.succeeded and result.job.is_temporary:
+            yield f"change {dialogue.number(result.job)} only lasts until a reboot"
+        if result.succeeded and result.retry and (nodes := result.retry.untried_nodes):
+            yield f"{result.retry.resource} has not been tried on {listed(nodes)} since it failed there"
+    if remainder.referral and remainder.referral.is_awaited:
+        yield f"this node continues automatically as soon as it sees {listed(remainder.referral.nodes)}"
+    yield from _doubt_after_join(outcome, dialogue)
+    operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
+    if operation is Operation.WORKS and (unexamined := unexamined_remark(diagnosis)):
+        yield unexamined
+    for item in outcome.announcements:
+        if item.is_sent:
+            yield f"announced to clients: {item.address} is on {item.node}"
+        elif item.error:
+            yield f"{item.address} could not be announced: {item.error}"
+    for job in outcome.left_alone:
+        yield f"not done, as it may be intentional: {job_name(job, with_node=dialogue.names_nodes)}"
+    if codes := codes_left_on_other_nodes(outcome, planner.scope):
+        command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
+        yield f"before a failover, on each other node: {command}"
+    yield from _left_to_do(remainder.to_mention, dialogue)
+    yield from left_out_lines(outcome, dialogue)
+    for node_plan in outcome.last_plan.by_node.values():
+        yield from (f"bug in hadoctor, please report it: {broken}" for broken in node_plan.broken)
+
+
+def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
+    """Pacemaker has probed all nodes since, and a person has accepted the rest with the join."""
+    done = (result.job for result in outcome.results if result.succeeded)
+    joins = [join for job in done for join in job.prediction.joins if join.has_services]
+    if nodes := sorted({name for join in joins for name in join.unread_nodes}):
+        yield f"a service may run twice unnoticed; to look at {listed(nodes)}: {dialogue.all_nodes_command}"
+    services = sorted({id_ for join in joins for id_ in join.unsearched_services})
+    if services and not dialogue.asks:
+        yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
+
+
+def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterator[str]:
+    for work in works:
+        procedure, place = work.procedure, _place(work, dialogue)
+        if procedure.way_forward:
+            yield f"refused{place}: {procedure.title}: {procedure.why}"
+        elif procedure.cures:
+            command = dialogue.diagnose_command("--fix", "--select", selection_of(procedure))
+            yield f"left to do{place}: {procedure.title}: {command}"
+        else:
+            yield f"left to do{place}: {procedure.title}"
+
+
+def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
+    for job in outcome.for_a_person:
+        yield f"left out, as {NEEDS_A_PERSON}: {job_name(job, with_node=dialogue.names_nodes)}"
+    for change, why in outcome.missed:
+        place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
+        yield f"approved, but not done{place}: {change.title}: {why}"
+
+
+def _what_can_wait(
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> Iterator[str]:
+    """While a problem lasts, all else would only distract."""
+    causes = diagnosis.report.causes
+    if not outcome.results or any(is_current_problem(cause.findings) for cause in causes):
+        return
+    rest = [cause.finding for cause in causes if cause.finding not in remaining_failures(diagnosis)]
+    errors = [item for item in rest if not is_only_advice(item)]
+    if errors:
+        more = f" (and {plural(len(errors) - 1, 'more error')})" if errors[1:] else ""
+        yield f"also wrong: {errors[0].finding.message}{more}"
+    if advice := len(rest) - len(errors):
+        yield f"{plural(advice, 'recommendation')} can wait: {dialogue.diagnose_command()}"
+    elif errors:
+        yield f"to see what to do about it: {dialogue.diagnose_command()}"
+
+
+def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:
+    """Returns the one command that undoes the changes of this run, the latest first."""
     offer = undo_offer(outcome)
     if not offer.reversible:
-        return
+        return ""
     numbers = [str(dialogue.number(result.job)) for result in offer.lasting]
     limits = [f"not change {listed(numbers)}"] if numbers else []
     if offer.may_cut_off:
@@ -274,88 +285,4 @@ def print_undo(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
     if offer.needs_no_quorum:
         limits.append("not while the cluster has quorum")
     label = f"undo ({'; '.join(limits)})" if limits else "undo"
-    dialogue.say(f"{label}: {dialogue.undo_of(offer.reversible)}")
-
-
-def _place(work: ManualWork, dialogue: RepairDialogue) -> str:
-    return f" on {work.node}" if dialogue.names_nodes else ""
-
-
-def _print_steps(remainder: Remainder, dialogue: RepairDialogue) -> None:
-    for work in remainder.to_follow:
-        if work.procedure.lines:
-            dialogue.say(f"next{_place(work, dialogue)}, as root:")
-            dialogue.show(procedure_lines(work.procedure, verbose=dialogue.is_verbose))
-        else:
-            dialogue.say(
-                f"not done{_place(work, dialogue)}: {work.procedure.title}: {work.procedure.why}"
-            )
-
-
-def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
-    def command(codes: str) -> str:
-        return _diagnose_command(dialogue, "--fix", "--select", codes)
-
-    for work in remainder.to_mention:
-        steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
-        dialogue.say(f"left to do{_place(work, dialogue)}: {work.procedure.title}{steps}")
-    if remainder.later_codes:
-        selection = command(",".join(remainder.later_codes))
-        dialogue.say(f"for later: {_first_of(remainder.later_defects)}: {selection}")
-    if remainder.unrepaired:
-        is_past = when_of(remainder.unrepaired[0]) is When.PAST
-        label = "reported about the past" if is_past else "still found"
-        dialogue.say(f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}")
-
-
-def _print_step_beyond_this_node(
-    referral: Referral, outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
-) -> None:
-    if step := next_without_sudo(outcome, diagnosis):
-        dialogue.show(iter([next_line(step)]))
-        return
-    _print_referral(referral, outcome, dialogue)
-    _print_pcs_command(outcome, diagnosis, dialogue)
-
-
-def _print_referral(referral: Referral, outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
-    nodes = listed(referral.nodes)
-    if referral.is_awaited:
-        dialogue.say(f"this node continues automatically as soon as it sees {nodes}")
-    if referral.manual_fix and outcome.ssh_failed:
-        dialogue.say(f"next, by hand: {referral.manual_fix}")
-    elif referral.manual_fix:
-        dialogue.say(f"next, with ssh: {as_typed(_FIX_WITH_SSH)}")
-        dialogue.say(f"or by hand: {referral.manual_fix}")
-    elif referral.is_certain:
-        dialogue.say(f"next, on {nodes}: {as_typed(FIX_COMMAND)}")
-    else:
-        dialogue.say(f"next, on {nodes}, unless you have done so already: {as_typed(FIX_COMMAND)}")
-    if referral.may_need_ssh and not outcome.ssh_failed:
-        dialogue.say(f"if that does not help, with ssh: {as_typed(_FIX_WITH_SSH)}")
-
-
-def _print_pcs_command(
-    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
-) -> None:
-    plans, results = outcome.last_plan.by_node.values(), outcome.results
-    pcs = pcs_command(
-        diagnosis.facts,
-        diagnosis.report.findings,
-        has_edited_conf=any(result.succeeded and result.job.also_on for result in results),
-        has_refusal=any(procedure.unmet for plan in plans for procedure in plan.procedures),
-        is_waiting=any(result.awaited for result in results),
-    )
-    if pcs and not (outcome.failed or outcome.silent_nodes):
-        dialogue.say(f"or from here with pcs; first check that {pcs.condition}")
-        dialogue.say(f"only then: {pcs.command}")
-        if pcs.afterwards:
-            dialogue.say(pcs.afterwards)
-
-
-def _first_of(texts: Sequence[str]) -> str:
-    return f"{texts[0]} (and {len(texts) - 1} more)" if texts[1:] else texts[0]
-
-
-def _labelled(label: str, text: str) -> list[Piece]:
-    return [HANG, ("plain", printable(f"{label}: {text}"))]
+    return f"{label}: {dialogue.undo_of(offer.reversible)}"

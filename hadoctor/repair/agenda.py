@@ -10,9 +10,11 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.address_copies import doubled_addresses
+from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit import events
+from hadoctor.repair.permit.accepted_work import is_same_work
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
@@ -55,13 +57,13 @@ class Agenda:
         self.plan = RepairPlan()
         self.shown: list[Job] = []
         self.cautions: dict[object, tuple[Caution, ...]] = {}
-        self.addresses_to_announce: set[str] = set()
-        """The addresses whose announcement a person has seen in a plan."""
         self.postponed: tuple[Job, ...] = ()
         self.left_alone: tuple[Job, ...] = ()
         """What a person is not asked about, as it may be intentional and the service is back."""
 
-    def adopt(self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess) -> None:
+    def adopt(
+        self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess, *, is_asked: bool
+    ) -> None:
         """Makes a plan the present one, and shows what is new."""
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
         self.postponed = ()
@@ -86,8 +88,9 @@ class Agenda:
         if self._options.approved:
             # The other jobs are only named, when the loop refuses them.
             to_show = tuple(job for job in new_jobs if job in approved)
-        self._operator.tell(events.PlanMade(diagnosis, plan, to_show, is_first))
-        self._show_cautions(to_show, diagnosis, access)
+        self._find_cautions(to_show, diagnosis, access)
+        cautions = dict(self.cautions)
+        self._operator.tell(events.PlanMade(diagnosis, plan, to_show, is_first, cautions, is_asked))
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs
@@ -123,27 +126,33 @@ class Agenda:
             return True
         return not self._consent.is_decided(job, diagnosis)
 
-    def _show_cautions(self, jobs: Sequence[Job], diagnosis: Diagnosis, access: NodeAccess) -> None:
-        cautions: list[Caution] = []
+    def _find_cautions(self, jobs: Sequence[Job], diagnosis: Diagnosis, access: NodeAccess) -> None:
         for job in jobs:
             # A node that does not answer gets no change, which its job reports.
             with suppress(RefusedError, ConnectionLostError):
                 found = self._operations.find_cautions(job, access)
                 addresses = self._offered_announcements(job, diagnosis)
                 self.cautions[job.key] = (*found, *map(DoubledAddress, addresses))
-                self.addresses_to_announce.update(addresses)
-                cautions += self.cautions[job.key]
-        if cautions:
-            self._operator.tell(events.CautionsFound(tuple(dict.fromkeys(cautions))))
+
+    def addresses_to_announce(self, job: Job) -> set[str]:
+        """Returns the addresses whose announcement was shown with a job, also in an earlier plan."""
+        same = (item for item in self.shown if item.key == job.key or is_same_work(item, job))
+        cautions = (caution for item in same for caution in self.cautions.get(item.key, ()))
+        return {caution.address for caution in cautions if isinstance(caution, DoubledAddress)}
 
     def _offered_announcements(self, job: Job, diagnosis: Diagnosis) -> list[str]:
         """A script only gets the command, and an approved plan does no more than its reviewer has read."""
         if approved := self._options.approved:
             changes = (change for change in approved.changes if change.has_work_of(job))
             return [address for change in changes for address in change.announces]
-        if job.events and self._options.is_reviewed(self._operator):
-            return doubled_addresses(diagnosis.snapshots, job.prediction.affected)
-        return []
+        if not (job.events and self._options.is_reviewed(self._operator)):
+            return []
+        suspects = job.prediction.affected
+        if self._consent.is_dialogue:
+            # The agent announces an address that only moves. A restart is how a second copy ends.
+            losses = job.prediction.losses
+            suspects &= {loss.subject for loss in losses if loss.kind is not LossKind.MOVE}
+        return doubled_addresses(diagnosis.snapshots, suspects)
 
     def _without_own_stop(self, job: Job) -> Job:
         """Returns a start without the question whether the stop was intended, if this run has made it."""

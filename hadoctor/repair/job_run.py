@@ -87,6 +87,7 @@ class JobRun:
         self._retry = Retry(job, self._snapshots_before)
         self._is_watched = False
         """Whether the new start of a resource has passed the monitor that had failed."""
+        self._restorable: tuple[LiveLoss, ...] = ()
         self._has_announced = False
         self._lock_out = ""
         """Why a new ssh connection has failed after the change."""
@@ -352,10 +353,12 @@ class JobRun:
         """Returns the losses since the start of the job. A node that stops answering meanwhile counts as
         one, so that the job still gets a result."""
         try:
-            return self._baseline.losses(accepted) if self._baseline else []
+            losses = self._baseline.losses(accepted) if self._baseline else []
         except (RefusedError, ConnectionLostError) as error:
             why = f"the cluster cannot be compared with before: {error}"
             return [LiveLoss(LossKind.UNCHECKED, "", why)]
+        self._restorable = tuple(loss for loss in losses if loss.way_back)
+        return losses
 
     def _with_outages(self, result: JobResult) -> JobResult:
         outages = self._baseline.outages if self._baseline else ()
@@ -363,7 +366,7 @@ class JobRun:
         if result.succeeded and (outages or result.worse or has_moved):
             # The latest diagnosis may be older than the cluster's reaction.
             self._planner.diagnose_again()
-        return result._replace(outages=outages)
+        return result._replace(outages=outages, restorable=self._restorable)
 
     def _completed(self, result: JobResult) -> JobResult:
         """Adds to a result how the cluster now differs from before."""

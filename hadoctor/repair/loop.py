@@ -122,6 +122,10 @@ class RepairLoop:
             refusals=self._refusals,
         )
 
+    @property
+    def _is_asked(self) -> bool:
+        return self._consent.is_dialogue and not self._why_no_changes
+
     def _only_show(self, access: NodeAccess, first_plan: RepairPlan | None) -> None:
         """Shows the interrupted rollouts, which would come first, or else the plan."""
         interrupted = self._read_interrupted_without_lock()
@@ -185,12 +189,19 @@ class RepairLoop:
             self._plan(access)
 
     def _open_jobs(self) -> list[Job]:
-        return [job for job in self._agenda.plan.jobs if job.key not in self._handled]
+        jobs = (job for job in self._agenda.plan.jobs if job.key not in self._handled)
+        return [job for job in jobs if not self._erases_new_failure(job)]
+
+    def _erases_new_failure(self, job: Job) -> bool:
+        """A resource that has failed again must keep that failure, as it is the proof of a cause."""
+        retries = (result.retry for result in self._results if result.retry)
+        failed = {retry.resource for retry in retries if retry.failures}
+        return not job.is_trial and any(item.resource in failed for item in job.cleanups)
 
     def _plan(self, access: NodeAccess, known_plan: RepairPlan | None = None) -> None:
         """Plans for the latest diagnosis, which asks the gate, and shows what is new."""
         plan = known_plan or self._planner.plan(access)
-        self._agenda.adopt(plan, self._planner.diagnosis, access)
+        self._agenda.adopt(plan, self._planner.diagnosis, access, is_asked=self._is_asked)
 
     def _diagnose_and_plan(self, access: NodeAccess) -> None:
         self._planner.diagnose_again()
@@ -200,14 +211,16 @@ class RepairLoop:
         """Asks until an answer covers the next job, or the person says no to the plan. The jobs that were
         accepted earlier may make the later ones needless."""
         while (undecided := self._undecided_jobs(sessions)) and self._open_jobs()[0] in undecided:
-            self._consent.ask(undecided)
+            if self._agenda.prerequisite_of(undecided[0]):
+                return  # No answer could let it run.
+            asked = self._consent.ask(undecided)
             if self._consent.is_declined:
                 return
             # The person may have taken long to answer.
             self._diagnose_and_plan(access)
             # The person knows a job by its title and node. One that has only changed is asked about again.
             planned = {(job.title, job.node) for job in self._agenda.plan.jobs}
-            for job in undecided:
+            for job in asked:
                 if (job.title, job.node) not in planned:
                     self._operator.tell(events.JobRefused(job, PLAN_CHANGED))
 
@@ -275,7 +288,7 @@ class RepairLoop:
         self._diagnoses_before.append(self._planner.diagnosis)
         self._operator.tell(events.JobStarted(job))
         with self._showing_progress():
-            addresses = self._agenda.addresses_to_announce
+            addresses = self._agenda.addresses_to_announce(job)
             job_run = JobRun(
                 job, sessions, self._planner, self._operator, self._operations, addresses
             )
@@ -363,7 +376,8 @@ class RepairLoop:
             gate = self._operations.gate(access, run.rollout.nodes)
             job = job._replace(prediction=gate.predict_remainder(run))
         self._agenda.shown.append(job)
-        self._operator.tell(events.InterruptedRunFound(self._planner.diagnosis, job))
+        is_asked = self._is_asked and not run.why_blocked
+        self._operator.tell(events.InterruptedRunFound(self._planner.diagnosis, job, is_asked))
         return job
 
     def _report_earlier_losses(self, access: NodeAccess) -> None:

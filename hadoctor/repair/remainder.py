@@ -12,7 +12,9 @@ from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
+from hadoctor.engine.diagnosis_results import Cause
 from hadoctor.engine.registry import rule_of
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import FindingKind, Reported, Severity
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
@@ -124,11 +126,47 @@ def final_report(
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
 
 
+def remaining_failures(diagnosis: Diagnosis) -> list[Reported]:
+    """Returns the causes that are failures of resources. They stay in view, even if the service runs."""
+    return [cause.finding for cause in diagnosis.report.causes if failed_nodes(cause)]
+
+
+def failed_nodes(cause: Cause) -> dict[str, tuple[str, ...]]:
+    """Returns the resources that have failed for this cause, with the nodes where they have."""
+    findings = (item.finding for item in cause.findings)
+    return {
+        finding.about[0].name: finding.data.nodes
+        for finding in findings
+        if isinstance(finding.data, FailedOn) and finding.about
+    }
+
+
 def needs_cure_first(outcome: RepairOutcome, remainder: Remainder) -> bool:
     """Returns whether a cleanup has failed, or cannot help until a person has removed the cause."""
     if any(result.job.clears_failures and not result.succeeded for result in outcome.results):
         return True
     return any(work.procedure.is_cleanup for work in remainder.to_follow)
+
+
+def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> str:
+    """Returns what a person must do about a resource that has failed, if no job or refusal comes first."""
+    if any(work.procedure.unmet for work in remainder.to_follow):
+        return ""
+    if outcome.open_jobs and not (outcome.refusals or outcome.is_declined):
+        return ""
+    fixes = (item.finding.fix for item in remaining_failures(diagnosis))
+    fix = next(filter(None, fixes), None)
+    if fix and fix.before_cleanup:
+        return f"{fix.before_cleanup}; then run this again"
+    return fix.title if fix else ""
+
+
+def without_cleanups(remainder: Remainder) -> Remainder:
+    """For a person who will run the repair again, which then offers the cleanup with its prediction."""
+    return remainder._replace(
+        to_follow=tuple(work for work in remainder.to_follow if not work.procedure.is_cleanup),
+        to_mention=tuple(work for work in remainder.to_mention if not work.procedure.is_cleanup),
+    )
 
 
 def has_worked(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:

@@ -6,8 +6,10 @@
   `grid` draws the table of nodes.
 * `bundles`, `comparison`, `old_advice`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the
   sections of these names, and `summary` ends the report.
-* `repairs`, `rollout`, `distribution`, `jobs`, `joins`, `job_result` and `short_plan` show repairs.
-* `drill`, `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
+* `change` and `ending` are the form of a repair, an undo and a drill. `job_change`, `job_steps`, `predicted`
+  and `job_result` fill it for a job, with `repairs`, `rollout` and `distribution`. `jobs` has its JSON, and
+  `saved_change` its lines in a saved plan. `undo`, `drill_change` and `drill` fill it for those commands.
+* `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
   what was not checked, and `health` puts the verdict on health into words.
 * `cluster_state` describes a cluster in a few words, `node_messages` names the nodes of a finding,

@@ -12,7 +12,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.entry import has_lines, labelled, labelled_alternatives
+from hadoctor.report.entry import has_lines, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
 from hadoctor.report.short_entry import file_and_line, is_in_live_cib, severity_and_code
@@ -23,7 +23,7 @@ from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.finding import Fix, Reported
+    from hadoctor.finding import Reported
 
 
 def render_diagnosis(
@@ -67,9 +67,19 @@ def render_diagnosis(
 
 
 class ShortCause(NamedTuple):
-    code: str
+    reported: Reported
     line: list[Piece]
-    fix: Fix | None
+
+    @property
+    def fix_lines(self) -> Lines:
+        fix = self.reported.finding.fix
+        alternatives = labelled_alternatives(fix) if fix else []
+        if fix and fix.before_cleanup:
+            alternatives = [("fix", fix.before_cleanup)]  # The repair offers the cleanup.
+        return (
+            [("plain", f"  {word}: "), HANG, ("plain", printable(text))]
+            for word, text in alternatives
+        )
 
 
 def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Lines:
@@ -77,16 +87,8 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
     yield services_line(service_overview(diagnosis.snapshots))
     for cause in short_causes(diagnosis):
         yield cause.line
-        if with_advice and cause.fix:
-            yield from (labelled(word, text) for word, text in labelled_alternatives(cause.fix))
-
-
-def advice_lines(diagnosis: Diagnosis) -> Lines:
-    """Yields what to do about the short causes, without repeating them."""
-    for cause in short_causes(diagnosis):
-        if cause.fix:
-            yield [("plain", f"for {cause.code}:")]
-            yield from (labelled(word, text) for word, text in labelled_alternatives(cause.fix))
+        if with_advice:
+            yield from cause.fix_lines
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
@@ -97,7 +99,7 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
     if current:
         current += (cause.shown.reported for cause in merged if cause.is_suspect)
         return [
-            _short_cause("also" if number else "cause", reported)
+            short_cause("also" if number else "cause", reported)
             for number, reported in enumerate(current)
         ]
     roots = [cause.shown.reported for cause in merged]
@@ -107,14 +109,14 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
         for reported in (*roots, *diagnosis.report.findings)
         if reported.code == code
     ]
-    return [_short_cause("found", reported) for reported in (wanted or roots)[:1]]
+    return [short_cause("found", reported) for reported in (wanted or roots)[:1]]
 
 
-def _short_cause(label: str, reported: Reported) -> ShortCause:
+def short_cause(label: str, reported: Reported) -> ShortCause:
     message = "plain", printable(reported.finding.message)
     line = [HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]
     at = reported.finding.at
     if compares_nodes(reported.code) and has_lines(at) and not is_in_live_cib(at):
         # The message may name only the other of the two files.
         line.append(("dim", file_and_line(at)))
-    return ShortCause(reported.code, line, reported.finding.fix)
+    return ShortCause(reported, line)

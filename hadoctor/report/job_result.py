@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Any
 
 from hadoctor.command import sh
@@ -12,7 +12,6 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.repair.verify.outages import Outage
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -29,7 +28,8 @@ _INTERRUPTED_TEXT = (
 )
 
 
-def result_lines(result: JobResult) -> Iterator[str]:
+def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str]:
+    """A person needs no reason for a resource that fails again: it is the cause above, or a new one below."""
     worse = "; ".join(result.worse)
     if result.resumed:
         # The line does not say "verified": the stored run does not name the findings that it should
@@ -40,8 +40,17 @@ def result_lines(result: JobResult) -> Iterator[str]:
         if result.can_start_without:
             nodes = listed(result.awaited)
             yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
+    elif result.succeeded and result.retry and result.retry.open_monitor:
+        resource, seconds = result.retry.resource, result.retry.open_monitor
+        yield f"done; {resource} has started, but its next monitor is up to {seconds:g} s away"
     elif result.succeeded:
         yield "done" if worse else "done and verified"
+    elif result.retry and result.retry.failures:
+        nodes = listed(dict.fromkeys(failure.node for failure in result.retry.failures))
+        error = "the same error" if result.retry.is_same_error else "another error"
+        yield f"it failed again on {nodes}, with {error}"
+        if with_reason:
+            yield result.why
     else:
         yield f"{failure_state(result)}: {result.why}"
     if worse:
@@ -51,40 +60,13 @@ def result_lines(result: JobResult) -> Iterator[str]:
 
 def failure_state(result: JobResult) -> str:
     """Returns what has become of a change that did not succeed."""
+    if result.retry and result.state is Status.STUCK:
+        return "FAILED again" if result.retry.failures else "FAILED to help"
     if result.state in (Status.UNDONE, RunState.UNDONE) and result.worse:
         return "FAILED, and its steps were undone"
     if result.state is Status.STUCK and not is_reversible(result.job.work):
         return "FAILED and cannot be undone"
     return _FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)
-
-
-def outage_lines(outages: Sequence[Outage], diagnose_command: str) -> Iterator[str]:
-    """Yields the end of a report after which services are down. Its last lines are commands."""
-    yield from (f"OUTAGE: {outage.text}" for outage in outages)
-    commands = dict.fromkeys(command for outage in outages for command in outage.way_back)
-    later = dict.fromkeys(command for outage in outages for command in outage.later)
-    if not commands:
-        yield "no way back is known; to find and repair the cause:"
-        yield f"  {diagnose_command}"
-        return
-    if later:
-        yield f"later, when you have corrected the cause: {' && '.join(later)}"
-    yield "to bring the service back now, as root on a node:"
-    yield from (f"  {command}" for command in commands)
-
-
-def announcement_lines(announcement: Announcement) -> Iterator[str]:
-    address, node = announcement.address, announcement.node or "any node that has it"
-    if announcement.is_sent:
-        yield f"announced to clients: {address} is on {node}"
-        return
-    if announcement.error:
-        yield f"{address} could not be announced: {announcement.error}"
-    yield (
-        f"clients may still send to a copy of {address} that has gone; for a gratuitous ARP, run"
-        f" this now as root on {node}:"
-    )
-    yield sh("  {}", announcement.command)
 
 
 def announcement_object(announcement: Announcement) -> dict[str, Any]:

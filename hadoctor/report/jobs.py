@@ -1,21 +1,19 @@
-"""Shows the jobs of a plan in full."""
+"""Shows which version of a differing file a plan has chosen, and the jobs as JSON."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator
 from typing import Any
 
-from hadoctor.phrase import PREDICTION_HEADING, listed
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile
 from hadoctor.repair.work.actions import Install, PeerCopy, Rollout, flatten
 from hadoctor.repair.work.step import Repair
 from hadoctor.report import repairs
-from hadoctor.report.distribution import distribution_document, transfer_changes, transfer_details
-from hadoctor.report.rollout import rollout_document, rollout_steps
-from hadoctor.report.text import HANG, Lines, indented_line, printable
+from hadoctor.report.distribution import distribution_document, transfer_changes
+from hadoctor.report.rollout import rollout_steps
+from hadoctor.report.text import Lines
 
 
 def choice_lines(planned: RepairPlan) -> Lines:
@@ -39,87 +37,11 @@ def choice_lines(planned: RepairPlan) -> Lines:
             yield from distribution_document(proposal)
 
 
-def job_title(job: Job) -> str:
-    return f"on {job.node}: {job.title}" if isinstance(job.work, Repair) else job.title
-
-
-def job_lines(job: Job, number: int) -> Lines:
-    """Yields one job of a plan in full, with its checks and the means of its rollback."""
-    yield [("code", f"{number}. "), HANG, ("code", printable(job_title(job)))]
-    if isinstance(job.work, Repair):
-        yield from repairs.repair_details(job.work)
-    elif isinstance(job.work, Rollout):
-        yield from _rollout_lines(job, job.work)
-    else:
-        yield from transfer_details(job.work)
-    yield from key_lines(job)
-    yield from unchecked_lines(job)
-    yield from evidence_lines(job)
-    for item in job.prediction.not_predicted:
-        yield indented_line("warning", f"not predicted: {item.why}")
-    if job.intent:
-        limit = "does not apply it" if job.prediction.needs_person else "needs --select"
-        yield indented_line("warning", f"note: {job.intent}, so --yes {limit}")
-    yield []
-
-
-def key_lines(job: Job) -> Lines:
-    if job.copies_key:
-        yield indented_line(
-            "dim", "the key travels sealed, in memory, through hadoctor's own connections"
-        )
-
-
-def unchecked_lines(job: Job) -> Lines:
-    """Yields what the gate could not read for a rollout. A repair has that in its note."""
-    if not isinstance(job.work, Rollout):
-        return
-    for item in job.prediction.unchecked:
-        if item.text not in job.preview:
-            yield indented_line("warning", f"note: {item.text}")
-
-
-def evidence_lines(job: Job) -> Lines:
-    return (indented_line("note", f"evidence: {text}") for text in job.evidence)
-
-
-def caution_lines(cautions: Sequence[Caution]) -> Lines:
-    """Yields a warning for each caution. Nodes that have the same one share a line."""
-    nodes: dict[Caution, list[str]] = {}
-    for caution in cautions:
-        if isinstance(caution, DoubledAddress):
-            nodes[caution] = []
-        else:
-            nodes.setdefault(caution._replace(node=""), []).append(caution.node)
-    for caution, names in nodes.items():
-        if isinstance(caution, ManagedFile):
-            tool = caution.tool or "a tool"
-            text = (
-                f"warning: {caution.path} on {listed(names)} says that {tool} manages it; make the same"
-                " change there, or its next run will revert this one"
-            )
-        elif isinstance(caution, DoubledAddress):
-            text = (
-                f"note: if this ends a second copy of {caution.address}, the one that stays is"
-                " announced to clients (gratuitous ARP), or you get the command for that"
-            )
-        else:
-            units = listed(caution.units, len(caution.units))
-            text = f"note: on {listed(names)}, {units} will stop with the cluster, and start again"
-        yield indented_line("warning", text, 0)
-
-
-def _rollout_lines(job: Job, work: Rollout) -> Lines:
-    codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
-    disruption = repairs.describe_disruption(job.disruption)
-    yield indented_line("dim", f"for {codes}; {disruption}" if codes else disruption)
-    yield from rollout_document(work)
-    if job.preview:
-        yield indented_line("note", PREDICTION_HEADING)
-        yield from (indented_line("plain", line, 5) for line in job.preview)
-    if job.stops_cluster:
-        yield indented_line("warning", "note: this stops the cluster on all nodes at once")
-    yield indented_line("dim", "each step is checked first; at any surprise, hadoctor goes back")
+def chosen_versions(plan: RepairPlan) -> Iterator[str]:
+    """Yields which version of each differing file is copied, and why, in one sentence."""
+    for proposal in plan.proposals:
+        if isinstance(choice := proposal.choice, ChosenVersion) and proposal.transfers:
+            yield f"{proposal.file}: the version of {choice.version.names} is used; {choice.why}"
 
 
 def job_object(job: Job) -> dict[str, Any]:

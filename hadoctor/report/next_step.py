@@ -18,9 +18,11 @@ if TYPE_CHECKING:
 
 def next_line(step: NextCommand) -> list[Piece]:
     """Returns the last line of a report. It is never wrapped, so that it can be copied."""
-    where = f", on {printable(step.node)}" if step.node else ""
-    purpose = f", {step.purpose}" if step.purpose else ""
-    return [("plain", f"next{where}{purpose}: "), ("fixed", printable(step.command))]
+    return [("plain", printable(f"{next_label(step)}: ")), ("fixed", printable(step.command))]
+
+
+def next_label(step: NextCommand) -> str:
+    return ", ".join(filter(None, ("next", step.node and f"on {step.node}", step.purpose)))
 
 
 def with_remedy(

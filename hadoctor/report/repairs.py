@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import sh
-from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
@@ -46,17 +45,10 @@ def repair_details(repair: Repair) -> Lines:
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NO_OP):
             yield from colored_step(step)
-    if repair.preview:
-        yield [("note", f"   {PREDICTION_HEADING}")]
-        for line in repair.preview:
-            yield [("plain", "     "), HANG, ("plain", printable(line))]
-    if repair.risk:
-        yield _plan_text("warning", f"note: {printable(repair.risk)}")
     yield [("dim", f"   verification: diagnose again within {repair.settle_seconds:g} s")]
     reversal = planned_reversibility(repair)
-    extent = "partly " if reversal.lasting_effects else ""
-    undo_text = f"can be {extent}undone" if reversal.is_possible else "cannot be undone"
-    yield [("dim", f"   {undo_text}")]
+    if reversal.is_possible:
+        yield [("dim", f"   can be {'partly ' if reversal.lasting_effects else ''}undone")]
     if repair.may_disconnect:
         yield [("dim", "   rolled back automatically if you lose the connection")]
 

@@ -1,21 +1,24 @@
-"""Puts the services of a cluster into words, and says in one sentence whether the cluster works."""
+"""Puts the services of a cluster into words, and says whether they are back after a change."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.health import Operation, judge_health, judge_operation
 from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
 from hadoctor.phrase import listed
-from hadoctor.report.health import verdict_line
+from hadoctor.report.health import describe_unexamined
 from hadoctor.report.text import HANG, Piece, plural, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
 
 WORKS = "the cluster works"
+_NOT_SERVING = [state for state in ServiceState if state.is_outage] + [
+    ServiceState.NOT_IN_PARTITION
+]
 MAX_NAMES = 6
 """The maximum number of services or nodes in a list."""
 MAX_PLACES = 4
@@ -53,13 +56,10 @@ def describe_services(overview: ServiceOverview) -> str:
         return printable(f"unknown ({overview.why_unknown})")
     if overview.why_none:
         return f"none ({overview.why_none})"
-    groups: dict[tuple[object, ...], list[Service]] = {}
-    for service in overview.services:
-        nodes = () if service.state is ServiceState.NOT_IN_PARTITION else service.nodes
-        groups.setdefault((service.state, nodes, service.promoted_on), []).append(service)
-    running = [group for group in groups.values() if group[0].state is ServiceState.RUNNING]
+    groups = _groups(overview.services)
+    running = [group for group in groups if group[0].state is ServiceState.RUNNING]
     counted = running[MAX_PLACES:] if running[MAX_PLACES + 1 :] else []
-    clauses = [_clause(group) for group in groups.values() if group not in counted]
+    clauses = [_clause(group, PHRASES[group[0].state]) for group in groups if group not in counted]
     if counted:
         clauses.append(f"{plural(sum(map(len, counted)), 'more service')} run elsewhere")
     if overview.may_also_run_on:
@@ -68,12 +68,21 @@ def describe_services(overview: ServiceOverview) -> str:
     return printable("; ".join(clauses))
 
 
-def _clause(services: Sequence[Service]) -> str:
+def _groups(services: Iterable[Service]) -> list[list[Service]]:
+    """Returns together the services that are in the same state and place."""
+    groups: dict[tuple[object, ...], list[Service]] = {}
+    for service in services:
+        nodes = () if service.state is ServiceState.NOT_IN_PARTITION else service.nodes
+        groups.setdefault((service.state, nodes, service.promoted_on), []).append(service)
+    return list(groups.values())
+
+
+def _clause(services: Sequence[Service], phrases: tuple[str, str]) -> str:
     if services[MAX_NAMES:]:
         services = _without_their_addresses(services)
     first = services[0]
     names = listed((service.name for service in services), MAX_NAMES)
-    singular, several = PHRASES[first.state]
+    singular, several = phrases
     nodes = (f"{name} (promoted)" if name in first.promoted_on else name for name in first.nodes)
     return f"{names} {(several if services[1:] else singular).format(listed(nodes, MAX_NAMES))}"
 
@@ -89,19 +98,48 @@ def _without_their_addresses(services: Sequence[Service]) -> list[Service]:
     return [service for service in services if users.isdisjoint(service.address_of or ())]
 
 
-def operation_line(diagnosis: Diagnosis) -> list[Piece]:
-    """Returns one sentence that says whether the cluster works. It ends a report that has shown the
-    services."""
-    report, overview = diagnosis.report, service_overview(diagnosis.snapshots)
-    operation, verdict = judge_operation(report, overview), judge_health(report)
+def state_sentences(diagnosis: Diagnosis, before: Diagnosis | None = None) -> list[Piece]:
+    """Returns how the services stand at the end of a run, each sentence with its style. `before` is the
+    diagnosis before its first change."""
+    overview = service_overview(diagnosis.snapshots)
+    earlier = service_overview(before.snapshots) if before else overview
+    was_down = {service.name for service in earlier.services if service.state in _NOT_SERVING}
+    running = [service for service in overview.services if service.state is ServiceState.RUNNING]
+    back = [service for service in running if earlier.is_stack_down or service.name in was_down]
+    sentences = [
+        ("good", _sentence(group, "is back, on {}", "are back, on {}")) for group in _groups(back)
+    ]
+    operation = judge_operation(diagnosis.report, overview)
+    if overview.is_stack_down:
+        return [("error", "Pacemaker runs on no node, so all services are down.")]
     if operation is Operation.OUTAGE:
-        return [HANG, ("error", "the cluster does not work")]
+        for group in _groups(overview.outages):
+            is_still_down = group[0].state is ServiceState.DOWN and group[0].name in was_down
+            phrases = (
+                ("is still down", "are still down") if is_still_down else PHRASES[group[0].state]
+            )
+            sentences.append(("error", _sentence(group, *phrases)))
+        return sentences
+    others = overview._replace(
+        services=tuple(item for item in overview.services if item not in back)
+    )
+    if others.services and (not back or len(others.services) + len(back) > len(running)):
+        sentences.append(("plain", f"{describe_services(others)}."))
     if operation is Operation.WORKS:
-        # Whoever asks for a repair takes this line to mean that the standby needs none either.
-        unexamined = tuple(unexamined_nodes(diagnosis.snapshots, with_idle=True))
-        return verdict_line(verdict._replace(unexamined=unexamined), ("good", WORKS))
+        return [*sentences, ("good", "The cluster works.")]
     if operation is Operation.IMPAIRED:
-        return [HANG, ("warning", "the cluster still has a problem")]
+        return [*sentences, ("warning", "The cluster still has a problem.")]
+    verdict = judge_health(diagnosis.report)
     why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
-    reason = printable(f" ({why})") if why else ""
-    return [HANG, ("warning", f"it is not known whether the cluster works{reason}")]
+    reason = f" ({why})" if why else ""
+    return [*sentences, ("warning", f"It is not known whether the cluster works{reason}.")]
+
+
+def _sentence(services: Sequence[Service], singular: str, several: str) -> str:
+    return f"{_clause(services, (singular, several))}."
+
+
+def unexamined_remark(diagnosis: Diagnosis) -> str:
+    """Whoever asks for a repair takes "the cluster works" to mean that the standby needs none either."""
+    unexamined = tuple(unexamined_nodes(diagnosis.snapshots, with_idle=True))
+    return describe_unexamined(judge_health(diagnosis.report)._replace(unexamined=unexamined))

@@ -24,7 +24,7 @@ from hadoctor.facts.node.action_failures import (
 )
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Severity, cure_and_cleanup
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition
 from hadoctor.thing import resources
@@ -107,9 +107,9 @@ def trouble_finding(
         ),
         why=why or cause,
         severity=severity,
-        fix=guided(
-            f"{_correction(trouble)}; then: {cleanup}"
-            + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else "")
+        fix=cure_and_cleanup(
+            _correction(trouble),
+            cleanup + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""),
         )
         if nodes
         else None,

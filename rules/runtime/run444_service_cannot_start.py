@@ -40,7 +40,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.instances import Instances, by_resource
-from hadoctor.finding import Severity, guided
+from hadoctor.finding import Severity, cure_and_cleanup
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -73,7 +73,7 @@ def service_cannot_start(
         cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
         yield finding._replace(
             severity=None if running_on.get(name) else Severity.ERROR,
-            fix=finding.fix and guided(f"{finding.fix.title}; then: {cleanup}"),
+            fix=finding.fix and cure_and_cleanup(finding.fix.title, cleanup),
             causes=Condition.RESOURCE_DOWN,
         )
 

@@ -71,7 +71,7 @@ class RunMonitor:
             unplanned = [f"the next step would cause: {'; '.join(texts)}"] if texts else []
             if self.accepted.disruption < Disruption.FAILOVER and not self.lenient:
                 unplanned += prediction.unknown_effects
-            refusals = prediction.without_answered(self.accepted.questions).refusals
+            refusals = prediction.without_answered(self.accepted.doubts).refusals
             return next(iter((*refusals, *unplanned)), "")
 
         def predict_again() -> str:
@@ -88,7 +88,7 @@ class RunMonitor:
     def require(self, action: Action, only: Events | None = None) -> None:
         """Raises RefusedError unless the preconditions of an action hold, or `only` those of some events."""
         prediction = Gate(self.access, self.nodes, self.latest).preconditions(action, only)
-        refuse_any(prediction.without_answered(self.accepted.questions).refusals)
+        refuse_any(prediction.without_answered(self.accepted.doubts).refusals)
 
     def _gate(self, status: ClusterStatus) -> Gate:
         return gate_for(self.access, self.rollout, status, already_down=self.accepted.already_down)

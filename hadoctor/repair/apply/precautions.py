@@ -48,11 +48,12 @@ class SavedCib(NamedTuple):
             text = f"the CIB of {self.node} cannot be compared with {self.path}"
             yield LiveLoss(LossKind.UNCHECKED, self.node, text)
         elif gone := sorted(self.resources - resource_ids(cib)):
+            command = f"{RESTORE} {sh('{}', self.path)}"
             text = (
                 f"{listed(gone)} vanished from the configuration when the nodes joined; unless that"
-                f" is intended, restore it on {self.node}: {RESTORE} {sh('{}', self.path)}"
+                f" is intended, restore it on {self.node}: {command}"
             )
-            yield LiveLoss(LossKind.CONFIGURATION, self.node, text)
+            yield LiveLoss(LossKind.CONFIGURATION, self.node, text, command)
 
 
 def save_cibs(sessions: Sessions, status: ClusterStatus) -> SavedCib | None:

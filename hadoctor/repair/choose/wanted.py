@@ -126,6 +126,10 @@ def corrected(
         return None
     codes = {item.code for item in candidates}
     is_unreadable = any(item.finding.blocks for item in candidates)
+    # The rules about quorum are silent until there is a provider. One stop of the cluster should do for all.
+    hides_others = is_unreadable or (
+        _NO_QUORUM_PROVIDER in codes and bool(hosts[1:]) and hosts[0].runs_pacemaker
+    )
     # A node that serves must keep its settings. With ssh, the files are compared instead.
     may_follow = not (hosts[1:] or hosts[0].serves or len(hosts[0].running.member_ids) > 1)
     # The file is not wrong if its finding follows from a fault of the host.
@@ -140,7 +144,7 @@ def corrected(
 
     def attempt(is_due: Callable[[Reported], bool]) -> Wanted | None:
         def is_wanted(item: Reported) -> bool:
-            is_known = item.code in (selected if is_unreadable else codes)
+            is_known = item.code in (selected if hides_others else codes)
             return is_known and item.code not in excused and _is_complete(item) and is_due(item)
 
         return _correct_all(hosts, findings, is_wanted)

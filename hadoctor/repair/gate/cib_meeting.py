@@ -6,11 +6,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Risk, Stake
+from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.cib_choice import PartitionCib, right_cib, wrong_cibs
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
+from hadoctor.repair.work.step import Stake
 
 COMPARE_CIBS = (
     "Compare the copies of the cluster's configuration (CIB). The highest admin_epoch wins, and then"
@@ -47,7 +48,10 @@ class CibMeeting(NamedTuple):
             else:
                 why = "the nodes keep only the latest copy of the cluster's configuration"
                 way_forward = ("On a terminal, hadoctor asks:", "  hadoctor diagnose --fix")
-                yield Unmet(why, way_forward, danger.needs_ssh, question="Let them join?")
+                risk = f"hadoctor cannot rule out that {danger.why}"
+                yield Unmet(
+                    why, way_forward, danger.needs_ssh, risk=risk, stake=Stake.CONFIGURATION
+                )
 
     def _dangers(self) -> Iterator[Unmet | Risk]:
         wrong = list(wrong_cibs(self.cibs))
@@ -81,8 +85,10 @@ class CibMeeting(NamedTuple):
             return Unmet(why, way_forward, needs_ssh=True, cibs_to_set_aside=cib.nodes)
         why = f"the cluster's configuration on {nodes} {sign}, and could replace that of {others}"
         resources = listed(sorted(cib.resources))
-        question = f"Keep the resources of {nodes} ({resources}), and replace those of {others}?"
-        return Unmet(why, WITH_SSH + COMPARE_CIBS, needs_ssh=True, question=question)
+        risk = f"{why}; the cluster would then have only the resources of {nodes}: {resources}"
+        return Unmet(
+            why, WITH_SSH + COMPARE_CIBS, needs_ssh=True, risk=risk, stake=Stake.CONFIGURATION
+        )
 
 
 def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterator[Risk]:

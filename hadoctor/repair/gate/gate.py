@@ -40,7 +40,7 @@ from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
 )
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Stake, not_predicted
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.simulation import Simulation, starts_pacemaker
@@ -66,7 +66,16 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.allowlist import violations
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import Argv, ClusterEvent, CuredSymptom, Events, Repair, Run, Step
+from hadoctor.repair.work.step import (
+    Argv,
+    ClusterEvent,
+    CuredSymptom,
+    Events,
+    Repair,
+    Run,
+    Stake,
+    Step,
+)
 from hadoctor.repair.work.step_events import step_events, undo_events, work_events
 from hadoctor.repair.work.tasks import Task, tasks_of
 from hadoctor.scheduler.objection import Objection

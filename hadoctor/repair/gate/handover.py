@@ -22,8 +22,9 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Prediction, Risk, Stake, Unchecked
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
+from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
 from hadoctor.scheduler.plan.stop import handover_between

@@ -21,7 +21,7 @@ from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import NEW_KEY_TITLE
 from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Stake
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
@@ -43,7 +43,7 @@ from hadoctor.repair.work.actions import (
     nodes_of,
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
-from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run, Stake
 from hadoctor.repair.work.step_events import work_events
 from hadoctor.rule import When
 
@@ -395,7 +395,12 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
         repair = aside_repair(node, is_running=node in gate.status.running(PACEMAKER))
         job = _node_job(node, repair, Plan((), ()), gate, gate.repair(node, repair))
         if isinstance(job, Job):
-            risk = Risk(f"{why}; it is kept in {ASIDE_FOLDER}", stake=Stake.CONFIGURATION)
+            risk = Risk(
+                f"{why}; it is kept in {ASIDE_FOLDER}",
+                stake=Stake.CONFIGURATION,
+                sentence=f"{why}. That node gets the cluster's configuration (CIB) from the others"
+                f" instead, and its own is kept in {ASIDE_FOLDER}",
+            )
             prediction = job.prediction.with_unpredictable(risk)
             yield job._replace(intent=prediction.risk, prediction=prediction)
 
@@ -496,7 +501,10 @@ def _job_title(procedure: Procedure, rollout: Rollout) -> str:
 def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Prediction:
     if not work.later_effect:
         return prediction
-    return prediction.with_unpredictable(Risk(work.later_effect))
+    risk = Risk(work.later_effect)
+    if isinstance(work, Repair):
+        risk = risk._replace(stake=work.later_stake, sentence=work.later_sentence)
+    return prediction.with_unpredictable(risk)
 
 
 def _with_risk(who: str, prediction: Prediction) -> str:

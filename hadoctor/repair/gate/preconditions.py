@@ -28,7 +28,7 @@ from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Concern, Join, Risk, Stake, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import (
     copies_after_join,
@@ -70,7 +70,7 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
-from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
+from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Stake, Step
 from hadoctor.repair.work.step_events import step_events
 from hadoctor.scheduler.cib_xml import expected_members
 
@@ -465,8 +465,8 @@ def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iter
         elif to_start:
             why = f"{listed(to_start)} would start, but may still run on {node.name}"
             off = f"If {node.name} is switched off, that reason does not apply."
-            question = f"Are you sure that {listed(to_start)} does not run on {node.name}?"
-            yield Unmet(why, (*first, off), needs_ssh=True, question=question)
+            risk = f"{why}; say yes only if you know that it does not"
+            yield Unmet(why, (*first, off), needs_ssh=True, risk=risk, stake=Stake.SECOND_COPY)
 
 
 def _stop(occasion: Occasion) -> Iterator[Unmet]:

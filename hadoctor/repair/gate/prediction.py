@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from enum import IntEnum, auto
 from typing import NamedTuple, TypeVar
 
 from hadoctor.repair.observe.health import (
@@ -12,7 +11,7 @@ from hadoctor.repair.observe.health import (
     LossKind,
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
-from hadoctor.repair.work.step import ClusterEvent, Disruption
+from hadoctor.repair.work.step import ClusterEvent, Disruption, Stake
 from hadoctor.scheduler.transition import ClusterAction
 
 T = TypeVar("T")
@@ -35,18 +34,6 @@ _OUTDATED_PEERS = (
     "Or check that corosync.conf and the key are the same everywhere. Then stop the cluster on all nodes,"
     " which stops its services, and repair again.",
 )
-
-
-class Stake(IntEnum):
-    """What a change may cost, with the worst last."""
-
-    OTHER = auto()
-    OUTAGE = auto()
-    FENCING = auto()
-    SECOND_COPY = auto()
-    CONFIGURATION = auto()
-    SECOND_MOUNT = auto()
-    WRITES = auto()
 
 
 class Unchecked(NamedTuple):
@@ -144,20 +131,25 @@ class Prediction(NamedTuple):
 
     def for_a_person(self) -> Prediction:
         """Turns the objections into a risk, if all of them only lack a fact."""
-        doubts = tuple(item for item in self.unmet if item.question)
-        rest = self.without_answered(item.question for item in doubts)
+        doubts = tuple(item for item in self.unmet if item.risk)
+        rest = self.without_answered(item.risk for item in doubts)
         return self if rest.objections else rest.with_doubts(doubts)
 
     def with_doubts(self, doubts: tuple[Unmet, ...]) -> Prediction:
-        risks = (Risk(item.why, is_failover=True, needs_person=True) for item in doubts)
+        risks = (
+            Risk(
+                item.why, is_failover=True, needs_person=True, stake=item.stake, sentence=item.risk
+            )
+            for item in doubts
+        )
         return self.with_risks(risks).plus(Prediction(doubts=doubts))
 
-    def without_answered(self, questions: Iterable[str]) -> Prediction:
-        answered = set(questions)
-        settled = {item.why for item in self.unmet if item.question in answered}
+    def without_answered(self, doubts: Iterable[str]) -> Prediction:
+        answered = set(doubts)
+        settled = {item.why for item in self.unmet if item.risk in answered}
         return self._replace(
             objections=tuple(why for why in self.objections if why not in settled),
-            unmet=tuple(item for item in self.unmet if item.question not in answered),
+            unmet=tuple(item for item in self.unmet if item.risk not in answered),
         )
 
     def with_risks(self, risks: Iterable[Risk]) -> Prediction:
@@ -227,8 +219,8 @@ class Prediction(NamedTuple):
 
     def approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the time of the change."""
-        questions = frozenset(item.question for item in self.doubts)
-        return Approval(disruption, self.losses, self.affected, self.already_down, questions)
+        doubts = frozenset(item.risk for item in self.doubts)
+        return Approval(disruption, self.losses, self.affected, self.already_down, doubts)
 
     def final_approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the verification at its end."""

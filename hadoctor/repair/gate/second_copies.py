@@ -14,7 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import provides_storage
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Risk, Stake, Unchecked
+from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance, active_instances
@@ -23,6 +23,7 @@ from hadoctor.repair.observe.strays import Sighting, examine, own_partition
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.history import last_operations
 
 

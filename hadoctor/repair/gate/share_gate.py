@@ -16,7 +16,7 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.prediction import Prediction, Risk, Stake
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.conf_checks import (
@@ -40,6 +40,7 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
+from hadoctor.repair.work.step import Stake
 from hadoctor.repair.work.tasks import Task, all_tasks
 
 

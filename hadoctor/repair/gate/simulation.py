@@ -20,7 +20,7 @@ from hadoctor.repair.gate.handover import blind_promotions, handover_objections,
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
 from hadoctor.repair.gate.objections import waiting_nodes
-from hadoctor.repair.gate.prediction import Prediction, Risk, Stake, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
 from hadoctor.repair.gate.unseen_join import UnseenJoin
@@ -72,7 +72,7 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.work.step import Argv
+from hadoctor.repair.work.step import Argv, Stake
 from hadoctor.repair.work.tasks import Task
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes

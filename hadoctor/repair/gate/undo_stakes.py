@@ -14,14 +14,14 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.model.firewall import service_traffic
 from hadoctor.phrase import quoted
-from hadoctor.repair.gate.prediction import Risk, Stake
+from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.status import ClusterStatus
 from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record
 from hadoctor.repair.plan.planners.failures import agent_path
 from hadoctor.repair.plan.planners.storage import FOLDERS, STATE_DIR
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.standby import standby_command
-from hadoctor.repair.work.step import Argv, CuredSymptom
+from hadoctor.repair.work.step import Argv, CuredSymptom, Stake
 from hadoctor.thing import port
 
 _EXECUTE_BITS = 0o111

@@ -75,6 +75,8 @@ class LiveLoss(NamedTuple):
     kind: LossKind
     subject: str  # the node, link, resource or ticket; empty for the whole cluster
     text: str
+    way_back: str = ""
+    """The command that makes up for it on the node `subject`, if there is one."""
 
 
 class Approval(NamedTuple):
@@ -86,8 +88,8 @@ class Approval(NamedTuple):
     """The primitives that the plan stops, moves, demotes or reloads at some time."""
     already_down: frozenset[str] = frozenset()
     """The services that the plan need not keep running."""
-    questions: frozenset[str] = frozenset()
-    """The `Unmet.question`s that a person has answered with yes."""
+    doubts: frozenset[str] = frozenset()
+    """The `Unmet.risk`s that a person has accepted."""
     programs: frozenset[str] = frozenset()
     """The catalogue's names of the services that may be interrupted, whichever IDs they have."""
 

@@ -69,6 +69,12 @@ class LiveHost(NamedTuple):
         return isinstance(stack, Stack) and stack.corosync is None
 
     @property
+    def has_rejected_conf(self) -> bool:
+        """Returns whether corosync is down, and its own test says that a start would fail."""
+        stack = self.facts.get(Stack)
+        return isinstance(stack, Stack) and bool(stack.conf_error)
+
+    @property
     def runs_pacemaker(self) -> bool:
         stack = self.facts.get(Stack)
         return isinstance(stack, Stack) and stack.pacemaker is not None

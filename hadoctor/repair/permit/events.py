@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from hadoctor.diagnosis.run import Diagnosis
@@ -30,12 +31,10 @@ class PlanMade(NamedTuple):
     new_jobs: tuple[Job, ...]
     """The jobs that no earlier plan of this run has had."""
     is_first: bool
-
-
-class CautionsFound(NamedTuple):
-    """What the user should know about the new jobs of a plan."""
-
-    cautions: tuple[Caution, ...]
+    cautions: Mapping[object, tuple[Caution, ...]] = {}
+    """What the user should know about each job, by its key."""
+    is_asked: bool = False
+    """Whether each job will be shown with its question, so that the plan need not show it."""
 
 
 class JobRefused(NamedTuple):
@@ -94,6 +93,7 @@ class InterruptedRunFound(NamedTuple):
     diagnosis: Diagnosis
     job: Job
     """The job that finishes the run."""
+    is_asked: bool = False
 
 
 class InterruptedRunLeft(NamedTuple):
@@ -112,7 +112,6 @@ Event = (
     ScopeEntered
     | NoOtherNodeReached
     | PlanMade
-    | CautionsFound
     | JobRefused
     | JobBlocked
     | JobStarted

@@ -48,9 +48,10 @@ class JobConsent:
         """Returns whether the person has said no to a whole plan."""
         return self._answers is not None and self._answers.is_declined
 
-    def ask(self, jobs: Sequence[Job]) -> None:
+    def ask(self, jobs: Sequence[Job]) -> Sequence[Job]:
+        """Asks about the first of these jobs, and returns those that the answer covers."""
         assert self._answers is not None
-        self._answers.ask(jobs)
+        return self._answers.ask(jobs)
 
     def is_decided(self, job: Job, diagnosis: Diagnosis) -> bool:
         """Returns whether an approval or an earlier answer covers the job, with its present effects."""

@@ -57,8 +57,5 @@ class DialogueOperator(RepairOperator, Protocol):
         """Shows the diagnosis of this node, and asks whether to connect to the other nodes. `codes` name the
         findings that would be repaired with them."""
 
-    def confirm_plan(self, planned: Sequence[Job]) -> bool:
-        """Asks whether to apply all of these jobs."""
-
-    def confirm_stakes(self, job: Job) -> bool:
-        """Asks whether to apply a job, and names its risks, its outages and what it ends."""
+    def confirm_changes(self, jobs: Sequence[Job]) -> bool:
+        """Shows these jobs with their effects and risks, and asks whether to apply all of them."""

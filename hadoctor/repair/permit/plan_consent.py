@@ -1,9 +1,11 @@
-"""The consent of a person at a terminal: one answer for each grave change, and one for all the others."""
+"""The consent of a person at a terminal: one answer for each grave change, and one for the harmless ones
+that follow each other. Each is asked when it is due."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from itertools import takewhile
 
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.permit.accepted_work import (
@@ -18,6 +20,7 @@ from hadoctor.repair.work.step import Disruption
 
 MAX_QUESTIONS_PER_JOB = 3
 """How often a job that keeps changing is offered."""
+SKIPPED = "skipped"
 PLAN_CHANGED = "skipped because the cluster has changed since the plan"
 
 
@@ -33,7 +36,7 @@ class PlanConsent:
         self._refused: list[tuple[Job, str]] = []
         self._times_asked: Counter[object] = Counter()
         self.is_declined = False
-        """Whether the user has said no to a whole plan."""
+        """Whether the user has said no to harmless changes, which ends the run."""
 
     def is_decided(self, job: Job) -> bool:
         """Returns whether the job needs no further question."""
@@ -48,26 +51,27 @@ class PlanConsent:
         )
         return next(reasons, "")
 
-    def ask(self, jobs: Sequence[Job]) -> None:
-        """Asks about jobs that are not decided. Afterwards, each of them is."""
-        self._times_asked.update(job.key for job in jobs)
-        for job in jobs:
+    def ask(self, jobs: Sequence[Job]) -> Sequence[Job]:
+        """Asks about the first of these undecided jobs. If it is harmless, so are the next that the question
+        covers. Returns the jobs that are now decided."""
+        due = list(takewhile(lambda job: not self._is_grave(job), jobs))
+        is_grave = not due
+        due = due or [jobs[0]]
+        self._times_asked.update(job.key for job in due)
+        for job in due:
             if self._times_asked[job.key] > MAX_QUESTIONS_PER_JOB:
                 self._refused.append((job, PLAN_CHANGED))
-        jobs = [job for job in jobs if not self.refusal(job)]
-        grave = [job for job in jobs if self._is_grave(job)]
-        plain = [job for job in jobs if job not in grave]
-        if plain and not self._operator.confirm_plan(plain):
-            self._refused += ((job, "skipped") for job in jobs)
-            self.is_declined = True
-            return
-        for job in jobs:
-            if job in grave and not self._operator.confirm_stakes(job):
-                self._refused.append((job, "skipped"))
-            elif why := self._why_no_stop(job):
+        asked = [job for job in due if not self.refusal(job)]
+        if asked and not self._operator.confirm_changes(asked):
+            self._refused += ((job, SKIPPED) for job in (asked if is_grave else jobs))
+            self.is_declined = not is_grave
+            return due
+        for job in asked:
+            if why := self._why_no_stop(job):
                 self._refused.append((job, f"not applied: {why}"))
             else:
                 self._accepted.append(job)
+        return due
 
     def use(self, job: Job) -> None:
         """Notes that a job starts. Doing the same again needs a new answer."""
@@ -99,7 +103,9 @@ class PlanConsent:
         """Returns whether a job has stakes that no earlier answer covers."""
         earlier = map(AcceptedEffects.of, self._earlier(job))
         is_new_intent = job.intent and not any(known.cover_intent(job) for known in earlier)
-        return bool(is_new_intent or self._new_outage(job) or self._has_new_unknown_effect(job))
+        has_gap = not self._earlier(job) and any(item.stake for item in job.prediction.unchecked)
+        is_risky = is_new_intent or has_gap or self._has_new_unknown_effect(job)
+        return bool(is_risky or self._new_outage(job))
 
     def _why_no_stop(self, job: Job) -> str:
         if job.stops_cluster and not self._earlier(job):

@@ -55,7 +55,7 @@ from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import Argv
 from hadoctor.rule import Condition
 
-_DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")  # a daemon is not running
+DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")  # a daemon is not running
 _REJECTED_CODES = ("CLU025", "CLU029")  # a node uses another port or key than its peers
 DEAD_ADDRESS = "RUN016"
 STALE_BINDING_CODES = (DEAD_ADDRESS, "RUN294")
@@ -128,7 +128,7 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
         return
     cures = (
         *wanted.cures,
-        *_on(problems, _DOWN_CODES, start),
+        *_on(problems, DOWN_CODES, start),
         *_on(problems, _OUTDATED_CODES, needs if restarts else ()),
     )
     actions = converge(observed, needs, installs(observed, wanted), start)
@@ -162,14 +162,16 @@ class _Activation(NamedTuple):
     def procedures(self) -> Iterator[Procedure]:
         observed, needs = self.observed, self._needs(self.observed.members)
         copied = {copy.node for copy in self.transfers}
-        blocked = _blocked(observed, self.problems, copied) | (self._with_right_key() - copied)
+        rejected = {host.name for host in observed.hosts if host.has_rejected_conf}
+        blocked = _blocked(observed, self.problems, copied)
+        blocked |= (self._with_right_key() | rejected) - copied
         yield from self._new_key()
         is_outdated = bool(observed.outside or observed.down) and any(
             self._is_requested(_OUTDATED_CODES, name) for name in needs
         )
         if {*needs.values()} == {Requires.FULL_STOP} and (copied or is_outdated):
             if not blocked:
-                cures = _on(self.problems, (*_OUTDATED_CODES, *_DOWN_CODES), observed.cluster.nodes)
+                cures = _on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), observed.cluster.nodes)
                 yield self._procedure(
                     "restart the cluster on all nodes",
                     cures,
@@ -237,7 +239,7 @@ class _Activation(NamedTuple):
             name
             for name in observed.down
             if name not in blocked
-            if name in copied or (together and self._is_requested(_DOWN_CODES, name))
+            if name in copied or (together and self._is_requested(DOWN_CODES, name))
         )
         if restart:
             along: tuple[str, ...] = ()
@@ -254,7 +256,7 @@ class _Activation(NamedTuple):
             )
             yield self._procedure(
                 f"restart the cluster on {listed(nodes)}{RUNS_SAMPLE if is_sample else ''}",
-                _on(self.problems, (*_OUTDATED_CODES, *_DOWN_CODES), nodes),
+                _on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), nodes),
                 dict.fromkeys(names_of(restart), Requires.FULL_STOP),
                 along,
                 is_proposed=is_doubtful
@@ -264,7 +266,7 @@ class _Activation(NamedTuple):
         if start and cluster.peers:
             place = "all nodes" if start == cluster.nodes else listed(start)
             yield self._procedure(
-                f"start the cluster on {place}", _on(self.problems, _DOWN_CODES, start), {}, start
+                f"start the cluster on {place}", _on(self.problems, DOWN_CODES, start), {}, start
             )
 
     def _procedure(

@@ -49,7 +49,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run, Stake
 from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import Condition, When
 from hadoctor.util.masks import Masks
@@ -214,7 +214,8 @@ def _doubts_about_restart(
     yield Unmet(
         f"{services} would be down until {others} is back, and it is not known whether {others} runs",
         (f"First run this on {others}:", f"  {FIX_COMMAND}"),
-        question=f"Stop the services on {host.name}, and wait for {others}?",
+        risk=f"{host.name} stops {services} until {others} is back, and {others} may not be running",
+        stake=Stake.OUTAGE,
     )
 
 

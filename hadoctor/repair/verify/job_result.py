@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.address_copies import Announcement
+from hadoctor.repair.observe.health import LiveLoss
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.verify.outages import Outage
@@ -37,6 +38,8 @@ class JobResult(NamedTuple):
     """What ran before the job and does not serve after it, even if the user has accepted that."""
     announcements: tuple[Announcement, ...] = ()
     """One for each address whose second copy has gone. Those that are not sent are left to the user."""
+    restorable: tuple[LiveLoss, ...] = ()
+    """The losses in `worse` that have a way back."""
     retry: RetryResult | None = None
     """What a cleanup has shown."""
 

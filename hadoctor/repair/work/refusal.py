@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.repair.work.step import Stake
+
 OR_FROM_A_WORKSTATION = "    # from a workstation, add --on NODE"
 """Follows a command with --all in a way forward, as the gate does not know where its user is."""
 WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
@@ -20,8 +22,9 @@ class Unmet(NamedTuple):
     needs_ssh: bool = False
     cibs_to_set_aside: tuple[str, ...] = ()
     """The nodes without whose CIBs it would hold."""
-    question: str = ""
-    """If only a fact is missing: what a person is asked instead of being refused. It names the stakes."""
+    risk: str = ""
+    """If only a fact is missing: the risk that a person may accept instead of being refused."""
+    stake: Stake = Stake.OTHER
 
 
 class RefusedError(Exception):

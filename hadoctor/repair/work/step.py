@@ -32,6 +32,19 @@ class Disruption(IntEnum):
         return self.name.lower().replace("_", " ")
 
 
+class Stake(IntEnum):
+    """What a risk may cost, with the worst last. A question names the worst that it accepts."""
+
+    OTHER = 0
+    PLANNED_WORK = 1
+    OUTAGE = 2
+    FENCING = 3
+    SECOND_COPY = 4
+    CONFIGURATION = 5
+    SECOND_MOUNT = 6
+    WRITES = 7
+
+
 class ClusterEvent(str, Enum):
     """What a step can set off. Each has its function in `preconditions.py`."""
 
@@ -172,6 +185,11 @@ class Repair(NamedTuple):
     """What is at stake at a later boot, monitor or failover. No gate can predict it, so a person decides."""
     is_temporary: bool = False
     """Whether the change is lost at the next reboot."""
+    later_stake: Stake = Stake.OTHER
+    later_sentence: str = ""
+    """What a person reads instead of `later_effect`, if that quotes a finding."""
+    name: str = ""
+    """What a screen calls it, if not its title. JSON, journals and saved plans keep the title."""
 
 
 def check_command(check: Argv, path: str) -> Command:

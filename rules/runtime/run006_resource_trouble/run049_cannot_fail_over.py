@@ -53,7 +53,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.action_failures import advice_for, explain_exit_code
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import by_resource
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, cure_and_cleanup
 from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -103,5 +103,5 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
             seen = next((item.advice for item in failure.observed if item.advice), "")
             if correction := seen or advice_for(failure, instances, instances.first.agent):
                 cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
-                finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
+                finding = finding._replace(fix=cure_and_cleanup(correction, cleanup))
             yield with_agent_error(finding, (failure,), failure.node)

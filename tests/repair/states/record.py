@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan, plan_fields
-from hadoctor.report.short_plan import describe_job
+from hadoctor.report.saved_change import describe_job
 
 from .model import Model
 from .runs import connect_to, fix

@@ -196,7 +196,7 @@ class Person:
     def _yes(self, *_):
         return True
 
-    can_be_asked = confirm_job = confirm_keeping = confirm_plan = confirm_stakes = _yes
+    can_be_asked = confirm_job = confirm_keeping = confirm_changes = _yes
     say = tell = tell_step = _yes
 
     def ask_cluster_name(self, name):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.command import sh
@@ -34,6 +35,7 @@ from hadoctor.repair.work.step import (
     Disruption,
     Repair,
     Run,
+    Stake,
     Step,
 )
 from hadoctor.scheduler.cib_xml import without_attributes
@@ -60,6 +62,13 @@ _ACTS_LATER = (
 )
 _FENCING_CODES = ("FEN",)
 """hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
+
+
+class _Restart(NamedTuple):
+    """A warning of a restart, with the finding that shows the failure, and without it."""
+
+    text: str
+    sentence: str
 
 
 @repairs("CON002", *CIB_CODES)  # CON002: a constraint that a move has left behind
@@ -113,7 +122,7 @@ def plan_fix(
     cluster: ClusterContext,
     min_disruption: Disruption,
     risk: str = "",
-    unpredicted_restart: str = "",
+    unpredicted_restart: _Restart | None = None,
 ) -> Repairs:
     """Yields the repair that applies a finding's fix to the live CIB, or a procedure if that is unsafe.
 
@@ -136,12 +145,17 @@ def plan_fix(
         yield _manual_procedure(context, reported, cluster, why)
     elif unpredicted_restart:
         yield _manual_procedure(
-            context, reported, cluster, unpredicted_restart, condition=_IF_RESTART_IS_ACCEPTED
+            context, reported, cluster, unpredicted_restart.text, condition=_IF_RESTART_IS_ACCEPTED
         )
         if context.lowest is Certainty.PROPOSED:
             # The resource has failed already, so a person may well want that restart.
             repair = _repair(context, reported, steps, prediction, min_disruption, risk)
-            yield repair._replace(is_proposed=True, later_effect=unpredicted_restart)
+            yield repair._replace(
+                is_proposed=True,
+                later_effect=unpredicted_restart.text,
+                later_stake=Stake.OUTAGE,
+                later_sentence=unpredicted_restart.sentence,
+            )
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
         yield _despite_error(repair, find_error(context, reported, prediction.touched))
@@ -151,8 +165,13 @@ def _despite_error(repair: Repair, error: Reported | None) -> Repair:
     """Leaves it to a person to start a resource that is down, and has an error."""
     if error is None:
         return repair
-    effect = f"the start may fail, and a failed stop after it can get the node fenced: {error}"
-    return repair._replace(is_proposed=True, later_effect=effect)
+    danger = "may fail, and a failed stop after it can get the node fenced"
+    return repair._replace(
+        is_proposed=True,
+        later_effect=f"the start {danger}: {error}",
+        later_stake=Stake.FENCING,
+        later_sentence=f"the start of {listed(sorted(_resource_names(error)))} {danger}",
+    )
 
 
 def _repair(
@@ -167,7 +186,7 @@ def _repair(
         edit, *others = steps
         assert isinstance(edit, Run)
         steps = edit._replace(events=(*edit.events, ClusterEvent.END_OF_MAINTENANCE)), *others
-    return context.repair(
+    repair = context.repair(
         _title(reported),
         *steps,
         cures=_cured_findings(context, reported),
@@ -177,6 +196,10 @@ def _repair(
         risk=risk,
         settle_seconds=20.0,
     )
+    if reported.code == "PCM005":
+        nodes = [part.name for part in reported.finding.about if part.kind is ThingKind.NODE]
+        return repair._replace(name=f"end the standby of {listed(nodes)}" if nodes else "")
+    return repair
 
 
 def _cured_findings(context: Context, reported: Reported) -> tuple[Reported, ...]:
@@ -377,11 +400,13 @@ def _objection(
     return f"fix this first: {other}" if other else ""
 
 
-def _unpredicted_restart(cure: Reported, state: ClusterState, findings: Iterable[Reported]) -> str:
-    """Returns a warning if the fix resumes the monitors of a resource that has failed meanwhile. The
-    scheduler cannot predict its recovery, as the cluster still takes it for working."""
+def _unpredicted_restart(
+    cure: Reported, state: ClusterState, findings: Iterable[Reported]
+) -> _Restart | None:
+    """Returns a warning if the fix resumes the monitors of a resource that has failed meanwhile.
+    The scheduler cannot predict its recovery, as the cluster still takes it for working."""
     if not _resumes_monitors(cure):
-        return ""
+        return None
     unwatched = {
         rsc.id
         for rsc in by_resource(state)
@@ -391,8 +416,9 @@ def _unpredicted_restart(cure: Reported, state: ClusterState, findings: Iterable
         failed = sorted(unwatched & _resource_names(other))
         is_error = other.severity is Severity.ERROR
         if failed and is_error and causal_role(other).shows & Condition.RESOURCE_FAULTY:
-            return f"the cluster may then restart {listed(failed)}, and what depends on it: {other}"
-    return ""
+            effect = f"the cluster may then restart {listed(failed)}, and what depends on it"
+            return _Restart(f"{effect}: {other}", f"{effect}, as it has failed meanwhile")
+    return None
 
 
 def _unset_steps(

@@ -1,0 +1,78 @@
+"""How things stand when a repair, an undo or a drill ends. What must be done is the last line."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from hadoctor.repair.verify.outages import Outage
+from hadoctor.report.text import HANG, Lines, Piece, printable
+
+
+class NextStep(NamedTuple):
+    """Something that the user must do."""
+
+    label: str = "next"
+    """It says where or when, such as "next, on n2"."""
+    advice: str = ""
+    commands: tuple[str, ...] = ()
+
+
+class Ending(NamedTuple):
+    """The parts are printed in this order. Long ones come first, so that the rest is on the last screen."""
+
+    details: tuple[list[Piece], ...] = ()
+    """Findings, and steps for a person to type."""
+    log: tuple[str, ...] = ()
+    """What a script's log repeats for somebody who only reads its end."""
+    state: tuple[Piece, ...] = ()
+    """Sentences about the services, each with its style."""
+    remarks: tuple[str, ...] = ()
+    """What is still wrong or open."""
+    undo: str = ""
+    later: tuple[str, ...] = ()
+    """What can wait."""
+    steps: tuple[NextStep, ...] = ()
+
+
+def ending_lines(ending: Ending) -> Lines:
+    yield from ending.details
+    yield from map(_wrapped, ending.log)
+    if ending.state:
+        sentences = [(style, printable(f" {text}")) for style, text in ending.state]
+        style, first = sentences[0]
+        yield [HANG, (style, first.lstrip()), *sentences[1:]]
+    yield from map(_wrapped, (*ending.remarks, *filter(None, [ending.undo]), *ending.later))
+    for step in ending.steps:
+        yield from _step_lines(step)
+
+
+def _wrapped(text: str) -> list[Piece]:
+    return [HANG, ("plain", printable(text))]
+
+
+def _step_lines(step: NextStep) -> Lines:
+    """Commands are never wrapped, so that they can be copied."""
+    if step.advice:
+        yield _wrapped(f"{step.label}: {step.advice}{':' if step.commands else ''}")
+    elif len(step.commands) == 1:
+        yield [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.commands[0]))]
+        return
+    else:
+        yield _wrapped(f"{step.label}:")
+    yield from ([("plain", "  "), ("fixed", printable(command))] for command in step.commands)
+
+
+def with_outages(ending: Ending, outages: Sequence[Outage], fix_command: str) -> Ending:
+    """Returns the ending of a run after which services are down that ran before. Only the way back counts."""
+    remarks = (*ending.remarks, *(f"OUTAGE: {outage.text}" for outage in outages))
+    commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
+    later = dict.fromkeys(command for outage in outages for command in outage.later)
+    if not commands:
+        step = NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
+        return ending._replace(remarks=remarks, later=(), steps=(*ending.steps, step))
+    afterwards = f"later, when you have corrected the cause: {' && '.join(later)}"
+    step = NextStep("next", "bring the service back now, as root on a node", commands)
+    return ending._replace(
+        remarks=remarks, later=(afterwards,) if later else (), steps=(*ending.steps, step)
+    )

@@ -1,0 +1,116 @@
+"""Describes a job of a repair plan as a change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.phrase import INTENTIONAL, listed
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.permit.accepted_work import interrupted_by
+from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile, StoppedUnits
+from hadoctor.repair.plan.cluster import DOWN_CODES
+from hadoctor.repair.plan.planners.daemons import JOIN_RISK
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.step import Repair, Stake
+from hadoctor.report.change import Change
+from hadoctor.report.job_steps import full_steps, short_steps
+from hadoctor.report.predicted import with_prediction
+
+SEALED_KEY = "the key travels sealed, in memory, through hadoctor's own connections"
+
+
+def job_name(job: Job, *, with_node: bool) -> str:
+    """Returns what a job does, in the imperative. `with_node` says that the run has several."""
+    if job.cleanups:
+        resource, nodes = job.cleanups[0].resource, [item.node for item in job.cleanups]
+        if job.retried_nodes:
+            return f"try {resource} again on {listed(job.retried_nodes)}"
+        return f"clear the failures of {resource} on {listed(nodes)}"
+    if isinstance(job.work, Repair) and job.work.name:
+        return job.work.name
+    names_node = job.only_edits_cib or job.title.endswith(f" on {job.node}")
+    needs_node = with_node and isinstance(job.work, Repair) and not names_node
+    return f"{job.title}, on {job.node}" if needs_node else job.title
+
+
+def change_of(
+    job: Job,
+    number: int,
+    cautions: Sequence[Caution] = (),
+    *,
+    with_node: bool,
+    verbose: bool = False,
+    earlier: Sequence[Job] = (),
+) -> Change:
+    """`earlier` are the jobs that are shown above it, and of which its prediction knows nothing."""
+    name = job_name(job, with_node=with_node)
+    change = Change(
+        title=f"{name}, by clearing its failures" if job.retried_nodes else name,
+        number=number,
+        steps=tuple(full_steps(job) if verbose else short_steps(job)),
+        notes=tuple(_notes(job, earlier)),
+        effects=tuple(_own_effects(job, cautions)),
+        risks=tuple(_own_risks(job, cautions)),
+        action=name,
+        outages=tuple(sorted(interrupted_by(job))),
+        stakes=frozenset([Stake.PLANNED_WORK] if job.who else ()),
+    )
+    preview = job.work.preview if isinstance(job.work, Repair) else ()
+    change = with_prediction(change, job.prediction, preview)
+    # The name of a start says already that its nodes join.
+    is_start = bool(job.cures) and all(cure.code in DOWN_CODES for cure in job.cures)
+    return change._replace(lets_nodes_join=False) if is_start else change
+
+
+def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
+    work = job.work
+    yield from job.evidence
+    # A risk or a prediction says more than these general notes.
+    is_superseded = {INTENTIONAL: bool(job.who), JOIN_RISK: bool(job.preview)}
+    if job.cleanups:
+        yield "it fails again unless the cause is gone; this cannot be undone"
+    elif job.note and not is_superseded.get(job.note):
+        yield job.note
+    if isinstance(work, Repair):
+        if not (job.cleanups or planned_reversibility(work).is_possible):
+            yield "this cannot be undone"
+    elif not isinstance(work, Rollout) and work.why_confirm:
+        yield work.why_confirm
+    if job.copies_key:
+        yield SEALED_KEY
+    if job.prediction.affected and any(other.preview for other in earlier):
+        yield "the effect is predicted for this change alone"
+
+
+def _own_effects(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
+    if job.stops_cluster:
+        yield "the cluster stops on all nodes at once"
+    stopped = (item for item in cautions if isinstance(item, StoppedUnits))
+    for units, nodes in _nodes_by((item.units, item.node) for item in stopped):
+        yield f"{listed(units, len(units))} will stop with the cluster on {nodes}, and start again"
+    for caution in cautions:
+        if isinstance(caution, DoubledAddress):
+            yield f"the node that keeps {caution.address} announces it to clients (gratuitous ARP)"
+
+
+def _own_risks(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
+    if job.who:
+        yield f"this may undo planned work: {job.who}"
+    untried = [item.node for item in job.cleanups if item.node not in job.retried_nodes]
+    if untried:
+        yield f"nothing tries {listed(untried)} now, so a cause that is still there goes unnoticed"
+    managed = (item for item in cautions if isinstance(item, ManagedFile))
+    for (path, tool), nodes in _nodes_by(((item.path, item.tool), item.node) for item in managed):
+        yield (
+            f"{path} on {nodes} says that {tool or 'a tool'} manages it; make the same change there,"
+            " or its next run will revert this one"
+        )
+
+
+def _nodes_by(pairs: Iterable[tuple[tuple[str, ...], str]]) -> list[tuple[tuple[str, ...], str]]:
+    """Returns each subject once, with the nodes that have it."""
+    nodes: dict[tuple[str, ...], list[str]] = {}
+    for subject, node in pairs:
+        nodes.setdefault(subject, []).append(node)
+    return [(subject, listed(names)) for subject, names in nodes.items()]

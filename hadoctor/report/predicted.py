@@ -1,0 +1,107 @@
+"""Puts a prediction of the gate into the effects and risks of a change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.phrase import listed
+from hadoctor.repair.gate.gate import NOTHING_MOVES
+from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET
+from hadoctor.repair.gate.prediction import Join, Prediction
+from hadoctor.repair.observe.health import LossKind, describe_losses
+from hadoctor.repair.plan.planners.cib import NO_EFFECT
+from hadoctor.repair.work.step import Stake
+from hadoctor.report.change import Change
+from hadoctor.scheduler.transition import ClusterAction
+
+_SHORT_OUTAGES = (LossKind.MOVE, LossKind.INTERRUPTION)
+_TOLD_BY_ACTIONS = (*_SHORT_OUTAGES, LossKind.INSTANCE, LossKind.FENCED)
+_SENTENCES = {
+    NOTHING_MOVES: "Pacemaker predicts that nothing moves or stops",
+    NO_EFFECT: "Pacemaker predicts that nothing moves, starts or stops",
+    NOT_PREDICTED_YET: "it is predicted after the changes above, and a new risk gets a new question",
+}
+_VERBS = {
+    "promote": ("is promoted", "are promoted"),
+    "demote": ("is demoted", "are demoted"),
+    "reload": ("is reloaded", "are reloaded"),
+}
+
+
+def with_prediction(change: Change, prediction: Prediction, preview: Sequence[str] = ()) -> Change:
+    """Adds all that a prediction knows. `preview` has the lines of a planner that has made its own."""
+    joins = [join for join in prediction.joins if join.has_services]
+    # The risk of a join names its unread nodes.
+    gaps = [item for item in prediction.unchecked if not (joins and item.is_unread_node)]
+    risks = [risk.sentence or risk.text for risk in prediction.risks]
+    risks += (item.text for item in gaps if item.stake)
+    risks += (
+        f"the effect was not predicted, so any service may stop or move: {why}"
+        for why in prediction.unknown_effects
+    )
+    stakes = {risk.stake for risk in prediction.risks} | {item.stake for item in gaps if item.stake}
+    if prediction.unknown_effects:
+        stakes.add(Stake.OUTAGE)
+    if any(join.unread_nodes for join in joins):
+        stakes.add(Stake.CONFIGURATION)
+    effects = _once(change.effects, _effects(prediction, preview))
+    notes = (item.text for item in gaps if not item.stake and item.text not in effects)
+    outages = prediction.outages
+    fenced = {loss.subject for loss in outages if loss.kind is LossKind.FENCED}
+    if fenced:
+        stakes.add(Stake.FENCING)
+    services = {*change.outages} or {loss.subject for loss in outages}
+    return change._replace(
+        notes=_once(change.notes, notes),
+        effects=effects,
+        risks=_once(risks, change.risks, _risks_of_join(joins)),
+        outages=tuple(sorted(services - fenced)),
+        is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
+        stakes=change.stakes | stakes,
+        lets_nodes_join=bool(joins),
+    )
+
+
+def _once(*groups: Iterable[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(text for group in groups for text in group))
+
+
+def _effects(prediction: Prediction, preview: Sequence[str]) -> Iterator[str]:
+    if not prediction.reactions:
+        yield from (_SENTENCES.get(line, line) for line in preview or prediction.effect_lines)
+        return
+    yield from action_sentences(prediction.reactions)
+    lasting = (loss for loss in prediction.losses if loss.kind not in _TOLD_BY_ACTIONS)
+    yield from describe_losses(sorted(lasting, key=lambda loss: loss.text))
+    told = {*map(str, prediction.reactions), *prediction.lines, NO_EFFECT}
+    yield from (line for line in preview if line not in told)
+
+
+def action_sentences(actions: Iterable[ClusterAction]) -> Iterator[str]:
+    """Yields one sentence for all resources to which the same happens."""
+    groups: dict[tuple[str, str, str], list[str]] = {}
+    for task, resource, node, origin in actions:
+        groups.setdefault((task, node, origin), []).append(without_instance_number(resource))
+    for (task, node, origin), resources in groups.items():
+        names = list(dict.fromkeys(filter(None, resources)))
+        if not names:
+            yield f"the cluster fences {node}" if task == "fence" else f"{node} shuts down"
+            continue
+        singular, plural = _VERBS.get(task, (f"{task}s", task))
+        place = f"from {origin} to {node}" if origin else f"on {node}"
+        yield f"{listed(names, len(names))} {plural if names[1:] else singular} {place}"
+
+
+def _risks_of_join(joins: Sequence[Join]) -> Iterator[str]:
+    """No prediction can show that a join is harmless."""
+    if not joins:
+        return
+    if any(join.has_replicas for join in joins):
+        yield "a join can still move or stop a service, run it twice, or promote an outdated replica"
+    else:
+        yield "a join can still move or stop a service, or run it twice"
+    if unread := sorted({name for join in joins for name in join.unread_nodes}):
+        yield f"the configuration of {listed(unread)} was not examined, and can replace this one"
+    elif services := sorted({id_ for join in joins for id_ in join.unsearched_services}):
+        yield f"hadoctor cannot look for a copy of {listed(services)} that was started by hand"
