@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-from collections.abc import Iterator
 from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
@@ -22,8 +21,6 @@ from hadoctor.cli.options import (
     format_option,
 )
 from hadoctor.phrase import quoted
-from hadoctor.report.terminal import print_text
-from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.world import World
@@ -131,7 +128,7 @@ def _run(options: Options, request: DrillRequest) -> NoReturn:
     prepare = _prepare_remotely if request.on else _prepare_here
     try:
         world, plan, objections = prepare(options, request)
-        dialogue.show_preview(plan)
+        dialogue.show_preview(plan, objections, request)
         result = start_drill(world, plan, objections, request, dialogue, is_root=os.geteuid() == 0)
     except NotReadyError as error:
         fail(str(error), Exit.INPUT)
@@ -197,40 +194,48 @@ class _DrillDialogue(Dialogue):
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty() and sys.stdout.isatty() and self.human
 
-    def confirm_standby(self, node: str) -> bool:
+    def confirm_standby(self, plan: DrillPlan) -> bool:
         from hadoctor.cli.prompts import ask_yes_or_no
+        from hadoctor.report.change import question
+        from hadoctor.report.drill_change import drill_change
 
-        return ask_yes_or_no(f"put '{printable(node)}' on standby for this test?")
+        return ask_yes_or_no(question([drill_change(plan)]))
 
     def confirm_working(self, services: tuple[str, ...]) -> bool:
         from hadoctor.cli.prompts import ask_yes_or_no
 
         self.say(f"hadoctor cannot tell whether clients can use {quoted(services)}; try that now")
-        return ask_yes_or_no("does it work? (a no brings the services back)")
+        return ask_yes_or_no("Does it work? (a no brings the services back)")
 
     def tell_step(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.
         with contextlib.suppress(OSError):
             self.say(text)
 
-    def show_preview(self, plan: DrillPlan) -> None:
-        from hadoctor.report.drill import preview_lines
+    def show_preview(self, plan: DrillPlan, objections: Objections, request: DrillRequest) -> None:
+        from hadoctor.report.change import change_lines
+        from hadoctor.report.drill_change import drill_change
 
-        self.show(preview_lines(plan, _preview_notes(plan)))
+        change = drill_change(plan, is_refused=any(objections))
+        is_asked = self.can_be_asked() and not (request.yes or request.dry_run)
+        self.show(change_lines(change, is_asked=is_asked))
 
     def print_objections(self, plan: DrillPlan, objections: Objections) -> None:
+        from hadoctor.report.drill import unstarted_ending
+        from hadoctor.report.ending import ending_lines
+
         reasons = [*objections.refusals, *objections.outages]
         if self.human:
-            for why in reasons:
-                print_text(f"refused: {printable(why)}")
+            self.show(ending_lines(unstarted_ending(reasons)))
         else:
             self._print_json(plan, {"passed": None, "refused": reasons})
 
     def print_outcome(self, plan: DrillPlan, outcome: DrillOutcome) -> None:
-        from hadoctor.report.drill import outcome_lines, outcome_object
+        from hadoctor.report.drill import drill_ending, outcome_object
+        from hadoctor.report.ending import ending_lines
 
         if self.human:
-            self.show(outcome_lines(outcome))
+            self.show(ending_lines(drill_ending(outcome)))
         else:
             self._print_json(plan, outcome_object(outcome))
 
@@ -244,37 +249,6 @@ class _DrillDialogue(Dialogue):
             "not_examined": plan.examination.unexamined,
         }
         print_json({**preview, **fields})
-
-
-def _preview_notes(plan: DrillPlan) -> Iterator[str]:
-    """Yields the notes on quorum and risks that the preview shows."""
-    from hadoctor.facts.node.votequorum import QuorumState
-    from hadoctor.scheduler.objection import StopKind
-    from hadoctor.scheduler.plan.stop import on_standby
-
-    cluster = plan.examination.cluster
-    if on_standby(cluster.state, [plan.node]):
-        command = cluster.typed(cluster.end_of_standby(plan.node))
-        yield f"'{plan.node}' is on standby already; to end that: {command}"
-        return
-    quorum = cluster.facts.get(QuorumState)
-    if isinstance(quorum, QuorumState):
-        votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
-        yield f"a node on standby keeps its vote: {votes}"
-    is_fenced = cluster.state.fencing_enabled
-    consequence = "its node is fenced" if is_fenced else "it is blocked and stays down"
-    yield f"if a resource doesn't stop in time, {consequence}"
-    if plan.handover.moves:
-        yield "if a service does not work on its new node, a temporary constraint moves it back"
-    if plan.kind is StopKind.DRAIN:
-        yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
-    if cluster.route:
-        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby on its own"
-    if plan.runs_on != plan.node:
-        yield (
-            f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
-            f" to avoid this, run the drill on '{plan.node}'"
-        )
 
 
 def _exit_code(outcome: DrillOutcome) -> int:

@@ -22,22 +22,21 @@ from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.facts import Facts
-from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.apply.sessions import local_access, read_history
-from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import Journal, JournalEntry
-from hadoctor.repair.on_node.records import FileRecord
 from hadoctor.repair.on_node.rollback import list_entries
 from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.permit.consent import StopConsent
 from hadoctor.repair.permit.operator import UsageError
-from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask
+from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.report.job_result import outage_lines
-from hadoctor.report.terminal import print_text
+from hadoctor.report.change import change_lines, question
+from hadoctor.report.ending import Ending, ending_lines
+from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import printable
+from hadoctor.report.undo import undo_change, undo_ending
 from hadoctor.target import DEFAULT_TARGETS
 
 
@@ -78,7 +77,7 @@ def undo(
         ignore_broken_pipes()
 
     nodes = on or ([] if all_ else None)
-    extent = "nothing"
+    done: list[UndoOutcome] = []
     try:
         if list_:
             list_repairs(nodes)
@@ -86,11 +85,13 @@ def undo(
             chosen: Sequence[str | None] = repair_ids or (None,)
             for number, repair_id in enumerate(chosen, 1):
                 later = (repair_ids or [])[number:]
-                undo_repair(nodes, repair_id, stop_cluster, yes=yes, later=later)
-                extent = "nothing more"
+                done.append(
+                    undo_repair(nodes, repair_id, stop_cluster, yes=yes, earlier=done, later=later)
+                )
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     except RefusedError as error:
+        extent = "nothing more" if done else "nothing"
         fail(f"{extent} was undone: {printable(str(error))}", Exit.CHANGE_FAILED)
 
 
@@ -121,10 +122,12 @@ def undo_repair(
     cluster_to_stop: str | None,
     *,
     yes: bool,
+    earlier: Sequence[UndoOutcome] = (),
     later: Sequence[str] = (),
-) -> None:
+) -> UndoOutcome:
     """Undoes a repair, or raises RefusedError or UsageError. `cluster_to_stop` is the name of the cluster, if
-    it may be stopped on all nodes at once. `later` has the IDs that are to follow."""
+    it may be stopped on all nodes at once. `earlier` has the outcomes of this run so far, and `later` the IDs
+    that are to follow."""
     dialogue = _UndoDialogue(on)
     ask = must_ask(dialogue, yes=yes, all_nodes=on is not None)
     if on is None:
@@ -146,14 +149,13 @@ def undo_repair(
         outcome = UndoRun(sessions, consent, dialogue, REAL_OPERATIONS, ask=ask).undo(
             repair_id, unreachable
         )
-        _print_outcome(outcome)
-        if later and not outcome.succeeded:
-            print_line(f"not tried: {' '.join(later)}")
-        if outcome.outages:
-            for line in outage_lines(outcome.outages, dialogue.fix_command):
-                print_line(line)
+        _print_result(outcome)
+        # The way back from an outage must not wait for the next undo.
+        if outcome.outages or not (later and outcome.succeeded):
+            dialogue.print_ending(outcome, earlier, () if outcome.succeeded else later)
     if not outcome.succeeded:
         sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.CHANGE_FAILED)
+    return outcome
 
 
 class _UndoDialogue:
@@ -169,15 +171,18 @@ class _UndoDialogue:
     def list_command(self) -> str:
         return as_typed(sh("hadoctor undo {}", [*self._node_options, "--list"]))
 
-    @property
-    def fix_command(self) -> str:
-        return as_typed(sh("hadoctor diagnose {}", [*self._node_options, "--fix"]))
+    def _diagnose_command(self, *words: str) -> str:
+        return as_typed(sh("hadoctor {}", ["diagnose", *self._node_options, *words]))
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty()
 
-    def confirm_undo(self, description: str) -> bool:
-        return ask_yes_or_no(f'Undo the change "{printable(description)}"?')
+    def tell_planned(self, planned: PlannedUndo, is_asked: bool) -> None:
+        write_terminal(change_lines(undo_change(planned), is_asked=is_asked), sys.stdout)
+        sys.stdout.flush()
+
+    def confirm_undo(self, planned: PlannedUndo) -> bool:
+        return ask_yes_or_no(question([undo_change(planned)]))
 
     def tell_step(self, text: str) -> None:
         with progress_paused():
@@ -194,38 +199,26 @@ class _UndoDialogue:
         text = f"cannot be undone: {item.description} ({item.lasting_effects})"
         print_text(printable(text), sys.stderr)
 
-    def tell_delayed_effect(self, node: str, file: FileRecord) -> None:
-        if file.before is None:
-            change, effect = "deletes", "cannot start again without it"
-        else:
-            change = "brings back the old"
-            effect = "may be cut off from the other nodes at its next start or reload"
-        text = (
-            f"warning: this {change} {file.path} on {node}."
-            f" A running corosync does not notice that, but {effect}."
+    def print_ending(
+        self, outcome: UndoOutcome, earlier: Sequence[UndoOutcome], untried: Sequence[str]
+    ) -> None:
+        ending = undo_ending(
+            outcome,
+            earlier,
+            untried,
+            diagnose_command=self._diagnose_command(),
+            fix_command=self._diagnose_command("--fix"),
         )
-        print_text(printable(text), sys.stderr, flush=True)
-
-    def tell_prediction(self, prediction: Prediction) -> None:
-        if prediction.effect_lines:
-            print_line(PREDICTION_HEADING)
-        for line in prediction.effect_lines:
-            print_line(f"  {line}")
-        for item in prediction.unchecked:
-            if item.text not in prediction.lines:
-                print_line(item.text)
-        if prediction.risk:
-            print_line(f"this needs your judgement: {prediction.risk}")
-        for why in prediction.unknown_effects:
-            print_line(f"not predicted: {why}")
+        if outcome.regressions:
+            # A script that only keeps the errors must learn of the harm.
+            write_terminal(ending_lines(Ending(state=ending.state)), sys.stderr)
+            ending = ending._replace(state=())
+        write_terminal(ending_lines(ending), sys.stdout)
+        sys.stdout.flush()
 
 
-def _print_outcome(outcome: UndoOutcome) -> None:
+def _print_result(outcome: UndoOutcome) -> None:
     description = outcome.item.description
-    if outcome.regressions:
-        say(
-            f"the cluster is not as before: {'; '.join(outcome.regressions)}; run 'hadoctor diagnose'"
-        )
     match outcome.state:
         case UndoState.UNDONE:
             print_line(f"undone: {description}")

@@ -17,7 +17,6 @@ from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import JournalEntry
-from hadoctor.repair.on_node.records import FileRecord
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import StopConsent
 from hadoctor.repair.permit.operator import Operator, UsageError
@@ -25,8 +24,25 @@ from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.verification import unit_losses
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
-from hadoctor.repair.work.step import ClusterEvent
+from hadoctor.repair.work.step import ClusterEvent, Disruption
 from hadoctor.repair.work.step_events import work_events
+
+
+class PlannedUndo(NamedTuple):
+    """An undo that the gate allows, and that has not begun."""
+
+    item: UndoItem
+    prediction: Prediction
+    node: str = ""
+    """The node of a repair; empty for a rollout."""
+    disruption: Disruption = Disruption.NONE
+    """What the steps of a rollout may do, even if nothing of it is predicted."""
+    stops_cluster: bool = False
+
+    @property
+    def may_interrupt(self) -> bool:
+        disruption = max(self.disruption, self.prediction.disruption)
+        return disruption >= Disruption.FAILOVER or bool(self.prediction.affected)
 
 
 class UndoOperator(Operator, Protocol):
@@ -34,7 +50,7 @@ class UndoOperator(Operator, Protocol):
     def list_command(self) -> str:
         """Returns the command with which this person can list the repairs."""
 
-    def confirm_undo(self, description: str) -> bool:
+    def confirm_undo(self, planned: PlannedUndo) -> bool:
         """Asks whether to undo a change."""
 
     def tell_recovered(self, node: str, entry: JournalEntry) -> None:
@@ -46,10 +62,7 @@ class UndoOperator(Operator, Protocol):
     def tell_irreversible(self, item: UndoItem) -> None:
         """Reports a repair that is skipped, as it cannot be undone."""
 
-    def tell_delayed_effect(self, node: str, file: FileRecord) -> None:
-        """Warns that the undo changes a file that corosync only reads at its next start or reload."""
-
-    def tell_prediction(self, prediction: Prediction) -> None:
+    def tell_planned(self, planned: PlannedUndo, is_asked: bool) -> None:
         """Shows what the undo will do to the cluster."""
 
 
@@ -77,6 +90,8 @@ class UndoOutcome(NamedTuple):
     """Whether newer repairs were skipped, as they cannot be undone."""
     outages: tuple[Outage, ...] = ()
     """What ran before the undo and does not serve after it, even if that was predicted."""
+    may_have_interrupted: bool = False
+    """Whether a move or a restart was accepted, and so is not among the regressions."""
 
     @property
     def succeeded(self) -> bool:
@@ -201,9 +216,8 @@ class UndoRun:
             raise RefusedError(f"{prediction.risk}; only an answer on a terminal accepts that")
         if not (self._ask or is_named):
             _require_name(item, prediction.risk or _outage_in(prediction))
-        if item.copied_file and not prediction.objections:
-            self._operator.tell_delayed_effect(node, item.copied_file)
-        if not self._confirm(item.description, prediction):
+        planned = PlannedUndo(item, prediction, node)
+        if not self._confirm(planned):
             return UndoOutcome(item, UndoState.DECLINED)
         if self._ask:
             # The cluster may have changed while the user was answering, so the prediction is repeated.
@@ -224,7 +238,7 @@ class UndoRun:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
         regressions = describe_losses(baseline.losses(prediction.approval(prediction.disruption)))
         ending = _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
-        return ending._replace(outages=baseline.outages)
+        return ending._replace(outages=baseline.outages, may_have_interrupted=planned.may_interrupt)
 
     def _undo_rollout(self, item: UndoItem, run: RolloutRun, *, is_named: bool) -> UndoOutcome:
         sessions, operator = self._sessions, self._operator
@@ -245,9 +259,12 @@ class UndoRun:
         if is_down and not (self._ask or is_named or stops_cluster(run.rollout)):
             _require_name(item, _outage_in(prediction))
         disruption = max(disruption, prediction.disruption)
-        if not self._confirm(f"{item.description} (disruption: {disruption.word})", prediction):
+        planned = PlannedUndo(
+            item, prediction, disruption=disruption, stops_cluster=stops_cluster(run.rollout)
+        )
+        if not self._confirm(planned):
             return UndoOutcome(item, UndoState.DECLINED)
-        if self._stop_consent and stops_cluster(run.rollout):
+        if self._stop_consent and planned.stops_cluster:
             refuse_any(filter(None, [self._stop_consent.refusal(operator, yes=not self._ask)]))
         baseline = self._operations.baseline(sessions.access, operator.tell_step)
         if ClusterEvent.JOIN in work_events(run.rollout):
@@ -262,14 +279,14 @@ class UndoRun:
             lost += unit_losses(sessions.access, run.dependents)
         regressions = describe_losses(lost)
         ending = _outcome(item, outcome.why, regressions, undone=outcome.state is RunState.UNDONE)
-        return ending._replace(outages=baseline.outages)
+        return ending._replace(outages=baseline.outages, may_have_interrupted=planned.may_interrupt)
 
-    def _confirm(self, description: str, prediction: Prediction) -> bool:
+    def _confirm(self, planned: PlannedUndo) -> bool:
         """Shows the prediction, asks the user if necessary, and returns whether to go on. Raises
         RefusedError if the prediction has objections."""
-        refuse_any(prediction.refusals)
-        self._operator.tell_prediction(prediction)
-        return not self._ask or self._operator.confirm_undo(description)
+        refuse_any(planned.prediction.refusals)
+        self._operator.tell_planned(planned, self._ask)
+        return not self._ask or self._operator.confirm_undo(planned)
 
 
 def _outage_in(prediction: Prediction) -> str:

@@ -1,4 +1,4 @@
-"""Shows the prediction and the result of a failover drill, for the terminal and as JSON.
+"""Shows the result of a failover drill on the terminal, and with its prediction as JSON.
 
 A drill puts a node on standby (the phase `away`) and brings it online again (`back`). For each floating
 address or port, a `DrillOutage` holds the longest time without a reply (`Silence`) in both phases."""
@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 from hadoctor.command import sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
+from hadoctor.report.ending import Ending, NextStep
 from hadoctor.report.text import HANG, Lines, Piece, printable
-from hadoctor.scheduler.objection import Risk
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage.meter import DrillOutage
@@ -26,56 +26,24 @@ if TYPE_CHECKING:
     Measurement = tuple[DrillOutage, Silence]
 
 
-def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
-    answer, handover = plan.expected.answer, plan.handover
-    yield [("code", f"drill of {printable(plan.node)}")]
-    yield [("plain", f"  prediction by {plan.expected.program} (not guaranteed):")]
-    for text in _predicted_actions(plan):
-        yield [HANG, ("plain", f"    {printable(text)}")]
-    for down in handover.down:
-        yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
-    for objection in answer.objections:
-        if objection.risk is Risk.REJOIN:
-            yield [
-                ("warning", "    down"),
-                ("plain", ": "),
-                HANG,
-                ("plain", printable(objection.text)),
-            ]
-    if answer.handover is None:
-        yield [("plain", "    none in this state")]
-    elif not (answer.objections or answer.unknown or plan.examination.unexamined):
-        moves = "" if handover.moves else "nothing moves, "
-        yield [("plain", f"    {moves}nothing stays down")]
-    if targets := dict.fromkeys(address.target for address in plan.addresses):
-        yield [("dim", "  measured: "), HANG, ("dim", ", ".join(targets))]
-    for result in plan.examination.requests.of_clients:
-        yield [("dim", "  now: "), HANG, ("dim", printable(result.description))]
-    for note in notes:
-        yield [("dim", "  note: "), HANG, ("dim", printable(note))]
-    unseen = {why for change in answer.changes for why in change.unknown}
-    for why in answer.unknown:
-        # The last lines say once what is unknown for each resource of a node that was not examined.
-        if answer.handover and not (plan.examination.unexamined and why in unseen):
-            yield [("warning", "  unknown: "), HANG, ("plain", printable(why))]
-    for node, why in plan.examination.unexamined.items():
-        text = f"{node} was not examined, so services may not work there: {why}"
-        yield [("warning", "  warning: "), HANG, ("plain", printable(text))]
+def unstarted_ending(refusals: Iterable[str]) -> Ending:
+    """Returns the ending of a dry run, or of a drill that was refused."""
+    remarks = tuple(f"refused: {why}" for why in refusals)
+    return Ending(state=(("plain", "nothing was changed"),), remarks=remarks)
 
 
-def _predicted_actions(plan: DrillPlan) -> Iterator[str]:
-    handover, changes = plan.handover, plan.expected.answer.changes
-    yield from map(_format_move, handover.moves)
-    for change in changes:
-        if change.action == "continue":
-            yield f"{change.resource} stops on {plan.node}, and runs on {listed(change.nodes)}"
-        elif change.action == "restart":
-            yield f"{change.resource} restarts on {listed(change.nodes)}"
-    yield from (f"on return: {_format_move(move)}" for move in handover.moves_back)
-    yield from (f"on return: {resource} restarts" for resource in handover.restarted_on_return)
+def drill_ending(outcome: DrillOutcome) -> Ending:
+    if outcome.refused:
+        return unstarted_ending([outcome.refused])
+    return Ending(
+        details=tuple(_measured_lines(outcome)),
+        state=(_verdict(outcome),),
+        remarks=(*_open_points(outcome), *_service_remarks(outcome)),
+        steps=tuple(_next_steps(outcome)),
+    )
 
 
-def outcome_lines(outcome: DrillOutcome) -> Lines:
+def _measured_lines(outcome: DrillOutcome) -> Lines:
     node = printable(outcome.node)
     if outcome.away is not None:
         yield from _phase_lines(f"{node} on standby", outcome.away)
@@ -90,7 +58,6 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         # is dropped here.
         gaps = (gap._replace(seen_from=gap.seen_from.partition(",")[0]) for gap in outcome.gaps)
         yield from _outage_lines([(gap, gap.back) for gap in gaps if gap.back])
-        yield from _stay_lines(outcome.elsewhere)
     for problem in outcome.causes:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
     for failure in outcome.cleared:
@@ -101,36 +68,50 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield from _answer_lines(outcome.home)
     for gap in outcome.answering_again:
         yield [HANG, ("plain", f"  {gap.target} ({printable(gap.resource)}) answers again")]
+
+
+def _open_points(outcome: DrillOutcome) -> Iterator[str]:
+    if outcome.passed and outcome.away and not outcome.has_tried_requests:
+        yield "no request was tried, so clients may still be refused"
+    elif outcome.passed and outcome.untried:
+        yield f"no request has passed for {quoted(outcome.untried)}"
+    if outcome.unexamined:
+        yield f"not examined: {listed(list(outcome.unexamined))}"
+    yield from (f"in doubt: {doubt}" for doubt in outcome.doubts)
+
+
+def _service_remarks(outcome: DrillOutcome) -> Iterator[str]:
+    """Yields how the services differ from before the drill."""
+    yield from _stays(outcome.elsewhere)
+    if names := [move.resource for move in outcome.brought_back]:
+        yield f"{_all_names(names)} moved back after {outcome.seconds_until_back:.0f} s"
+    if outcome.restarted:
+        yield f"{_all_names(outcome.restarted)} started again"
+    if outcome.still_down:
+        yield from (f"still down: {_format_down(down)}" for down in outcome.still_down)
+    elif outcome.back and not outcome.passed:
+        yield "the drill has left no service stopped"
+    elif outcome.back and not outcome.elsewhere:
+        yield "the services run where they ran before"
+
+
+def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
+    """The most urgent comes last."""
     if not outcome.still_down:
         for failure in outcome.not_cleared:
-            label = f"  to clear {_format_failure(failure)} once its cause is gone: "
-            yield [("dim", label), ("plain", printable(sh("{}", failure.cleanup)))]
-    for doubt in outcome.doubts:
-        yield [("warning", "  in doubt"), ("plain", ": "), HANG, ("plain", printable(doubt))]
+            label = f"to clear {_format_failure(failure)} once its cause is gone"
+            yield NextStep(label, commands=(sh("{}", failure.cleanup),))
     if command := outcome.way_back or outcome.end_of_standby:
         label = "if clients are refused" if outcome.way_back else "to end the standby"
-        yield [("dim", f"  {label}: "), ("plain", printable(command))]
-    style, verdict = _verdict(outcome)
-    if outcome.passed and outcome.away and not outcome.has_tried_requests:
-        verdict += "; no request was tried, so clients may still be refused"
-    elif outcome.passed and outcome.untried:
-        verdict += f"; no request has passed for {printable(quoted(outcome.untried))}"
+        yield NextStep(label, commands=(command,))
     if outcome.doubts:
-        verdict += "; check what is in doubt before you stop the node"
-    if names := [move.resource for move in outcome.brought_back]:
-        verdict += f"; {_all_names(names)} moved back after {outcome.seconds_until_back:.0f} s"
-    if outcome.restarted:
-        verdict += f"; {_all_names(outcome.restarted)} started again"
-    if outcome.unexamined and not outcome.refused:
-        verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"
-    yield [HANG, (style, verdict)]
-    for down in outcome.still_down:
-        yield [("error", "still down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
+        yield NextStep(advice="check what is in doubt before you stop the node")
     if outcome.bring_back:
-        yield [
-            ("code", "to bring it back: "),
-            ("plain", printable(" && ".join(outcome.bring_back))),
-        ]
+        yield NextStep("to bring it back", commands=(" && ".join(outcome.bring_back),))
+    elif outcome.stuck:
+        yield NextStep(advice=f"make sure that the standby of {outcome.node} has ended")
+    elif outcome.problems:
+        yield NextStep(advice="correct each problem above; then run the drill again")
 
 
 def _format_failure(failure: OwnFailure) -> str:
@@ -211,8 +192,8 @@ def _sender_lines(measured: Sequence[Measurement]) -> Lines:
         yield [HANG, ("dim", printable(text))]
 
 
-def _stay_lines(moves: Iterable[Move]) -> Lines:
-    """Yields one line for all resources that have made the same move, and have not returned."""
+def _stays(moves: Iterable[Move]) -> Iterator[str]:
+    """Yields one sentence for all resources that have made the same move, and have not returned."""
     places: dict[str, list[str]] = {}
     for move in moves:
         previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
@@ -220,11 +201,7 @@ def _stay_lines(moves: Iterable[Move]) -> Lines:
         places.setdefault(f"{role} {', '.join(move.to)}{previous}", []).append(move.resource)
     for place, names in places.items():
         subject = f"each of {_all_names(names)}" if names[1:] else names[0]
-        yield [
-            HANG,
-            ("plain", printable(f"  {subject} stays {place}")),
-            ("dim", ": the cluster does not move it back"),
-        ]
+        yield printable(f"{subject} stays {place}: the cluster does not move it back")
 
 
 def _all_names(names: Iterable[str]) -> str:
@@ -233,18 +210,13 @@ def _all_names(names: Iterable[str]) -> str:
 
 
 def _verdict(outcome: DrillOutcome) -> Piece:
-    node = printable(outcome.node)
-    if outcome.refused:
-        return "warning", f"refused: {printable(outcome.refused)}"
+    node = outcome.node
     if outcome.stuck:
-        return (
-            "error",
-            f"FAILED, and {node} may still be on standby: {printable(outcome.stuck)}",
-        )
+        return "error", f"FAILED, and {node} may still be on standby: {outcome.stuck}"
     if outcome.aborted:
-        return "error", f"aborted, {node} is online again: {printable(outcome.aborted)}"
+        return "error", f"aborted, {node} is online again: {outcome.aborted}"
     if outcome.problems:
-        return "error", f"drill failed: {printable(outcome.problems[0])}"
+        return "error", f"drill failed: {outcome.problems[0]}"
     if outcome.end_of_standby:
         return "good", f"drill passed: {node} stays on standby"
     return "good", "drill passed: the node is online again and the configuration is unchanged"

@@ -4,8 +4,11 @@ from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
-from hadoctor.report.drill import outcome_lines
+from hadoctor.report.drill import drill_ending
+from hadoctor.report.ending import ending_lines
 from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.stopped import DownResource
+from tests.repair.tables import table
 
 PHASE, STEADY = DrillPhase(2.0, {}, ()), Silence(0.05, 0.05)
 
@@ -16,21 +19,19 @@ def gap(resource, host, port, seconds, *, ended=True):
 
 
 def rows(*fields):
-    lines = outcome_lines(DrillOutcome("n1", *fields))
-    return ["".join(text for _, text in line).strip() for line in lines][1:-1]
+    lines = drill_ending(DrillOutcome("n1", *fields)).details
+    return ["".join(text for _, text in line).strip() for line in lines][1:]
 
 
 def test_each_service_shows_its_longest_outage():
     gaps = gap("ip", 1, 0, 1), gap("web", 1, 80, 2), gap("web", 1, 443, 3), gap("vip", 2, 0, 1)
-    moves = [Move(name, ("n1",), ("n2",)) for name in ("site", "vip")]
-    assert rows(PHASE, PHASE, gaps, moves) == [
+    assert rows(PHASE, PHASE, gaps) == [
         "192.0.2.1:443 (web): no answer for 3.00 s",
         "192.0.2.2 (vip): no answer for 1.00 s",
         "resolution 0.05 s; each address measured from n3",
         "n1 online again: settled after 2.0 s",
         "web and vip: no gap above 0.05 s",
         "resolution 0.05 s; each address measured from n3",
-        "each of site and vip stays on n2 (was on n1): the cluster does not move it back",
     ]
 
 
@@ -49,3 +50,23 @@ def test_only_good_answers_are_not_repeated():
     bad = good._replace(resource="shop", status=404)
     phase = PHASE._replace(requests=Requests((good, bad)))
     assert rows(phase, phase)[-2:] == [bad.description, "the same answers from web"]
+
+
+MOVES = tuple(Move(name, ("n1",), ("n2",)) for name in ("site", "vip"))
+DOWN = {"problems": ("x",), "still_down": (DownResource("db", "it failed"),), "bring_back": ("up",)}
+
+
+@table("fields, ending", {
+    "nothing has moved": ({}, ["the services run where they ran before"]),
+    "they stay elsewhere": ({"elsewhere": MOVES},
+        ["each of site and vip stays on n2 (was on n1): the cluster does not move it back"]),
+    "a problem": ({"problems": ("x",)}, ["drill failed: x", "the drill has left no service stopped",
+        "next: correct each problem above; then run the drill again"]),
+    "a service is down": (DOWN, ["drill failed: x", "still down: db: it failed", "to bring it back: up"]),
+    "the standby remains": ({"back": None, "stuck": "x"},
+        ["FAILED, and n1 may still be on standby: x", "next: make sure that the standby of n1 has ended"]),
+})  # fmt: skip
+def test_the_ending_speaks_of_the_services_and_then_of_what_to_do(fields, ending):
+    outcome = DrillOutcome("n1", PHASE, PHASE)._replace(**fields)
+    lines = ["".join(text for _, text in line) for line in ending_lines(drill_ending(outcome))]
+    assert lines[-len(ending) :] == ending

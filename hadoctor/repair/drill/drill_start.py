@@ -66,7 +66,7 @@ class DrillOperator(Protocol):
     def can_be_asked(self) -> bool:
         """Returns whether somebody is there to answer questions."""
 
-    def confirm_standby(self, node: str) -> bool:
+    def confirm_standby(self, plan: DrillPlan) -> bool:
         """Asks whether to start the drill."""
 
     def confirm_working(self, services: tuple[str, ...]) -> bool:
@@ -169,7 +169,7 @@ def start_drill(
         raise UsageError(
             "nothing was changed: there is no terminal to ask (--yes starts the drill)"
         )
-    if not request.yes and not operator.confirm_standby(plan.node):
+    if not request.yes and not operator.confirm_standby(plan):
         return Objections(("not confirmed",))
     if not request.yes:
         # The answer may have taken long, and a replica may have fallen behind meanwhile.

@@ -479,8 +479,8 @@ class FakeOperator:
     def _note(self, *what):
         self.notes.append(what)
 
-    say = tell_step = tell_delayed_effect = _note
-    tell_recovered = tell_unreachable = tell_irreversible = tell_prediction = _note
+    say = tell_step = _note
+    tell_recovered = tell_unreachable = tell_irreversible = tell_planned = _note
 
     def progress(self, _activity):
         return nullcontext()

@@ -397,8 +397,10 @@ def test_the_undo_of_a_copy_says_what_it_means_for_the_next_start(undo, before, 
     listed = listed_entry(NEW)
     entry = listed.entry._replace(cures=(), records=(FileRecord("/key", before, "new"),))
     done = undo(FakeCluster(journals={"n1": [listed._replace(entry=entry)]}), "", "n\n")
-    assert effect in " ".join(done.stderr.split())
-    assert done.stdout.startswith(f'Undo the change "repair {NEW}"?')
+    shown, _, answered = " ".join(done.stdout.split()).partition(" [y/N] ")
+    assert effect in shown.partition("risk: ")[2]
+    assert shown.endswith(f'Undo the change "repair {NEW}", despite that risk?')
+    assert answered == "nothing was undone"
 
 
 def test_an_undo_reports_the_harm_that_it_has_done(undo):

@@ -25,7 +25,7 @@ from hadoctor.repair.drill.drill_outcome import DrillOutcome
 from hadoctor.repair.observe.status import PacemakerStatus
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.scheduler.moves import ActiveNodes
+from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import DownResource
@@ -47,6 +47,7 @@ NODES = (
     NodeState("n2", online=True, id="2"),
     NodeState("r1", online=True, type="remote"),
 )
+MOVES = {"moves": (Move("ip0", ("n2",), ("n1",)),)}
 
 
 class Scene(AbstractContextManager):
@@ -58,7 +59,7 @@ class Scene(AbstractContextManager):
         self.findings, self.preview, self.reached, self.problem = (), {}, ("n1", "n2"), ""
         self.ignored = ()
         self.recovered, self.outcome, self.failing = (), {}, {}
-        self.nodes = NODES
+        self.nodes, self.has_fencing = NODES, False
         vars(self).update(changes)
         self.plans, self.logged, self.is_locked = [], [], False
 
@@ -68,7 +69,9 @@ class Scene(AbstractContextManager):
             ResourceState(f"ip{number}", "ocf:heartbeat:IPaddr2", "Started", (node,))
             for number, node in enumerate(self.ips_on)
         )
-        return ClusterState("n1", nodes=self.nodes, resources=tuple(ips))
+        return ClusterState(
+            "n1", nodes=self.nodes, resources=tuple(ips), fencing_enabled=self.has_fencing
+        )
 
     def pacemaker_status(self, _world):
         return self.failing.get("status") or PacemakerStatus(self.cluster, self.controller)
@@ -272,7 +275,45 @@ def test_an_all_clear_needs_all_nodes(run):
     assert "nothing stays down" in run(Scene(), "--dry-run")[1].stdout
     _, done = run(Scene(reached=("n1",)), "--dry-run")
     assert (done.returncode, "nothing stays down" in done.stdout) == (Exit.CLEAN, False)
-    assert "n2 was not examined" in done.stdout.splitlines()[-1]
+    *_, risk, ending = done.stdout.splitlines()
+    assert ("risk: n2 was not examined" in risk, ending) == (True, "nothing was changed")
+
+
+@table(
+    "changes, options, question",
+    {
+        "a move": ({"preview": MOVES}, "", "a short outage of ip0, although it may get worse"),
+        "fencing is enabled": (
+            {"preview": MOVES, "has_fencing": True},
+            "",
+            "a short outage of ip0, although it may get a node fenced",
+        ),
+        "a resource stays down": (
+            {"preview": {"down": (DownResource("db", "it is banned"),)}},
+            "--allow-down",
+            "an outage of db, although it may get worse",
+        ),
+        "the other node cannot take over": (
+            {"preview": MOVES, "problem": "is missing"},
+            "--allow-down",
+            "an outage of ip0, although it may get worse",
+        ),
+        "a restart on return": (
+            {"preview": {"restarted_on_return": ("db",)}},
+            "",
+            "a short outage of db, although it may get worse",
+        ),
+    },
+)
+def test_the_question_names_the_worst_that_it_accepts(run, changes, options, question):
+    said = " ".join(run(Scene(**changes), options, "n\n")[1].stdout.split())
+    assert f"Put n2 on standby for this test, with {question}? [y/N] nothing was changed" in said
+
+
+@table("options", {"it is refused": "", "it is overridden": "--allow-down"})
+def test_an_objection_is_said_once(run, options):
+    said = run(Scene(problem="is missing"), f"--yes {options}")[1].stdout
+    assert said.count("is missing") == 1
 
 
 def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):

@@ -221,7 +221,8 @@ def test_the_undo_of_a_copied_file_warns_before_the_question(is_copy):
     entry = KEPT_OLD.entry._replace(records=(file,), cures=() if is_copy else KEPT_OLD.entry.cures)
     cluster = FakeCluster(journals={"n2": [KEPT_OLD._replace(entry=entry)]})
     assert undo(cluster, answers=[False]).state is UndoState.DECLINED
-    assert (("n2", file) in cluster.operator.notes) == is_copy
+    ((planned, _),) = cluster.operator.notes
+    assert (planned.node, planned.item.copied_file) == ("n2", file if is_copy else None)
 
 
 def test_this_node_alone_undoes_only_its_own_repairs():
@@ -280,7 +281,8 @@ def test_the_answer_decides(change, answer):
     outcome = undo(cluster, answers=[answer])
     assert (bool(cluster.orders), outcome.succeeded) == (answer, answer)
     assert outcome.state is (UndoState.UNDONE if answer else UndoState.DECLINED)
-    assert (MOVES,) in cluster.operator.notes
+    planned, is_asked = cluster.operator.notes[0]
+    assert (planned.prediction, is_asked) == (MOVES, True)
 
 
 @EACH_CHANGE

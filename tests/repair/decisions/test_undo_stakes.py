@@ -91,7 +91,8 @@ def test_who_may_undo(repair, state, allowed, stake, who):
     how = {"script": {}, "id": {"identity": OLD}, "person": {"answers": [True]}}[who]
     if who in allowed:
         assert undo(cluster, **how).succeeded
-        ((shown,),) = cluster.operator.notes
+        ((planned, _),) = cluster.operator.notes
+        shown = planned.prediction
         assert shown.lines == ((shown.risk,) if stake else ())
     else:
         with pytest.raises(RefusedError, match=stake):

@@ -30,6 +30,7 @@ from .test_verdict import (
     lose_documents,
     no_rules,  # noqa: F401 a fixture
     stop,
+    summary,
 )
 
 
@@ -65,12 +66,14 @@ def test_it_stays_on_standby_if_the_service_answers(trial):
     outcome = trial.run(confirm_working=pytest.fail)
     assert (trial.state, trial.calls) == (EMPTIED, ["begin", "keep"])
     assert outcome.way_back.endswith("hadoctor drill n2")
-    assert last_line(outcome) == "drill passed: n1 stays on standby"
+    assert summary(outcome) == (
+        "drill passed: n1 stays on standby; app stays on n2 (was on n1): the cluster does not move it back"
+    )
 
 
 def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
     outcome = trial.run()
-    assert "clients may still be refused" in last_line(outcome)
+    assert "clients may still be refused" in summary(outcome)
     assert outcome.way_back.startswith("crm_attribute --node n1 --name standby ")
     assert outcome.way_back.endswith(" && hadoctor drill n2")
 
@@ -79,7 +82,7 @@ def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
 def test_a_person_tries_what_has_no_request(trial, works, state):
     outcome = trial.run(confirm_working={("app",): works}.get)
     assert (outcome.passed, trial.state) == (works, state)
-    assert ("; app moved back after " in last_line(outcome)) is not works
+    assert ("; app moved back after " in summary(outcome)) is not works
 
 
 @table("fields, expected", {

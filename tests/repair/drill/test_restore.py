@@ -33,6 +33,7 @@ from .test_verdict import (
     last_line,
     no_rules,  # noqa: F401 a fixture
     stop,
+    summary,
 )
 
 CLEANUP = "crm_resource --cleanup --force --resource=app --node=n2"
@@ -76,7 +77,7 @@ def test_it_is_started_again_where_it_ran(trial, kind, is_aborted):
     assert ("hadoctor-drill-app" in pin, cleanup) == (True, CLEANUP)
     assert trial.calls == ["begin", "decide"] * 2
     assert (outcome.passed, outcome.still_down) == (False, ())
-    assert last_line(outcome).endswith("; app started again")
+    assert summary(outcome).endswith("; app started again; the drill has left no service stopped")
     assert outcome_object(outcome)["cleared"] == [{"resource": "app", "node": "n2"}]
 
 

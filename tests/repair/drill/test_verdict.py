@@ -28,7 +28,8 @@ from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.verify import client_requests
 from hadoctor.repair.work.step_events import work_events
-from hadoctor.report.drill import outcome_lines
+from hadoctor.report.drill import drill_ending
+from hadoctor.report.ending import ending_lines
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import BusyError
@@ -280,7 +281,13 @@ NOT_FOUND = GET._replace(text="status 404", status=404)
 
 
 def last_line(outcome: DrillOutcome) -> str:
-    return [*outcome_lines(outcome)][-1][-1][1]
+    return [*ending_lines(drill_ending(outcome))][-1][-1][1]
+
+
+def summary(outcome: DrillOutcome) -> str:
+    """Returns the verdict and its remarks, on one line."""
+    ending = drill_ending(outcome)
+    return "; ".join((*(text for _, text in ending.state), *ending.remarks))
 
 
 @table("on_n1, on_n2, expected, is_moved_back", {
@@ -301,7 +308,7 @@ def test_the_requests_decide(trial, on_n1, on_n2, expected, is_moved_back, unrea
     outcome = trial.run()
     assert_fails(outcome, "problems", expected)
     assert bool(outcome.brought_back) is is_moved_back
-    assert "no request was tried" not in last_line(outcome)
+    assert "no request was tried" not in summary(outcome)
     if is_moved_back:
         assert outcome.home.requests.results == (on_n1._replace(node="n1"),)
 
@@ -348,7 +355,7 @@ def test_a_service_gets_time_to_answer(trial, clock):
 })  # fmt: skip
 def test_a_pass_says_what_was_not_tried(trial, answers, remark):
     trial.answers = answers
-    assert last_line(trial.run()).endswith(f"the configuration is unchanged{remark}")
+    assert f"the configuration is unchanged{remark}; app stays on n2" in summary(trial.run())
 
 
 @table("before, unloaded, expected", {
@@ -428,7 +435,7 @@ def test_a_node_that_was_not_examined_is_named(trial):
     trial.first = examine(trial.cluster, unreached="n2")
     outcome = trial.run()
     assert (outcome.passed, list(outcome.unexamined)) == (True, ["n2"])
-    assert "not examined: n2" in last_line(outcome)
+    assert "not examined: n2" in summary(outcome)
 
 
 def raising(error: Exception):

@@ -1,0 +1,137 @@
+"""Describes a failover drill as a change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.phrase import listed
+from hadoctor.repair.drill.drill_permission import DrillPlan
+from hadoctor.repair.work.step import Stake
+from hadoctor.report.change import Change
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.objection import Risk, StopKind
+from hadoctor.scheduler.plan.stop import on_standby
+
+_MET_BY_STANDBY = (Risk.TAKEOVER, Risk.FAILED_STOP)
+"""The objections that options can override, and that a mere standby makes come true."""
+
+
+def drill_change(plan: DrillPlan, *, is_refused: bool = False) -> Change:
+    """If the drill `is_refused`, its ending has the objections."""
+    node, answer = plan.node, plan.expected.answer
+    is_kept = plan.kind is StopKind.DRAIN
+    purpose = "for planned work" if is_kept else "for this test"
+    afterwards = "keep it there" if is_kept else "bring it back"
+    risks = dict(_risks(plan, is_refused=is_refused))
+    return Change(
+        title=f"drill of {node}: put it on standby, and {afterwards}",
+        notes=tuple(_notes(plan)),
+        effects=tuple(_effects(plan)),
+        risks=tuple(risks),
+        action=f"put {node} on standby {purpose}",
+        short_action="put the node on standby",
+        outages=_interrupted(plan),
+        is_outage_short=not (answer.objections or plan.handover.down),
+        stakes=frozenset(risks.values()),
+    )
+
+
+def _is_on_standby(plan: DrillPlan) -> bool:
+    return bool(on_standby(plan.examination.cluster.state, [plan.node]))
+
+
+def _interrupted(plan: DrillPlan) -> tuple[str, ...]:
+    """Returns the services that clients lose. A group stands for its members."""
+    handover = plan.handover
+    names = {move.resource for move in (*handover.moves, *handover.moves_back)}
+    names.update(down.resource for down in handover.down)
+    return tuple(sorted({*names, *handover.restarted, *handover.restarted_on_return}))
+
+
+def _notes(plan: DrillPlan) -> Iterator[str]:
+    cluster = plan.examination.cluster
+    for result in plan.examination.requests.of_clients:
+        yield f"now, {result.description}"
+    if targets := dict.fromkeys(address.target for address in plan.addresses):
+        yield f"the drill measures {listed(targets, len(targets))}"
+    if _is_on_standby(plan):
+        command = cluster.typed(cluster.end_of_standby(plan.node))
+        yield f"'{plan.node}' is on standby already; to end that: {command}"
+    else:
+        yield from _safeguards(plan)
+    yield f"the effects are a prediction by {plan.expected.program} (not guaranteed)"
+
+
+def _safeguards(plan: DrillPlan) -> Iterator[str]:
+    cluster = plan.examination.cluster
+    quorum = cluster.facts.get(QuorumState)
+    if isinstance(quorum, QuorumState):
+        votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
+        yield f"a node on standby keeps its vote: {votes}"
+    if plan.handover.moves:
+        yield "if a service does not work on its new node, a temporary constraint moves it back"
+    if plan.kind is StopKind.DRAIN:
+        yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
+    if cluster.route:
+        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby on its own"
+
+
+def _effects(plan: DrillPlan) -> Iterator[str]:
+    answer, handover = plan.expected.answer, plan.handover
+    yield from _move_sentences(handover.moves)
+    for change in answer.changes:
+        if change.action == "continue":
+            yield f"{change.resource} stops on {plan.node}, and runs on {listed(change.nodes)}"
+        elif change.action == "restart":
+            yield f"{change.resource} restarts on {listed(change.nodes)}"
+    yield from (f"{down.resource} will be down: {down.why}" for down in handover.down)
+    yield from (f"on return, {text}" for text in _move_sentences(handover.moves_back))
+    yield from (f"on return, {resource} restarts" for resource in handover.restarted_on_return)
+    yield from (item.text for item in answer.objections if item.risk is Risk.REJOIN)
+    if answer.handover is None:
+        yield "nothing can be predicted in this state"
+    elif not (answer.objections or answer.unknown or plan.examination.unexamined):
+        yield "nothing stays down" if handover.moves else "nothing moves, and nothing stays down"
+
+
+def _move_sentences(moves: Iterable[Move]) -> Iterator[str]:
+    for move in moves:
+        origin = f" from {listed(move.origin, len(move.origin))}" if move.origin else ""
+        verb = "is promoted on" if move.promoted else f"moves{origin} to"
+        yield f"{move.resource} {verb} {listed(move.to, len(move.to))}"
+
+
+def _risks(plan: DrillPlan, *, is_refused: bool) -> Iterator[tuple[str, Stake]]:
+    answer, unexamined = plan.expected.answer, plan.examination.unexamined
+    if not _is_on_standby(plan):
+        yield from _risks_of_standby(plan)
+    if not is_refused:
+        overridden = (item for item in answer.objections if item.risk in _MET_BY_STANDBY)
+        yield from ((item.text, Stake.OUTAGE) for item in overridden)
+    unseen = {why for change in answer.changes for why in change.unknown}
+    for why in answer.unknown:
+        # The last lines say once what is unknown for each resource of a node that was not examined.
+        if answer.handover and not (unexamined and why in unseen):
+            yield why, Stake.OUTAGE
+    for change in answer.changes:
+        if change.action == "promote" and change.unknown and not change.replica_current:
+            yield (
+                f"if the replica of {change.resource} lags, its promotion loses writes",
+                Stake.WRITES,
+            )
+    for node, why in unexamined.items():
+        yield f"{node} was not examined, so services may not work there: {why}", Stake.OUTAGE
+
+
+def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Stake]]:
+    if plan.examination.cluster.state.fencing_enabled:
+        yield "if a resource doesn't stop in time, its node is fenced", Stake.FENCING
+    else:
+        yield "if a resource doesn't stop in time, it is blocked and stays down", Stake.OUTAGE
+    if plan.runs_on != plan.node:
+        text = (
+            f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
+            f" to avoid this, run the drill on '{plan.node}'"
+        )
+        yield text, Stake.OTHER

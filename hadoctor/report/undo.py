@@ -1,0 +1,101 @@
+"""Describes an undo as a change, and how things stand after it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
+from hadoctor.repair.undo_items import UndoItem
+from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.report.change import Change
+from hadoctor.report.ending import Ending, NextStep, with_outages
+from hadoctor.report.predicted import with_prediction
+from hadoctor.report.text import Piece
+
+_DISRUPTIONS = {
+    Disruption.RELOAD: "a daemon reloads its configuration",
+    Disruption.RESTART: "daemons are started, stopped or restarted",
+}
+_NOT_UNDONE = (UndoState.DECLINED, UndoState.IRREVERSIBLE)
+_INCOMPLETE = (UndoState.PARTLY_UNDONE, UndoState.FAILED, UndoState.LOST)
+
+
+def undo_change(planned: PlannedUndo) -> Change:
+    item = planned.item
+    delayed = tuple(_delayed_risks(item, planned.node))
+    change = Change(
+        title=f"undo {item.name}: {item.description}",
+        effects=tuple(_own_effects(planned)),
+        risks=delayed,
+        action=f'undo the change "{item.description}"',
+        short_action="undo this change",
+        stakes=frozenset([Stake.OTHER] if delayed else ()),
+    )
+    change = with_prediction(change, planned.prediction)
+    names_outage = change.outages or Stake.OUTAGE in change.stakes
+    if planned.disruption >= Disruption.FAILOVER and not names_outage:
+        risk = "services may move or stop while the nodes are changed"
+        return change._replace(risks=(*change.risks, risk), stakes=change.stakes | {Stake.OUTAGE})
+    return change
+
+
+def _own_effects(planned: PlannedUndo) -> Iterator[str]:
+    if planned.stops_cluster:
+        yield "the cluster stops on all nodes at once"
+    elif planned.disruption in _DISRUPTIONS:
+        yield _DISRUPTIONS[planned.disruption]
+    if planned.item.cures:
+        yield "the problem that this change has repaired can come back"
+
+
+def _delayed_risks(item: UndoItem, node: str) -> Iterator[str]:
+    """Corosync only reads its files at a start or a reload."""
+    file = item.copied_file
+    if file is None:
+        return
+    if file.before is None:
+        change, effect = "deletes", "cannot start again without it"
+    else:
+        change = "brings back the old"
+        effect = "may be cut off from the other nodes at its next start or reload"
+    yield f"this {change} {file.path} on {node}; a running corosync does not notice that, but {effect}"
+
+
+def undo_ending(
+    outcome: UndoOutcome,
+    earlier: Sequence[UndoOutcome],
+    untried: Sequence[str],
+    *,
+    diagnose_command: str,
+    fix_command: str,
+) -> Ending:
+    """`earlier` are the outcomes of the same run, and `untried` the IDs that it has left out."""
+    had_outage = any(other.outages for other in earlier)
+    remarks = [f"not tried: {' '.join(untried)}"] if untried else []
+    if had_outage:
+        remarks.append("an earlier undo has caused an outage, which may still last")
+    ending = Ending(state=tuple(_state(outcome, earlier)), remarks=tuple(remarks))
+    if outcome.outages:
+        return with_outages(ending, outcome.outages, fix_command)
+    if outcome.regressions or had_outage or outcome.state in _INCOMPLETE:
+        step = NextStep("next", "find out what is wrong now", (diagnose_command,))
+        return ending._replace(steps=(step,))
+    if any(other.state is UndoState.UNDONE for other in (*earlier, outcome)):
+        return ending._replace(later=(f"to see what is wrong now: {diagnose_command}",))
+    return ending
+
+
+def _state(outcome: UndoOutcome, earlier: Sequence[UndoOutcome]) -> Iterator[Piece]:
+    outcomes = (*earlier, outcome)
+    if outcome.regressions:
+        yield "error", f"the cluster is not as before: {'; '.join(outcome.regressions)}"
+    elif outcome.state in _NOT_UNDONE:
+        yield "plain", f"{'nothing more' if earlier else 'nothing'} was undone"
+    elif outcome.state is UndoState.LOST:
+        yield "warning", "the services were not checked"
+    elif outcome.state is UndoState.ALREADY_UNDONE or any(item.outages for item in outcomes):
+        return
+    elif any(item.may_have_interrupted for item in outcomes):
+        yield "good", "services may have moved or restarted, but hadoctor saw none stay down"
+    else:
+        yield "good", "the services are as before: hadoctor saw none stop or move"
