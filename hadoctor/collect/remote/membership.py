@@ -19,6 +19,7 @@ from hadoctor.collect.remote.nodelist import (
     identify_host,
     read_nodelist,
     resolve_addresses,
+    without_swap,
 )
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
@@ -38,7 +39,8 @@ class Membership(NamedTuple):
 
 
 def read_membership(world: World, guessed_names: Iterable[str] = ()) -> Membership:
-    host, nodelist = identify_host(world), read_nodelist(world)
+    host = identify_host(world)
+    nodelist = without_swap(world, host, read_nodelist(world))
     addresses = frozenset(address for entry in nodelist for address in entry.addresses)
     if not nodelist or not all(entry.addresses for entry in nodelist):
         addresses |= _running_addresses(world)

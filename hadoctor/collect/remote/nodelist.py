@@ -85,6 +85,28 @@ def read_nodelist(world: World) -> list[NodelistEntry]:
     return list(by_name.values())
 
 
+def without_swap(
+    world: World, host: ReachedHost, entries: list[NodelistEntry]
+) -> list[NodelistEntry]:
+    """Returns the nodelist with this host's addresses under its own name, if they were swapped with those
+    of another node.
+
+    A cloned machine also has the name of one entry and the addresses of another. But there, the name of
+    that other entry leads to the clone itself, or nowhere."""
+    held, named = host.find_entry(entries), next(filter(host.is_named, entries), None)
+    if held is None or named is None or host.is_named(held):
+        return entries
+    elsewhere = set(resolve_addresses(world, held.name))
+    if not elsewhere or elsewhere & host.addresses:
+        return entries
+    # The names may belong to another network than the nodelist's addresses.
+    is_own_name = not host.addresses.isdisjoint(resolve_addresses(world, named.name))
+    if not (is_own_name or elsewhere.intersection(named.addresses)):
+        return entries
+    addresses = {held: named.addresses, named: held.addresses}
+    return [entry._replace(addresses=addresses.get(entry, entry.addresses)) for entry in entries]
+
+
 def _node_options(world: World) -> list[dict[str, str]]:
     """Returns the name and the ring addresses of each node, by their keys in corosync.conf."""
     conf = read_corosync_conf(world)

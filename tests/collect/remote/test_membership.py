@@ -131,3 +131,30 @@ def test_a_node_with_the_listed_address_may_use_another_one_too():
 def test_which_host_is_another_node(name, address, wrong):
     named = host("n1", "10.0.0.1", conf(3))
     assert describe_wrong_host(host(name, address, conf(3)), named.nodelist[1], named) == wrong
+
+
+SWAPPED = OURS.replace("10.0.0.1", "x").replace("10.0.0.2", "10.0.0.1").replace(": x", ": 10.0.0.2")
+NAMES = {"n1": ("10.0.0.1",), "n2": ("10.0.0.2",)}
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "names"),
+    [
+        pytest.param("n2", OURS, NAMES, id="a correct nodelist"),
+        pytest.param("n2", SWAPPED, NAMES, id="swapped addresses"),
+        pytest.param("n2", SWAPPED, NAMES | {"n2": ("127.0.1.1",)}, id="its own name is loopback"),
+        pytest.param(
+            "n2", SWAPPED, {"n1": ("10.5.0.1",), "n2": ("10.5.0.2",)}, id="names of another network"
+        ),
+        pytest.param("n1", OURS, NAMES, id="a clone"),
+        pytest.param("n1", OURS, {"n1": ("10.0.0.2",)}, id="a clone that only knows itself"),
+        pytest.param("n1", OURS, NAMES | {"n1": ("10.0.0.2",)}, id="a clone with both names"),
+        pytest.param("n1", OURS, {"n2": ("192.0.2.2",)}, id="a clone behind NAT"),
+        pytest.param("other", OURS, {"n2": ("10.0.0.1",)}, id="a host of another name"),
+    ],
+)
+def test_the_second_host_is_n2_and_looks_for_n1_at_the_other_address(name, text, names):
+    second = host(name, "10.0.0.2 10.5.0.2", text, names=names)
+    assert second.host.find_entry(second.nodelist).name == "n2"
+    assert second.nodelist == [("n1", ("10.0.0.1",)), ("n2", ("10.0.0.2",))]
+    assert describe_wrong_host(host("n1", "10.0.0.1", OURS), second.nodelist[0], second) == ""
