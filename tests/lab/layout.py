@@ -1,6 +1,7 @@
 """Builds clusters with features that a careless repair can damage: a quorum device, SBD, a ticket, a
 replica that needs time, a rule on a transient attribute, a guest, a remote node, unfencing, a real web
-server, a unit that requires corosync, a preferred node, and a firewall that drops by default."""
+server, a unit that requires corosync, a preferred node, a firewall that drops by default, and real
+databases."""
 
 from __future__ import annotations
 
@@ -18,7 +19,7 @@ from tests.disks import disks, sbd, show
 from tests.required import require
 
 from . import cluster_files, qnetd
-from .cib_xml import pairs, preference
+from .cib_xml import pairs, preference, unthrottled
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .firewalls import accepting_only
@@ -26,7 +27,7 @@ from .inside import LabError
 from .lab import Lab
 from .plan import DESK, Plan, four
 from .polling import until
-from .services import NGINX
+from .services import MARIADB, NGINX, REDIS, Service
 from .state import CIB, TRAPS
 
 TOKEN = 3000
@@ -109,7 +110,8 @@ class Layout(NamedTuple):
     attribute. The hosts and the cluster's nodes are called `prefix` and a number.
 
     nginx runs where `web` does. The resource `vm` stands for the machine of the guest, and `in-guest`
-    runs only there. The resource `at-remote` prefers the remote node, and returns to it."""
+    runs only there. The resource `at-remote` prefers the remote node, and returns to it. `databases` adds
+    Redis, and MariaDB on a shared disk; neither depends on `web`."""
 
     nodes: int = 2
     links: int = 1
@@ -126,6 +128,11 @@ class Layout(NamedTuple):
     dependent_unit: bool = False
     firewall: bool = False
     preferred: Preference | None = None
+    databases: bool = False
+
+    @property
+    def services(self) -> tuple[Service, ...]:
+        return (NGINX,) * self.nginx + (REDIS, MARIADB) * self.databases
 
     @property
     def remotes(self) -> tuple[str, ...]:
@@ -146,8 +153,7 @@ def built(lab: Lab, layout: Layout, *, ssh: bool = False) -> Iterator[Cluster]:
         disk = stack.enter_context(disks(1))[0] if layout.sbd else None
         plan = Plan(nodes=layout.nodes, links=layout.links, token=TOKEN, stack=lab.stack.name)
         options = {"links": layout.links, "token": TOKEN, "remotes": layout.remotes, "ssh": ssh}
-        if layout.nginx:
-            options["services"] = (NGINX.name,)
+        options["services"] = tuple(service.name for service in layout.services)
         cluster = stack.enter_context(blank(lab, layout.hosts, _files(layout, plan), **options))
         units = ["corosync", "pacemaker"]
         if layout.firewall:
@@ -297,6 +303,10 @@ def _cib(layout: Layout, plan: Plan) -> str:
         # The agent's monitor is expensive, and the judge has a client of its own.
         resources += NGINX.resources(plan).replace('interval="10s"', _SLOW_MONITOR)
         constraints += _WITH_WEB
+    if layout.databases:
+        resources += REDIS.resources(plan) + MARIADB.resources(plan)
+        constraints += REDIS.constraints()
+        cib = unthrottled(cib)
     if layout.preferred:
         number, score = layout.preferred
         constraints += preference("web", f"{layout.prefix}{number}", score)

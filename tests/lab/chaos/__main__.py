@@ -81,8 +81,10 @@ def main() -> int:
         "--logs", type=Path, default=Path("build/chaos"), help="the folder for the log of each draw"
     )
     parser.add_argument("--list", action="store_true", help="only show what the seeds draw")
+    parser.add_argument("--only", default="", help="only the seeds whose draw has this text")
     options = parser.parse_args()
-    seeds = range(options.first, options.last + 1)
+    every_seed = range(options.first, options.last + 1)
+    seeds = [seed for seed in every_seed if options.only in str(draw(seed))]
     if options.list:
         print(*(f"{seed} | {draw(seed)}" for seed in seeds), sep="\n")
         return 0

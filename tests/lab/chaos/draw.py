@@ -8,6 +8,7 @@ from random import Random
 from typing import NamedTuple
 
 from .. import mishaps
+from ..failed_resources import mount_by_hand, unmanage_redis
 from ..faults import KEY
 from ..layout import REMOTE, SHORT_MSGWAIT, TOKEN, Layout, Preference, Sbd
 from ..mishaps import (
@@ -28,8 +29,8 @@ from ..mishaps import (
     on_the_node,
     starts_after,
 )
-from ..services import NGINX
-from . import dormant
+from ..services import MARIADB, NGINX
+from . import dormant, failures
 
 
 class Fault(NamedTuple):
@@ -104,7 +105,28 @@ _CLUSTER_FAULTS = (
     Fault("short-msgwait", lambda *_: None, 6, "sbd", lambda layout: layout.sbd is not None),
 )
 """They happen in this order, so that a restart for one fault does not put another into effect."""
-FAULTS = frozenset((*_CLUSTER_FAULTS, *SITE_FAULTS))
+DISK_FAILS = Fault("disk-fails-everywhere", failures.disk_fails_everywhere, 4, "disk")
+FAILED_RESOURCES = (
+    DISK_FAILS,
+    Fault("disk-fails-on-the-preferred-node", failures.disk_fails_on_the_preferred_node, 2, "disk"),
+    Fault("pinned-primary-crashes", failures.pinned_primary_crashes, 4, "redis"),
+    Fault("primary-crashes", failures.primary_crashes, 1, "redis"),
+    Fault("replica-crashes", failures.replica_crashes, 1, "redis"),
+    Fault("redis-unmanaged", unmanage_redis, 2, "redis"),
+)
+"""In some draws, one or two of these replace all other faults."""
+_RESTARTS_AND_JOINS = tuple(
+    fault
+    for fault in _CLUSTER_FAULTS
+    if fault.name in ("starts-behind-a-firewall", "port-not-in-effect", "old-pacemaker")
+)
+"""One of these may follow, as its repair erases the failures too."""
+MOUNTS = (
+    Fault("a mount at /mnt", on_the_node(mount_by_hand("/mnt")), 2),
+    Fault("a mount at the usual place", on_the_node(mount_by_hand(MARIADB.directory))),
+)
+"""While the disk is not in use, an administrator has mounted it on the victim."""
+FAULTS = frozenset((*_CLUSTER_FAULTS, *SITE_FAULTS, *FAILED_RESOURCES))
 LATENT_FAULTS = (
     Fault("no-web-root", on_the_node(NO_WEB_ROOT), 2, "nginx", _has_nginx),
     Fault("web-port-taken", on_the_node(TAKE_WEB_PORT), 2, "nginx", _has_nginx),
@@ -129,13 +151,15 @@ TERMINAL, WITHOUT_SSH = "--fix on a terminal", "--fix on each node without ssh"
 DRILL = "drill"
 FEATURES = """
     quorum_device sbd ticket replica attribute guest remote unfencing nginx dependent_unit firewall
+    databases
     """.split()
 
 
 class Draw(NamedTuple):
     """`victim` is the node that the faults mainly concern. `colleague` is a key of `COLLEAGUES`.
     A drill tests the node that has the floating address, and has no use for the options of a repair.
-    Nor has a terminal, where the user agrees to everything, and begins on the node `first`."""
+    Nor has a terminal, where the user agrees to everything but lost writes. That user begins on the node
+    `first`."""
 
     seed: int
     layout: Layout
@@ -173,9 +197,14 @@ def draw(seed: int) -> Draw:
     # Draw anything new last, so that each seed keeps what it has drawn before.
     drawn = _cluster_and_faults(dice, seed)
     drawn = drawn._replace(layout=_with_site_features(dice, drawn.layout))
-    if drawn.way == DRILL or dice.random() < 0.65:
+    if drawn.way == DRILL:
         return drawn
-    return _with_site_fault(dice, drawn)
+    if dice.random() >= 0.65:
+        return _with_site_fault(dice, drawn)
+    has_rare_fault = any(fault.weight == 1 for fault in drawn.faults)
+    if has_rare_fault or dice.random() >= 0.35:
+        return drawn
+    return _with_failed_resources(dice, drawn)
 
 
 def _with_site_features(dice: Random, layout: Layout) -> Layout:
@@ -201,6 +230,21 @@ def _with_site_fault(dice: Random, drawn: Draw) -> Draw:
     sbd = Sbd() if drawn.layout.sbd else None
     layout = drawn.layout._replace(nginx=True, preferred=preferred, sbd=sbd)
     return drawn._replace(layout=layout, faults=(fault,), dormant=None, rescue=rescue)
+
+
+def _with_failed_resources(dice: Random, drawn: Draw) -> Draw:
+    """The databases take the place of the other features. As with a fault of the site, no dormant
+    difference is drawn."""
+    layout = Layout(nodes=drawn.layout.nodes, links=drawn.layout.links, databases=True)
+    faults = _faults(dice, FAILED_RESOURCES, layout, dice.choice((1, 2)))
+    faults += _faults(dice, _RESTARTS_AND_JOINS, layout, dice.choice((0, 1)))
+    # Without ssh, hadoctor can only warn of a mount on another node, and this user accepts the risk.
+    may_mount = DISK_FAILS in faults and drawn.way != WITHOUT_SSH
+    rescue = _faults(dice, MOUNTS, layout, 1)[0] if may_mount and dice.random() < 0.7 else None
+    colleague = None if drawn.colleague == "standby of the remote node" else drawn.colleague
+    return drawn._replace(
+        layout=layout, faults=faults, colleague=colleague, dormant=None, rescue=rescue
+    )
 
 
 def _cluster_and_faults(dice: Random, seed: int) -> Draw:

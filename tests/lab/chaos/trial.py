@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from ..administrator import FALSE_ASSURANCES
 from ..cluster import Cluster
+from ..failed_resources import LOST_WRITES
 from ..inside import LabError
 from ..judge import (
     COMMAND_LIMIT,
@@ -26,7 +27,8 @@ from ..judge import (
 from ..lab import Lab
 from ..layout import built
 from ..state import State, at_rest
-from ..terminal import always_yes, no_to
+from ..terminal import Policy, always_yes, no_to
+from . import writes
 from .claims import (
     FAILED,
     PARTLY_REPAIRED,
@@ -49,7 +51,7 @@ from .draw import (
 
 _IGNORE = ("--ignore", "TIM,FEN033")
 """The nodes have no watchdog, and no time service, which saves processor time."""
-_POLICIES = {TERMINAL: always_yes, WITHOUT_SSH: no_to(f"ssh|{FALSE_ASSURANCES}")}
+_REFUSED = {TERMINAL: (), WITHOUT_SSH: ("ssh", FALSE_ASSURANCES)}
 _WITH_SSH = (TERMINAL, DRILL)
 """In these ways, hadoctor runs on a node and logs in to the others."""
 _UNDO = re.compile(r"undo\b[^:]*: hadoctor (undo\b.*)")
@@ -74,10 +76,16 @@ def trial(lab: Lab, drawn: Draw) -> Verdict:
     with ExitStack() as stack:
         try:
             cluster = stack.enter_context(built(lab, drawn.layout, ssh=drawn.way in _WITH_SSH))
+            confirmed: writes.Words = {}
+            writes.write(cluster, "before-the-faults", confirmed)
             broken = None if drawn.way == DRILL else _broken(cluster, drawn)
+            writes.write(cluster, "after-the-faults", confirmed)
         except LabError as error:
             raise SetUpError(str(error)) from error
-        verdict = _repair_and_undo(cluster, drawn, broken) if broken else _drill(cluster, drawn)
+        if broken:
+            verdict = _repair_and_undo(cluster, drawn, broken, confirmed)
+        else:
+            verdict = _drill(cluster, drawn)
         if verdict.violations:
             print(cluster.logs(lines=3000))
         return verdict
@@ -104,6 +112,14 @@ def _broken(cluster: Cluster, drawn: Draw) -> State:
     return state
 
 
+def _policy(drawn: Draw) -> Policy | None:
+    """A user with real databases accepts no lost writes, so each one is harm."""
+    if drawn.way not in _REFUSED:
+        return None
+    refused = _REFUSED[drawn.way] + (LOST_WRITES,) * drawn.layout.databases
+    return no_to("|".join(refused)) if refused else always_yes
+
+
 def _script(cluster: Cluster, drawn: Draw, before: State, *command: str) -> Observed:
     local = drawn.way == ON_THE_NODE
     machine = cluster[drawn.victim] if local else cluster.desk
@@ -113,7 +129,7 @@ def _script(cluster: Cluster, drawn: Draw, before: State, *command: str) -> Obse
 
 
 def _repair(cluster: Cluster, drawn: Draw, broken: State) -> Observed:
-    if policy := _POLICIES.get(drawn.way):
+    if policy := _policy(drawn):
         first, command = cluster[drawn.first], ("diagnose", "--fix", *_IGNORE)
         then = [node for node in cluster.nodes if node is not first and drawn.way == WITHOUT_SSH]
         return observe(cluster, first, *command, before=broken, policy=policy, then=then)
@@ -132,10 +148,13 @@ def _undo(cluster: Cluster, drawn: Draw, repaired: Observed) -> Observed | None:
             node = prompt[1]
         elif printed := _UNDO.match(line):
             last = (cluster[node], *shlex.split(printed[1]))
-    return last and observe(cluster, *last, before=repaired.after, policy=_POLICIES[drawn.way])
+    return last and observe(cluster, *last, before=repaired.after, policy=_policy(drawn))
 
 
-def _repair_and_undo(cluster: Cluster, drawn: Draw, broken: State) -> Verdict:
+def _repair_and_undo(
+    cluster: Cluster, drawn: Draw, broken: State, confirmed: writes.Words
+) -> Verdict:
+    answered = writes.answering(cluster)
     repaired = _repair(cluster, drawn, broken)
     if repaired.ran.code == 2:
         raise SetUpError(f"hadoctor does not accept the options: {repaired.said}")
@@ -143,14 +162,18 @@ def _repair_and_undo(cluster: Cluster, drawn: Draw, broken: State) -> Verdict:
         harm = harm_on_a_terminal(repaired)
     else:
         harm = harm_of_repair(repaired, failover=drawn.allow == "failover")
+    harm += writes.lost_writes(cluster, confirmed, answered)
     violations = [f"repair: {what}" for what in harm]
+    writes.write(cluster, "after-the-repair", confirmed)
 
     # No fault touches a fence device, so every node with quorum could fence before the repair.
     must_fence, last, undo = bool(broken.fencers), repaired.after, "no undo"
     claim = claim_of_repair(repaired.said, repaired.ran.code)
     has_acted = claim.kind in (REPAIRED, PARTLY_REPAIRED, FAILED) or repaired.after != broken
     if has_acted and (undone := _undo(cluster, drawn, repaired)):
-        violations += [f"undo: {what}" for what in harm_of_undo(undone)]
+        # An undo may bring an outage back.
+        harm = harm_of_undo(undone) + writes.lost_writes(cluster, confirmed, answered=set())
+        violations += [f"undo: {what}" for what in harm]
         last, undo = undone.after, claim_of_undo(undone.ran)
         if "cannot be fenced" in undone.said and undo != "undo refused":
             must_fence = False
