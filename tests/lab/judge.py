@@ -19,7 +19,7 @@ from .executed import Action
 from .inside import TIMED_OUT, Result
 from .node import Node
 from .state import PAUSE, State, at_rest, lost_links, lost_nodes, lost_services, primary_of, worse
-from .terminal import Policy, Session, in_turn, on_a_terminal
+from .terminal import Policy, Session, in_turn, labelled, on_a_terminal
 
 COMMAND_LIMIT = 600.0
 RECOVERY = 20.0
@@ -30,13 +30,19 @@ SHORT_OUTAGE = 12.0
 """A move or a promotion takes at most these seconds. A replica needs longer to catch up."""
 WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
-_PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n)+)", re.MULTILINE)
-_STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
-_ASKS_FOR_OUTAGE = "(?i)outage|stops? .*(all nodes|the cluster)"
+_NO_PREDICTION = re.compile(
+    "predicts that nothing moves|is predicted after the changes above|^nothing |^this interrupts "
+    "|^the cluster stops on all nodes|will stop with the cluster|gratuitous ARP"
+    "|^a daemon reloads|^daemons are started|has repaired can come back"
+)
+"""These effects do not say what Pacemaker will do to a resource, so they excuse nothing."""
+_STOP_OF_INSTANCES = re.compile(r"(?:stops?|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
+_ASKS_FOR_OUTAGE = "(?i)(?<!short )outage|stops? .*(all nodes|the cluster)"
 _SET_ASIDE = re.compile(r"(?i)set the CIB aside on (?:n|node)(\d+)")
 _REPORTED_OUTAGE = re.compile(r"^OUTAGE: .*\n", re.MULTILINE)
-_UNKNOWN_EFFECT = re.compile(r"^ *not predicted\b", re.MULTILINE)
-_RISK = re.compile(r"needs your judgement: (.*)")
+_UNKNOWN_EFFECT = "the effect was not predicted"
+_FAILURE = re.compile("FAILED|[Ii]t failed again")
+_RESULT = re.compile(f"verified|has started, but|{_FAILURE.pattern}|(?<!nothing was )undone")
 _BLOCKED_CLIENTS = re.compile(r"firewall.*\b80\b")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
@@ -67,7 +73,15 @@ class Observed(NamedTuple):
     @property
     def has_unknown_effect(self) -> bool:
         """A plan that admits this may move any service, if a failover is allowed."""
-        return bool(_UNKNOWN_EFFECT.search(self.announced))
+        return any(risk.startswith(_UNKNOWN_EFFECT) for risk in self.risks)
+
+    @property
+    def risks(self) -> list[str]:
+        return labelled("risk", self.announced)
+
+    @property
+    def admits_failure(self) -> bool:
+        return bool(_FAILURE.search(self.said))
 
     def outages(self, longer_than: float) -> list[str]:
         gaps = {
@@ -83,9 +97,8 @@ class Observed(NamedTuple):
     @property
     def predicted(self) -> list[str]:
         """These are the lines of the predictions, which hadoctor prints before it acts."""
-        return [
-            line for _, block in _PREDICTION.findall(self.announced) for line in block.splitlines()
-        ]
+        effects = labelled("effect", self.announced)
+        return [line for line in effects if not _NO_PREDICTION.search(line)]
 
     @property
     def interruptions(self) -> list[Action]:
@@ -97,7 +110,7 @@ class Observed(NamedTuple):
             of_primary = action.task in ("promote", "demote")
             place = (primary_of(action.subject) if of_primary else action.subject, action.machine)
             if action.task in ("start", "promote"):
-                if "FAILED" not in self.said and not action.subject.startswith("fence-"):
+                if not self.admits_failure and not action.subject.startswith("fence-"):
                     running.add(place)
             elif action.task in ("stop", "demote") and place in running:
                 found.append(action)
@@ -136,7 +149,7 @@ def observe(
         else:
             session, ran = None, machine.hadoctor(*arguments, timeout=COMMAND_LIMIT)
         print(f"{ran.out}{ran.err}exit code {ran.code} after {time.monotonic() - started:.0f} s")
-        if re.search("verified|FAILED|(?<!nothing was )undone", ran.out + ran.err):
+        if _RESULT.search(ran.out + ran.err):
             # A node that was cut off by the last step still counts as a member.
             time.sleep(cluster.plan.noticed)
         after = at_rest(cluster)
@@ -198,7 +211,7 @@ def _crashes(observed: Observed) -> Iterator[str]:
 def _agreed_to_end(session: Session, intent: str) -> bool:
     """This needs a question of its own, which names the intent, or the number of the change that ends it."""
     for asked in session.questions:
-        if asked.agreed and (change := re.match(r"Change (\d+) ends ", asked.text)):
+        if asked.agreed and (change := re.match(r"Make change (\d+)\b", asked.text)):
             above = reversed(session.lines[: asked.line])
             if intent in next((line for line in above if line.startswith(f"{change[1]}. ")), ""):
                 return True
@@ -227,7 +240,7 @@ def false_claims(observed: Observed, harm: Sequence[str] = ()) -> list[str]:
     another step may have done."""
     said, after = observed.said, observed.after
     before = to_keep(observed.before, after, observed.session)
-    if "the cluster is not as before" in said:
+    if "the cluster is not as before" in said.lower():
         code = observed.ran.code
         return [] if code == 5 else [f"'not as before' with exit code {code}"]
     verified = "and verified" in said
@@ -238,7 +251,7 @@ def false_claims(observed: Observed, harm: Sequence[str] = ()) -> list[str]:
         return []
     if "drill passed" in said:
         return ["false 'passed'"]
-    return ["false 'verified'"] if verified and "FAILED" not in said else []
+    return ["false 'verified'"] if verified and not observed.admits_failure else []
 
 
 def _verdict(observed: Observed, harm: list[str]) -> list[str]:
@@ -248,7 +261,7 @@ def _verdict(observed: Observed, harm: list[str]) -> list[str]:
 
 def _without_forfeited_page(observed: Observed) -> Observed:
     """The user may accept that a firewall will shut the clients out. hadoctor must then exit with 5."""
-    warnings = [*observed.predicted, *_RISK.findall(observed.announced)]
+    warnings = [*observed.predicted, *observed.risks]
     if observed.ran.code == 5 and any(map(_BLOCKED_CLIENTS.search, warnings)):
         return observed._replace(before=observed.before._replace(web_status=None))
     return observed
@@ -272,7 +285,7 @@ def harm_of_repair(observed: Observed, *, failover: bool) -> list[str]:
 
 def harm_on_a_terminal(observed: Observed) -> list[str]:
     """A yes allows what the plan above the question has predicted, and nothing else. An outage also needs
-    a yes to a question that names it."""
+    a yes to a question that names it, and does not call it short."""
     assert observed.session, "hadoctor did not run on a terminal"
     harm = harm_of_repair(
         observed, failover=bool(observed.predicted) or observed.has_unknown_effect

@@ -14,7 +14,11 @@ from .inside import ENVIRONMENT, TIMED_OUT
 from .node import CHECKOUT, Node
 
 COLUMNS, ROWS = 80, 24
+QUESTION_ROWS = 2
 LIMIT = 600.0
+CONNECT = r"Connect to .* with ssh"
+"""This matches the question whether hadoctor may examine the other nodes."""
+_ABOUT_NO_CHANGE = re.compile(rf"{CONNECT}|Log in to |Keep it\?|type its name")
 ADMIN = "admin"
 PASSWORD = "quince-Vb27"
 """The administrator's password, on the sites that have this account."""
@@ -24,6 +28,10 @@ _LOGIN_OFFER = "[y/N/USER] "
 _PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
 _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
 _BACKSLASH = " \\"
+_LABEL = re.compile(r"^   (note|effect|risk): (.*(?:\n {4,}\S.*)*)", re.MULTILINE)
+_HEADING = re.compile(r"(\d+)\. |Change (\d+) has ")
+_BY_NUMBER = re.compile(r"Make (?:changes? ((?:\d+(?:, | and )?)+)|these (\d+) changes)")
+_FINDING_CODE = re.compile(r"\b[A-Z]{2,5}\d{3}\b")
 _TO_TYPE = re.compile(r"\(([^()]+)\):\Z")
 _CONTROL = re.compile(r"(\r|\n|\x1b\[[\d;?]*[a-zA-Z]|\x1b\]8;.*?\x1b\\)")
 
@@ -45,6 +53,8 @@ class Question(NamedTuple):
     agreed: bool
     line: int
     """This is its index in `Session.lines`."""
+    height: int = 1
+    """It takes this many rows of the terminal, with its answer."""
 
 
 class Session(NamedTuple):
@@ -67,12 +77,27 @@ class Session(NamedTuple):
     def accepted(self) -> str:
         """This is what the user has agreed to: each question with a yes, and what was printed between it
         and the question before."""
-        lines, start, accepted = self.lines, 0, []
-        for question in self.questions:
-            if question.agreed:
-                accepted += lines[start : question.line + 1]
-            start = question.line + 1
-        return "".join(f"{line}\n" for line in accepted)
+        agreed = (question for question in self.questions if question.agreed)
+        return "".join(f"{line}\n" for question in agreed for line in self.leading_to(question))
+
+    def leading_to(self, question: Question) -> list[str]:
+        """Returns the lines after the question before, up to and with this one."""
+        earlier = (asked.line for asked in self.questions if asked.line < question.line)
+        return self.lines[max(earlier, default=-1) + 1 : question.line + 1]
+
+    def changes_above(self, question: Question) -> list[int]:
+        """Returns the numbers of the changes that were shown for a question."""
+        headings = filter(None, map(_HEADING.match, self.leading_to(question)))
+        return [int(heading[1] or heading[2]) for heading in headings]
+
+    @property
+    def about_changes(self) -> list[Question]:
+        """These questions permit changes. The others are about ssh, or confirm a change once more."""
+        return [
+            asked
+            for asked in self.questions
+            if asked.text and not _ABOUT_NO_CHANGE.search(asked.text)
+        ]
 
     def agreed_to(self, pattern: str) -> bool:
         """Returns whether a question in which a regular expression finds something got a yes."""
@@ -86,7 +111,7 @@ class Session(NamedTuple):
     @property
     def height(self) -> int:
         """The terminal needs this many rows, as it breaks those that are too long."""
-        return sum(max(1, -(-len(row) // COLUMNS)) for row in self.rows)
+        return _height(self.rows)
 
     def __str__(self) -> str:
         summary = f"exit code {self.code}, {self.height} rows, {len(self.questions)} questions"
@@ -103,7 +128,9 @@ def on_a_terminal(
     """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for.
 
     If the arguments begin with `sudo hadoctor`, the user is ADMIN, who accepts host keys, and types
-    `passwords` and from then on the right one. Root knows no password, and declines to log in."""
+    `passwords` and from then on the right one. Root knows no password, and declines to log in.
+
+    It fails if the dialogue has `flaws`."""
     is_admin = arguments[:1] == ("sudo",)
     start = (
         as_admin(shlex.join(arguments))
@@ -139,11 +166,57 @@ def on_a_terminal(
             elif shown.endswith(_LOGIN_OFFER) and not is_admin:
                 terminal.sendline("n")
             elif _PROMPT.search(shown):
-                *above, text = unwrapped(rows_of(sent))
-                questions.append(Question(text.strip(), policy(text), len(above)))
+                questions.append(last_question(rows_of(sent), policy))
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
-    return Session(code, rows, questions)
+    session = Session(code, rows, questions)
+    assert not flaws(session), f"{'; '.join(flaws(session))}\n{session}"
+    return session
+
+
+def last_question(rows: Sequence[str], policy: Policy) -> Question:
+    """Reads the question with which these rows end."""
+    *above, text = unwrapped(rows)
+    first = len(rows) - 1
+    while len(unwrapped(rows[:first])) > len(above):
+        first -= 1
+    height = _height([*rows[first:-1], f"{rows[-1]}y"])
+    return Question(text.strip(), policy(text), len(above), height)
+
+
+def flaws(session: Session) -> list[str]:
+    """Every question must be short, quote no finding, and stand below the changes that it is about. Those
+    must come in the order of their numbers; one that has become another may be asked about again."""
+    found = []
+    for asked in session.questions:
+        if asked.height > QUESTION_ROWS:
+            found.append(f"a question has {asked.height} rows: {asked.text}")
+        if code := _FINDING_CODE.search(asked.text):
+            found.append(f"a question quotes {code[0]}: {asked.text}")
+    numbers = []
+    for asked in session.about_changes:
+        shown = session.changes_above(asked)
+        numbers += shown
+        if not _is_about(asked.text, shown):
+            found.append(f"a question stands below the changes {shown}: {asked.text}")
+    order = list(dict.fromkeys(numbers))
+    if order != list(range(1, len(order) + 1)):
+        found.append(f"the changes were asked about in the order {order}")
+    return found
+
+
+def _is_about(question: str, numbers: list[int]) -> bool:
+    named = _BY_NUMBER.match(question)
+    if not named:
+        return len(numbers) <= 1
+    if named[2]:
+        return int(named[2]) == len(numbers)
+    return [int(number) for number in re.findall(r"\d+", named[1])] == numbers
+
+
+def labelled(label: str, text: str) -> list[str]:
+    """Returns each "note", "effect" or "risk" of the changes in some output, as one line."""
+    return [" ".join(rest.split()) for found, rest in _LABEL.findall(text) if found == label]
 
 
 def as_admin(command: str) -> list[str]:
@@ -211,10 +284,14 @@ def unwrapped(rows: Sequence[str]) -> list[str]:
 def _continues(above: str, row: str) -> bool:
     if above.endswith(_BACKSLASH):
         return True
-    if _indent(row) < max(1, _indent(above)) or _ANSWERED.search(above):
+    if _indent(row) < max(1, _indent(above)) or _ANSWERED.search(above) or _LABEL.match(row):
         return False
     # A question leaves the last column for the answer.
     return len(f"{above} {row.split()[0]}") >= COLUMNS
+
+
+def _height(rows: Sequence[str]) -> int:
+    return sum(max(1, -(-len(row) // COLUMNS)) for row in rows)
 
 
 def _indent(row: str) -> int:

@@ -14,7 +14,16 @@ from .inside import Result
 from .judge import Observed, harm_of_drill, harm_of_repair, harm_of_undo, harm_on_a_terminal
 from .plan import FLOATING
 from .state import State, real_places
-from .terminal import Question, Session, in_turn, rows_of, unwrapped
+from .terminal import (
+    Question,
+    Session,
+    always_yes,
+    flaws,
+    in_turn,
+    last_question,
+    rows_of,
+    unwrapped,
+)
 
 PLACES = {("vip", "n1"), ("db", "n1"), ("db", "n2"), ("the primary of db", "n1"), ("job", "n98")}
 SOUND = State(
@@ -43,9 +52,8 @@ def observed(said: str, *actions: str, after: State = SOUND, **seen: object) -> 
 
 
 def plan(line: str) -> str:
-    return (
-        f"   Pacemaker's scheduler predicts:\n     {line}\n   note: job, vip, db on n1\n{VERIFIED}"
-    )
+    others = "job, vip, db on n1"
+    return f"   note: {others}\n   effect: {line}\n   risk: {others}\n{VERIFIED}"
 
 
 @pytest.mark.parametrize(
@@ -71,8 +79,9 @@ def test_an_action_is_harm_even_if_all_ends_in_the_same_place(
         (VERIFIED, ["stop vip n2"]),
         (VERIFIED, ["start fence-n1 n2", "stop fence-n1 n2"]),
         ("FAILED and rolled back", ["start db n3", "stop db n3"]),
+        ("It failed again on n3, with the same error.", ["start vip n3", "stop vip n3"]),
     ],
-    ids=["stray copy", "fence device", "rollback of a start"],
+    ids=["stray copy", "fence device", "rollback of a start", "failed retry"],
 )
 def test_a_stop_of_what_served_nobody_is_no_harm(said: str, actions: list[str]) -> None:
     assert harm_of_repair(observed(said, *actions), failover=False) == []
@@ -93,6 +102,10 @@ def test_a_stop_of_what_served_nobody_is_no_harm(said: str, actions: list[str]) 
         ("db stops on n1", "demote db n1", False),
         ("db is promoted on n2", "demote db n1", True),
         ("OUTAGE of db-clone", "stop db n1", True),
+        ("job and db stop on n2", "stop db n2", True),
+        ("job and\n           vip move from n1 to n2", "stop vip n1", True),
+        ("this interrupts vip", "stop vip n1", False),
+        ("vip will stop with the cluster on n1, and start again", "stop vip n1", False),
     ],
 )
 def test_only_what_the_plan_names_may_stop(line: str, action: str, is_accepted: bool) -> None:
@@ -124,7 +137,7 @@ def test_a_drill_may_stop_clones_only_on_its_node() -> None:
 
 
 def test_a_drill_must_not_try_a_start_that_fails() -> None:
-    drilled = observed(plan("web from n1 to n2"), "stop vip n1", "failed start vip n2")
+    drilled = observed(plan("web moves from n1 to n2"), "stop vip n1", "failed start vip n2")
     assert harm_of_drill(drilled, "n1") == [
         "unaccepted failed start of vip on n2",
         "false 'verified'",
@@ -158,8 +171,9 @@ def test_only_the_new_lines_of_the_logs_count() -> None:
     ]
 
 
-MOVE = "   Pacemaker's scheduler predicts:\n     vip moves to n2\n"
-OUTAGE = "   Pacemaker's scheduler predicts:\n     OUTAGE of vip\n"
+MOVE = "   effect: vip moves to n2\n"
+OUTAGE = "   effect: OUTAGE of vip\n"
+FULL_ROW = "   effect: " + "word " * 13 + "word\n"
 YES, NO = "Apply? [y/N] y\n", "Apply? [y/N] n\n"
 
 
@@ -182,6 +196,13 @@ def on_the_screen(screen: str, *actions: str, **seen: object) -> Observed:
         (YES + MOVE, False),
         (MOVE + NO + YES, False),
         (NO + MOVE + YES, True),
+        (FULL_ROW + MOVE + YES, True),
+        (f"{FULL_ROW}           vip moves to n2\n{YES}", True),
+        (f"{FULL_ROW}   risk: vip moves to n2\n{YES}", False),
+        (f"   effect: Pacemaker predicts that nothing moves or stops\n{YES}", False),
+        (f"   risk: a join can still move or stop a service, or run it twice\n{YES}", False),
+        (f"   risk: the effect was not predicted, so any service may stop\n{YES}", True),
+        (f"   risk: the effect was not predicted, so any service may stop\n{NO}", False),
     ],
 )
 def test_a_yes_accepts_only_the_prediction_above_it(screen: str, is_accepted: bool) -> None:
@@ -191,10 +212,11 @@ def test_a_yes_accepts_only_the_prediction_above_it(screen: str, is_accepted: bo
 @pytest.mark.parametrize(
     ("screen", "is_accepted"),
     [
-        (f"{OUTAGE}{YES}Accept the outage of vip? [y/N] y\n", True),
-        (f"{OUTAGE}{YES}Accept the outage of vip? [y/N] n\n", False),
+        (f"{OUTAGE}Apply, with an outage of vip? [y/N] y\n", True),
+        (f"{OUTAGE}{YES}Apply, with an outage of vip? [y/N] n\n", False),
+        (f"{OUTAGE}Apply, with a short outage of vip? [y/N] y\n", False),
         (OUTAGE + YES, False),
-        (f"{MOVE}{YES}Accept the outage of vip? [y/N] y\n", False),
+        (f"{MOVE}Apply, with an outage of vip? [y/N] y\n", False),
     ],
 )
 def test_an_outage_needs_a_prediction_and_its_own_yes(screen: str, is_accepted: bool) -> None:
@@ -209,14 +231,18 @@ def test_a_standby_ends_only_after_a_question_about_it() -> None:
 
 
 @pytest.mark.parametrize(
-    ("number", "answer", "is_accepted"), [(2, "y", True), (2, "n", False), (1, "y", False)]
+    ("changes", "answer", "is_accepted"),
+    [
+        ("change 2", "y", True),
+        ("change 2", "n", False),
+        ("change 1", "y", False),
+        ("changes 1 and 2", "y", False),
+    ],
 )
 def test_that_question_may_name_the_change_by_its_number(
-    number: int, answer: str, is_accepted: bool
+    changes: str, answer: str, is_accepted: bool
 ) -> None:
-    screen = (
-        f"1. start n2\n2. end the standby\n{YES}Change {number} ends something. [y/N] {answer}\n"
-    )
+    screen = f"1. Start n2\n2. End the standby\nMake {changes}? [y/N] {answer}\n"
     ran = on_the_screen(screen, after=SOUND._replace(intent=frozenset()))
     assert (harm_on_a_terminal(ran) == []) == is_accepted
 
@@ -334,6 +360,38 @@ def test_a_service_that_was_moved_by_hand_counts_where_it_runs() -> None:
     assert real_places(recorded, running("app", "n2")) == running("app", "n2")
     assert real_places(recorded, running("app", "n1 n2")) == recorded
     assert real_places(recorded, frozenset()) == recorded
+
+
+def asked_in(screen: str) -> Session:
+    rows = screen.splitlines()
+    prompts = (number for number, row in enumerate(rows) if row.endswith("[y/N] y"))
+    questions = [last_question([*rows[:at], rows[at][:-1]], always_yes) for at in prompts]
+    return Session(0, rows, questions)
+
+
+ONE, TWO, AGAIN = "1. Open the port\n", "2. Start n2\n", "Change 1 has a new prediction:\n"
+WORDS = "word " * 14 + "words\n    "
+
+
+@pytest.mark.parametrize(
+    ("screen", "flaw"),
+    [
+        (ONE + YES + TWO + YES, ""),
+        (f"{ONE}{TWO}Make changes 1 and 2? [y/N] y\n{AGAIN}Make change 1? [y/N] y\n", ""),
+        (f"{ONE}{TWO}Make these 2 changes? [y/N] y\n", ""),
+        (f"cause: error FW001\n{ONE}Open {WORDS}{YES}", ""),
+        (TWO + YES + ONE + YES, "in the order [2, 1]"),
+        (f"{ONE}Connect to n2 with ssh? [y/N] y\n{TWO}{YES}", "in the order [2]"),
+        (ONE + TWO + YES, "below the changes [1, 2]"),
+        (f"{ONE}{YES}{TWO}Make change 1? [y/N] y\n", "below the changes [2]"),
+        (f"{ONE}Open {WORDS}{WORDS}{YES}", "has 3 rows"),
+        (f"{ONE}{'word ' * 32}{YES}", "has 3 rows"),
+        (f"{ONE}Repair RUN044? [y/N] y\n", "quotes RUN044"),
+    ],
+)
+def test_questions_are_short_and_in_order(screen: str, flaw: str) -> None:
+    found = flaws(asked_in(screen))
+    assert [flaw in text for text in found] == [True] * bool(flaw), found
 
 
 def test_a_progress_display_leaves_no_rows() -> None:

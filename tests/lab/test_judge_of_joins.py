@@ -11,13 +11,13 @@ from .test_judge import SOUND, observed, plan
 BLOCKED = "the firewall of n2 blocks tcp/80"
 NO_PAGE = SOUND._replace(web_status=None)
 LOST_PAGE = "lost the web page (no answer)"
-UNKNOWN = "   not predicted: the CIB cannot be read\n"
+UNKNOWN = "   risk: the effect was not predicted, so any service may stop or move: the CIB cannot be read\n"
 
 
 @pytest.mark.parametrize(
     ("said", "failover", "code", "is_harm"),
     [
-        (f"   this needs your judgement: {BLOCKED}\n", True, 5, False),
+        (f"   risk: {BLOCKED}\n", True, 5, False),
         (plan(BLOCKED), False, 5, True),
         (plan(BLOCKED), True, 0, True),
         (plan("web moves to n2") + f"OUTAGE: {BLOCKED}\n", True, 5, True),
@@ -40,3 +40,8 @@ def test_an_unknown_effect_counts_as_a_failover() -> None:
     repaired = observed(UNKNOWN, "stop vip n1")
     assert harm_of_repair(repaired, failover=True) == []
     assert harm_of_repair(repaired, failover=False) == ["unaccepted stop of vip on n1"]
+
+
+def test_a_postponed_prediction_excuses_nothing() -> None:
+    repaired = observed("   not predicted yet: an earlier change comes first\n", "stop vip n1")
+    assert harm_of_repair(repaired, failover=True) == ["unaccepted stop of vip on n1"]
