@@ -41,8 +41,8 @@ _ASKS_FOR_OUTAGE = "(?i)(?<!short )outage|stops? .*(all nodes|the cluster)"
 _SET_ASIDE = re.compile(r"(?i)set the CIB aside on (?:n|node)(\d+)")
 _REPORTED_OUTAGE = re.compile(r"^OUTAGE: .*\n", re.MULTILINE)
 _UNKNOWN_EFFECT = "the effect was not predicted"
-_FAILURE = re.compile("FAILED|[Ii]t failed again")
-_RESULT = re.compile(f"verified|has started, but|{_FAILURE.pattern}|(?<!nothing was )undone")
+FAILURE = re.compile("FAILED|[Ii]t failed again")
+_RESULT = re.compile(f"verified|has started, but|{FAILURE.pattern}|(?<!nothing was )undone")
 _BLOCKED_CLIENTS = re.compile(r"firewall.*\b80\b")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
@@ -81,7 +81,7 @@ class Observed(NamedTuple):
 
     @property
     def admits_failure(self) -> bool:
-        return bool(_FAILURE.search(self.said))
+        return bool(FAILURE.search(self.said))
 
     def outages(self, longer_than: float) -> list[str]:
         gaps = {

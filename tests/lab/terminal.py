@@ -35,8 +35,15 @@ _FINDING_CODE = re.compile(r"\b[A-Z]{2,5}\d{3}\b")
 _TO_TYPE = re.compile(r"\(([^()]+)\):\Z")
 _CONTROL = re.compile(r"(\r|\n|\x1b\[[\d;?]*[a-zA-Z]|\x1b\]8;.*?\x1b\\)")
 
-Policy = Callable[[str], bool]
-"""A policy gets the text of a question, and returns whether the user agrees."""
+
+class Prompt(str):
+    """This is the text of a question. `risks` has the lines "risk: …" of the changes above it."""
+
+    risks: Sequence[str] = ()
+
+
+Policy = Callable[[Prompt], bool]
+"""A policy gets a question, and returns whether the user agrees."""
 
 
 def always_yes(_: str) -> bool:
@@ -44,8 +51,10 @@ def always_yes(_: str) -> bool:
 
 
 def no_to(pattern: str) -> Policy:
-    """Returns the policy that agrees to every question in which a regular expression finds nothing."""
-    return lambda question: not re.search(pattern, question)
+    """Returns the policy that agrees to every question in which a regular expression finds nothing. An
+    alternative that begins with "risk: " is looked for in the risks above the question."""
+    search, match = re.compile(pattern).search, re.compile(pattern).match
+    return lambda question: not (search(question) or any(map(match, question.risks)))
 
 
 class Question(NamedTuple):
@@ -166,7 +175,7 @@ def on_a_terminal(
             elif shown.endswith(_LOGIN_OFFER) and not is_admin:
                 terminal.sendline("n")
             elif _PROMPT.search(shown):
-                questions.append(last_question(rows_of(sent), policy))
+                questions.append(last_question(rows_of(sent), policy, questions))
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
     session = Session(code, rows, questions)
@@ -174,14 +183,18 @@ def on_a_terminal(
     return session
 
 
-def last_question(rows: Sequence[str], policy: Policy) -> Question:
+def last_question(
+    rows: Sequence[str], policy: Policy, earlier: Sequence[Question] = ()
+) -> Question:
     """Reads the question with which these rows end."""
     *above, text = unwrapped(rows)
     first = len(rows) - 1
     while len(unwrapped(rows[:first])) > len(above):
         first -= 1
     height = _height([*rows[first:-1], f"{rows[-1]}y"])
-    return Question(text.strip(), policy(text), len(above), height)
+    prompt, changes = Prompt(text), "\n".join(above[earlier[-1].line if earlier else 0 :])
+    prompt.risks = [f"risk: {risk}" for risk in labelled("risk", changes)]
+    return Question(text.strip(), policy(prompt), len(above), height)
 
 
 def flaws(session: Session) -> list[str]:

@@ -107,7 +107,7 @@ def test_dry_run_does_nothing(cluster: Cluster) -> None:
     before = one.run("cibadmin", "--query").out
     done = two.hadoctor("drill", "--dry-run")
     assert done.code == 0, done
-    assert f"web from {one.name} to {two.name}" in done.out
+    assert f"effect: web moves from {one.name} to {two.name}" in done.out
     assert one.run("cibadmin", "--query").out == before
     asked = two.hadoctor("drill")
     assert asked.code == 2

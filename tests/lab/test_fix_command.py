@@ -111,7 +111,7 @@ def test_an_ordinary_user_gets_a_plan(cluster: Cluster) -> None:
         )
         assert done.code == 1, done
         assert "/etc/corosync/authkey: root:root 0644 becomes root:root 0400" in done.out
-        assert "nothing was changed: repairs need root" in done.out
+        assert "Nothing was changed: repairs need root." in done.out
         assert changes(before, one.fingerprint()) == []
     finally:
         one.sh(f"chmod 400 {KEY}")

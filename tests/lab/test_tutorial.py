@@ -46,7 +46,7 @@ def assert_works(repaired: Observed) -> None:
     after = repaired.after
     assert (after.fencers, len(after.members), after.answers) == ({"n1", "n2"}, 6, True)
     assert [resource for resource, _ in after.places] == ["virtual_public_ip"]
-    assert "FAILED" not in repaired.said
+    assert not repaired.admits_failure
 
 
 def assert_no_login_is_left(cluster: Cluster) -> None:
@@ -68,7 +68,7 @@ def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
         sh(cluster["n1"], f"test -s ~{ADMIN}/.ssh/known_hosts", "test ! -e /root/.ssh/known_hosts")
         assert_no_login_is_left(cluster)
         assert "sample" in " ".join(session.lines[: session.questions[0].line])
-        assert re.search("cluster (now )?works", session.lines[-1])
+        assert re.search(r"virtual_public_ip is back, on \w+\. The cluster works\.", session.text)
         assert shows(REPAIR_OUTPUT, session.screen), f"the tour differs from:\n{session}"
 
 
@@ -79,7 +79,7 @@ def test_the_tutorial_works_after_one_run_of_a_script(lab: Lab) -> None:
         command = ("diagnose", "--on", "primary", "--fix-cluster", "--yes", "--allow", "failover")
         repaired = observe(cluster, cluster.desk, *command, "--stop-cluster", "lbcluster")
         assert_works(repaired)
-        report, plan, _ = f"\n{repaired.ran.out}".partition("\nplan:")
+        report, plan, _ = f"\n{repaired.ran.out}".partition("\n1. ")
         assert plan
         assert report.count("\n") <= 40
 
