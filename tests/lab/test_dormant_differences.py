@@ -18,6 +18,7 @@ from .cluster import Cluster
 from .everyday import KNET
 from .faults import KEY
 from .fixtures import lab
+from .judge import FAILURE
 from .lab import Lab
 from .layout import LIMIT, everywhere
 from .mishaps import NEW_KEY, START, STOP, edit
@@ -25,7 +26,7 @@ from .node import Node
 from .plan import FLOATING
 from .polling import until
 from .state import CIB
-from .terminal import Session, always_yes, no_to, on_a_terminal
+from .terminal import Session, always_yes, labelled, no_to, on_a_terminal
 from .test_fix_without_ssh import is_active, remove_two_node
 from .tutorial import tutorial_cluster
 
@@ -115,8 +116,9 @@ def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> 
     session = fix(one, "--all")
     pair.wait_sound(LIMIT)
     assert (resources(one), resources(two), boots(pair)) == (wanted, wanted, before)
-    assert session.agreed_to("CIB of n2")
-    assert "FAILED" not in session.text
+    assert session.agreed_to("CIB aside on n2")
+    assert any("CIB of n2" in risk for risk in labelled("risk", session.accepted))
+    assert not FAILURE.search(session.text)
 
 
 def test_a_firewall_stays_open_if_hadoctor_is_killed_after_the_join(pair: Cluster) -> None:
@@ -145,7 +147,7 @@ def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> No
     said = script(two, "--select", "RUN017,RUN018")
     assert resources(one) == wanted
     assert "erased" in said
-    assert "FAILED" not in fix(two, ssh=False).text
+    assert not FAILURE.search(fix(two, ssh=False).text)
     pair.wait_sound(LIMIT)
     assert resources(one) == resources(two) == wanted
 
@@ -183,7 +185,7 @@ def test_a_loss_that_no_sign_foretold_is_reported_and_can_be_restored(pair: Clus
     said = script(one)
     assert "Mail" not in resources(one)
     assert "and verified" not in said
-    assert "cluster works" not in said.splitlines()[-1]
+    assert "cluster works" not in said.rpartition("\n\n")[2]
     restore = shlex.split(re.search(r"cibadmin --replace.*\.xml", said)[0])
     assert one.run("stat", "-c", "%a %U", restore[-1]).out.split() == ["600", "root"]
     one.run(*restore, check=True)
@@ -229,7 +231,7 @@ def test_the_end_of_maintenance_starts_no_second_copy(pair: Cluster) -> None:
     sh(new, "crm_resource -r app --force-start --force")
     session = fix(old, "--all")
     assert sum(node.run("test", "-e", STATE_OF_APP).code == 0 for node in pair.nodes) == 1
-    assert "FAILED" not in session.text
+    assert not FAILURE.search(session.text)
     assert "true" not in old.run("crm_attribute", "-n", "maintenance-mode", "-G").out
 
 
@@ -242,7 +244,7 @@ def test_two_node_gives_no_quorum_to_a_node_that_is_alone(lab: Lab) -> None:
         session = fix(one, ssh=False)
         assert with_address(cluster) == ["n2"]
         assert re.search("Quorate: *No", one.run("corosync-quorumtool", "-s").out)
-        assert "FAILED" not in session.text
+        assert not FAILURE.search(session.text)
 
 
 def test_the_clock_does_not_jump_when_the_ntp_port_opens(pair: Cluster) -> None:
@@ -267,4 +269,4 @@ def test_the_tutorial_keeps_its_address_although_the_empty_cib_is_newer(lab: Lab
         ]
         assert resources(one) == resources(two) == {"virtual_public_ip"}
         assert len(until(lambda: with_address(cluster), bool, LIMIT)) == 1
-        assert not any("FAILED" in session.text for session in sessions)
+        assert not any(FAILURE.search(session.text) for session in sessions)

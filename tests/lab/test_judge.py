@@ -21,6 +21,7 @@ from .terminal import (
     flaws,
     in_turn,
     last_question,
+    no_to,
     rows_of,
     unwrapped,
 )
@@ -392,6 +393,15 @@ WORDS = "word " * 14 + "words\n    "
 def test_questions_are_short_and_in_order(screen: str, flaw: str) -> None:
     found = flaws(asked_in(screen))
     assert [flaw in text for text in found] == [True] * bool(flaw), found
+
+
+def test_a_user_can_decline_a_risk_that_the_question_does_not_name() -> None:
+    first = ["   risk: without ssh, n2 may", "         not be running", "Apply? [y/N] "]
+    policy = no_to("ssh|risk: .*may not be running")
+    declined = last_question(first, policy)
+    assert not declined.agreed
+    assert last_question([*first, "Apply? [y/N] "], policy, [declined]).agreed
+    assert last_question(first, no_to("ssh")).agreed
 
 
 def test_a_progress_display_leaves_no_rows() -> None:

@@ -41,7 +41,7 @@ def repair(cluster: Cluster, *options: str, on: str = "n1") -> Observed:
 def assert_works(cluster: Cluster, repaired: Observed) -> None:
     assert harm_of_repair(repaired, failover=True) == []
     assert (cluster.sound(), repaired.after.answers) == ([], True)
-    assert "FAILED" not in repaired.said
+    assert not repaired.admits_failure
 
 
 def test_a_stop_of_all_nodes_does_not_lose_a_ticket(lab: Lab) -> None:

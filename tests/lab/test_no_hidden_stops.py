@@ -17,7 +17,7 @@ from .mishaps import NO_WEB_ROOT, OTHER_PORT, TAKE_WEB_PORT
 from .plan import FLOATING
 from .services import NGINX
 from .state import TRAPS
-from .terminal import always_yes, no_to
+from .terminal import always_yes, labelled, no_to
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm]
@@ -92,9 +92,9 @@ def test_maintenance_does_not_end_unasked_over_an_address_that_is_gone(lab: Lab)
         holder.sh(
             f"{MAINTENANCE}; {WAIT}; ip addr del {FLOATING}/24 dev eth0", timeout=LIMIT, check=True
         )
-        observed = observe(cluster, other, *FIX, "--all", policy=no_to("may then restart vip"))
+        observed = observe(cluster, other, *FIX, "--all", policy=no_to("outage"))
         assert observed.interruptions == []
-        assert "may then restart vip" in " ".join(observed.said.split())
+        assert any("may then restart vip" in risk for risk in labelled("risk", observed.said))
 
 
 class TestWebServer:

@@ -103,7 +103,7 @@ def test_a_service_moves_behind_a_firewall_only_if_that_is_allowed(lab: Lab) -> 
         sh(one, SETTLE)
         assert not NGINX.answers(cluster)
         assert allowed.code == 5
-        assert not re.search("no problems found|the cluster works", allowed.out)
+        assert not re.search("(?i)no problems found|the cluster works", allowed.out)
         assert "nginx" in allowed.out.rpartition("\n\n")[2]
         indented_ending = re.search(r"(?m)(^ .*\n)+\Z", allowed.out)
         assert indented_ending
@@ -233,6 +233,6 @@ def test_a_script_promotes_no_outdated_replica(lab: Lab) -> None:
         await_effects_of_a_join(cluster)
         assert primaries(cluster) == [current.name]
         assert "latest" in REDIS.read(cluster, current)
-        session = in_person(stale, *FIX, policy=no_to("writes may be lost"))
+        session = in_person(stale, *FIX, policy=no_to("lose writes"))
         assert not session.questions[-1].agreed
         assert members(stale) == 1
