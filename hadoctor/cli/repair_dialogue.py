@@ -30,6 +30,7 @@ from hadoctor.repair.permit.consent import Consent, intent_clause
 from hadoctor.repair.permit.needs import Need
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.plan_consent import SKIPPED
+from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.remainder import failed_nodes
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.report import jobs
@@ -61,6 +62,7 @@ class RepairDialogue(Dialogue):
         self.requested_scope, self.consent = scope, consent
         self.asks = consent.dialogue_with(self) is not None
         self.is_verbose = options.verbose
+        self.is_brief = self.asks and not self.is_verbose
         self._services: list[Piece] = []
         """The latest line about the services."""
         self._causes: set[tuple[str, str]] = set()
@@ -161,7 +163,7 @@ class RepairDialogue(Dialogue):
 
     def tell_step(self, text: str) -> None:
         """A script's log has no progress line, so it gets each step."""
-        if self.asks and not self.is_verbose:
+        if self.is_brief:
             self._step = text
             return
         with progress_paused():
@@ -252,10 +254,17 @@ class RepairDialogue(Dialogue):
     def has_shown(self, reported: Reported) -> bool:
         return _identity(reported) in self._causes
 
+    def untold_fix(self, diagnosis: Diagnosis) -> str:
+        """Returns the fix of the first cause, unless the screen has it. A log gets whole findings instead."""
+        first = next((cause.reported for cause in short_causes(diagnosis)), None)
+        if not self.is_brief or first is None or self.has_advised_on(first):
+            return ""
+        return first.finding.fix.title if first.finding.fix else ""
+
     def has_explained(self, resources: Collection[str]) -> bool:
         return self._explained.issuperset(resources)
 
-    def number(self, job: Job) -> int:
+    def number(self, job: Job | SavedChange) -> int:
         """Returns the number of a job, which stays the same in later plans; 0 if it was not shown."""
         change = self._changes.get((job.title, job.node))
         return change.number if change else 0
@@ -348,7 +357,7 @@ class RepairDialogue(Dialogue):
     def _show_result(self, result: JobResult) -> None:
         self._step = ""
         self.undo_identity(result)  # The scope may change before the run ends.
-        first, *more = result_lines(result, with_reason=self.is_verbose or not self.asks)
+        first, *more = result_lines(result, with_reason=not self.is_brief)
         if self.asks and not self._is_batch:
             first = capitalized(first) + ("." if result.succeeded or result.retry else "")
         else:

@@ -11,6 +11,7 @@ from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.outcome import RepairOutcome
@@ -59,7 +60,7 @@ def print_ending(
         has_selection=bool(dialogue.report_options.select),
         with_all_steps=with_all_steps,
     )
-    is_brief = dialogue.asks and not dialogue.is_verbose
+    is_brief = dialogue.is_brief
     has_plan = outcome.last_plan.jobs or outcome.failed
     choices = [] if has_plan else list(jobs.choice_lines(outcome.last_plan))
     extent = final_report(
@@ -110,8 +111,11 @@ def _show_diagnosis(
         dialogue.show_diagnosis(diagnosis)
         return
     if not outcome.shown and (is_brief or extent is not FinalReport.ADVICE):
-        needs_advice = extent is not FinalReport.NEWS
-        dialogue.summarize(diagnosis, needs_fix=lambda _: needs_advice)
+        # For a person, a fix that is not directly below its cause is the next step instead.
+        def needs_fix(cause: Reported) -> bool:
+            return extent is not FinalReport.NEWS and not (is_brief and dialogue.has_shown(cause))
+
+        dialogue.summarize(diagnosis, needs_fix=needs_fix)
     elif not is_brief and extent in (FinalReport.ADVICE, FinalReport.SHORT):
         dialogue.show(short_report_lines(diagnosis, with_advice=extent is FinalReport.ADVICE))
     dialogue.say_unreached(
@@ -202,6 +206,9 @@ def _remarks(
             yield f"change {dialogue.number(result.job)} only lasts until a reboot"
         if result.succeeded and result.retry and (nodes := result.retry.untried_nodes):
             yield f"{result.retry.resource} has not been tried on {listed(nodes)} since it failed there"
+    if dialogue.is_brief:
+        needless = (dialogue.number(change) for change in outcome.no_longer_needed)
+        yield from (f"change {number} was no longer needed" for number in needless if number)
     if remainder.referral and remainder.referral.is_awaited:
         yield f"this node continues automatically as soon as it sees {listed(remainder.referral.nodes)}"
     yield from _doubt_after_join(outcome, dialogue)
@@ -260,7 +267,8 @@ def _what_can_wait(
 ) -> Iterator[str]:
     """While a problem lasts, all else would only distract."""
     causes = diagnosis.report.causes
-    if not outcome.results or any(is_current_problem(cause.findings) for cause in causes):
+    has_problem = any(is_current_problem(cause.findings) for cause in causes)
+    if not outcome.results or outcome.failed or has_problem:
         return
     rest = [cause.finding for cause in causes if cause.finding not in remaining_failures(diagnosis)]
     errors = [item for item in rest if not is_only_advice(item)]

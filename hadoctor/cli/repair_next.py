@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import NextCommand, next_command, with_users_sudo
+from hadoctor.diagnosis.next_command import NextCommand, next_command, page_of, with_users_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
@@ -56,6 +56,8 @@ def _way_on(
     diagnosis = planner.diagnosis
     has_steps = any(work.procedure.lines for work in remainder.to_follow)
     had_no_work = extent in (FinalReport.FULL, FinalReport.ONLY_ADVICE)
+    needs_advice = extent in (FinalReport.ADVICE, FinalReport.ONLY_ADVICE)
+    untold = dialogue.untold_fix(diagnosis) if needs_advice else ""
     restorable = [loss for result in outcome.results for loss in result.restorable]
     if restorable:
         for loss in restorable:
@@ -74,6 +76,8 @@ def _way_on(
     elif cure := cure_by_hand(outcome, diagnosis, remainder):
         yield NextStep(BY_HAND, cure)
     elif remainder.referral:
+        if untold and not remainder.referral.manual_fix:
+            yield NextStep("to repair it by hand", untold)
         yield from _steps_beyond_this_node(remainder.referral, outcome, diagnosis)
         if any(work.procedure.unmet for work in remainder.to_follow):
             yield NextStep("once each node has had its run", "follow the steps above")
@@ -81,6 +85,10 @@ def _way_on(
         yield NextStep(BY_HAND, "follow the steps above")
     elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):
         step = next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
+        if untold:
+            yield NextStep(BY_HAND, untold)
+            if step is None or step == page_of(diagnosis.report.causes[0].finding.code):
+                return
         if step and not outcome.failed:
             yield _command_step(with_users_sudo(step, diagnosis))
             if step.node and planner.scope.is_local:

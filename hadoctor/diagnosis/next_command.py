@@ -53,6 +53,10 @@ class NextCommand(NamedTuple):
     """What it is for, if that is not to find or repair the cause."""
 
 
+def page_of(code: str) -> NextCommand:
+    return NextCommand(sh("hadoctor rule {}", code))
+
+
 def next_command(
     diagnosis: Diagnosis, *, after_fix: bool = False, ssh_denied: bool = False
 ) -> NextCommand | None:
@@ -62,7 +66,7 @@ def next_command(
     if not causes:
         return None
     root = causes[0].finding
-    rule_page = NextCommand(sh("hadoctor rule {}", root.code))
+    rule_page = page_of(root.code)
     if snapshots.pasted:
         return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else rule_page
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:

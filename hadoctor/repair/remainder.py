@@ -154,7 +154,9 @@ def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remain
         return ""
     if outcome.open_jobs and not (outcome.refusals or outcome.is_declined):
         return ""
-    fixes = (item.finding.fix for item in remaining_failures(diagnosis))
+    fixes = [item.finding.fix for item in remaining_failures(diagnosis)]
+    if needs_cure_first(outcome, remainder):
+        fixes += (cause.finding.finding.fix for cause in diagnosis.report.causes)
     fix = next(filter(None, fixes), None)
     if fix and fix.before_cleanup:
         return f"{fix.before_cleanup}; then run this again"
