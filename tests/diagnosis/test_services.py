@@ -22,7 +22,7 @@ from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.finding import Severity
 from hadoctor.hint import Hint, HintKind
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.report.services import describe_services, operation_line
+from hadoctor.report.services import describe_services, state_sentences, unexamined_remark
 from hadoctor.scheduler import simulate
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import node, resources
@@ -135,19 +135,29 @@ def test_each_partition_speaks_for_its_own_nodes():
 @pytest.mark.parametrize(
     ("case", "said"),
     [
-        (Case(), "the cluster works"),
-        (Case(view="on n1"), "the cluster works; not examined: n2 (use --all)"),
-        (Case(view="on n2"), "the cluster works; not examined: nginx on n1 (use --all)"),
-        (Case("stopped"), "the cluster does not work"),
-        (Case(n2="offline"), "the cluster still has a problem"),
+        (Case(), "The cluster works."),
+        (Case("stopped"), "nginx is still down."),
+        (Case(n2="offline"), "The cluster still has a problem."),
         (
             Case(unknown=ClusterState, ignore=("RUN",)),
-            "it is not known whether the cluster works (no answer)",
+            "It is not known whether the cluster works (no answer).",
         ),
     ],
 )
 def test_whether_the_cluster_works(case, said):
-    assert "".join(text for _, text in operation_line(diagnosed(case))) == said
+    assert state_sentences(diagnosed(case))[-1][1] == said
+
+
+@pytest.mark.parametrize(
+    ("view", "said"),
+    [
+        ("all", ""),
+        ("on n1", "not examined: n2 (use --all)"),
+        ("on n2", "not examined: nginx on n1 (use --all)"),
+    ],
+)
+def test_the_end_of_a_repair_names_what_was_not_examined(view, said):
+    assert unexamined_remark(diagnosed(Case(view=view))) == said
 
 
 @pytest.mark.parametrize("view", ["on n1", "all"])

@@ -14,8 +14,8 @@ from hadoctor.repair.plan.cib_prediction import CibPrediction
 from hadoctor.repair.plan.planners import cib
 from hadoctor.repair.work.actions import Execute, flatten
 from hadoctor.repair.work.step import Disruption
+from hadoctor.report.job_change import change_of
 from hadoctor.report.repairs import repair_object
-from hadoctor.report.short_plan import describe_intent
 
 from . import planning
 from .decisions.fakes import FakeOperator
@@ -39,7 +39,7 @@ def test_a_firewall_at_boot_needs_more_than_yes():
     script = Consent(yes=True, allowed=Disruption.FAILOVER)
     assert "needs --select FW010; this needs your judgement" in script.refusal(job, FakeOperator())
     assert script._replace(select=("FW010",)).refusal(job, FakeOperator()) == ""
-    assert describe_intent(job).startswith("needs your judgement: at the next boot")
+    assert change_of(job, 1, with_node=False).risks[0].startswith("at the next boot")
     assert covers(job, job)
     assert not covers(job._replace(intent=""), job)
     assert not repair_object(job.work)["automatic"]

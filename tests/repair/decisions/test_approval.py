@@ -122,8 +122,10 @@ def test_the_file_has_the_plan_of_a_terminal_and_permits_no_more(
 ):
     screen = diagnose(FakeCluster(then), "--all --fix --dry-run", "").stdout
     changes = save(then)["changes"]
-    assert [change["title"] for change in changes] == re.findall(r"(?m)^\d\. .*?(\w+)$", screen)
-    assert all(line in screen for change in changes for line in change["description"])
+    titles = re.findall(r"(?m)^\d\. (\w+)", screen.lower())
+    assert [change["title"] for change in changes] == titles
+    commands = [line for change in changes for line in change["description"] if "$ " in line]
+    assert all(line.strip() in screen for line in commands)
     milder = [less for more, less in ((MOVES, RESTART), (DELIBERATE, PROPOSED)) if more in then]
     assert {*approve(now)[0]} <= {job.title for job in now if job in (*then, *milder)}
 
@@ -160,7 +162,7 @@ def test_a_reviewer_may_remove_a_change_and_save_the_file_with_any_editor(save, 
     path.write_text(json.dumps(plan, sort_keys=True), encoding="utf-8-sig")
     titles, done = approve([A, B])
     assert (titles, done.returncode) == (["b"], 0)
-    assert "a: not applied: it is not in the approved plan" in done.stdout
+    assert "a, on n1: not applied: it is not in the approved plan" in done.stdout
 
 
 @table(
@@ -222,7 +224,7 @@ def test_version_1_opens_complete():
 @pytest.mark.parametrize("options", ["--fix", "--fix-cluster"])
 def test_yes_names_what_it_leaves_out(diagnose, options, path):
     done = diagnose(FakeCluster([A, PROPOSED]), f"{options} --yes --output json-summary={path}")
-    assert re.search(r"(?m)^left out, .*: b$", done.stdout)
+    assert re.search(r"(?m)^left out, .*: b(, on n1)?$", done.stdout)
     assert json.loads(path.read_bytes())["left_out"] == [
         {"title": "b", "node": "n1", "why": "it needs a terminal or an approved plan"}
     ]

@@ -114,7 +114,7 @@ def test_a_repair(diagnose, fault, options, typed, orders, code):
     cluster = FakeCluster([fault])
     done = diagnose(cluster, options, typed)
     assert (cluster.orders, done.returncode) == (orders, code)
-    assert ("done and verified" in done.stdout) == (code == Exit.CLEAN)
+    assert ("done and verified" in done.stdout.lower()) == (code == Exit.CLEAN)
 
 
 @table(
@@ -127,7 +127,7 @@ def test_a_repair(diagnose, fault, options, typed, orders, code):
 )
 def test_an_answer_is_not_enough(diagnose, how):
     cluster = FakeCluster([repair()])
-    assert "nothing was changed" in diagnose(cluster, "--fix", "y\n", **how).stdout
+    assert "Nothing was changed" in diagnose(cluster, "--fix", "y\n", **how).stdout
     assert cluster.orders == []
 
 
@@ -227,7 +227,7 @@ def test_an_interrupted_rollout(diagnose, options, orders, said, code):
     cluster = FakeCluster(runs=(stored_run(identity="old"),))
     done = diagnose(cluster, f"--fix-cluster {options}")
     assert (cluster.orders, done.returncode) == (orders, code)
-    assert "1. finish what was interrupted: old" in done.stdout
+    assert "1. Finish what was interrupted: old" in done.stdout
     assert said in done.stdout
 
 
@@ -260,7 +260,11 @@ def test_an_output_file_has_the_last_diagnosis(diagnose, tmp_path, helps):
 
 def test_the_question_comes_after_the_plan_and_names_the_intent(diagnose):
     done = diagnose(FakeCluster([DELIBERATE]), "--fix-cluster", "y\nn\n")
-    assert done.stdout.index("$ do a") < done.stdout.index("intentional: root set it. Go on?")
+    assert (
+        "     $ do a\n"
+        "   risk: this may undo planned work: root set it\n"
+        "A, on n1, although it may disturb planned work? [y/N]"
+    ) in done.stdout
 
 
 OLD, NEW = "20250101T000000Z-1", "20250102T000000Z-1"

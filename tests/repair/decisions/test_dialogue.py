@@ -58,19 +58,22 @@ MOVES = RESTART._replace(prediction=Prediction(("db moves",), frozenset([MOVE]))
 STOPS_ALL = rollout("c", FAILOVER, stops=NODES, prediction=Prediction(losses=frozenset([OUTAGE])))
 DELIBERATE = repair("b", intent="root set it")
 _QUESTIONS = {
-    "ssh": r"with ssh\?",
-    "plan": r"Apply [^?]*\?",
-    "outage": r"an outage of [^?]*\?",
-    "intent": r"Go on\?",
+    "ssh": r"with ssh",
     "name": r"type its name",
     "keep": r"Keep it\?",
+    "outage": r"outage of",
+    "intent": r"disturb planned work",
+    "plan": r"",
 }
 
 
 def questions(done):
-    pattern = "|".join(f"(?P<{kind}>{text})" for kind, text in _QUESTIONS.items())
+    """Returns the kind of each question. No answer is echoed here, so the next line follows its question."""
+    marked = re.sub(r"\[y/N\] |its name \(web\): ", "\\g<0>\n", done.stdout)
+    lines = re.sub(r"\n {4}(?=\S)", " ", marked).splitlines()
+    asked = (line for line in lines if line.endswith(("[y/N] ", "(web): ")))
     return " ".join(
-        match.lastgroup for match in re.finditer(pattern, " ".join(done.stdout.split()))
+        next(kind for kind, text in _QUESTIONS.items() if re.search(text, line)) for line in asked
     )
 
 
@@ -94,8 +97,8 @@ def answers(text):
         "ssh is no consent": ([A, RESTART], "y n", "ssh plan", [], [NODE, CLUSTER]),
         "an outage": ([A, MOVES], "y y y", "ssh plan outage", ["a", "c"], [NODE, CLUSTER]),
         "no outage": ([A, MOVES], "y y n", "ssh plan outage", ["a"], [NODE, CLUSTER]),
-        "a stop of all": ([STOPS_ALL], "y y web", "ssh plan name", ["c"], [NODE, CLUSTER]),
-        "yes is no name": ([STOPS_ALL], "y y y", "ssh plan name", [], [NODE, CLUSTER]),
+        "a stop of all": ([STOPS_ALL], "y y web", "ssh outage name", ["c"], [NODE, CLUSTER]),
+        "yes is no name": ([STOPS_ALL], "y y y", "ssh outage name", [], [NODE, CLUSTER]),
         "a standby ends": ([A, DELIBERATE], "y y", "plan intent", ["a", "b"], [NODE]),
         "only a standby ends": ([DELIBERATE], "y", "intent", ["b"], [NODE]),
         "only an outage": ([MOVES], "y y", "ssh outage", ["c"], [NODE, CLUSTER]),
@@ -118,7 +121,7 @@ def test_plain_fix(diagnose, jobs, typed, asked, expected, scopes):
     done = diagnose(cluster, "--fix", answers(typed))
     assert (questions(done), applied(cluster), cluster.scopes) == (asked, expected, scopes)
     assert "--allow" not in done.stdout
-    assert "whether the cluster works" in done.stdout.split("\n")[-2]
+    assert "whether the cluster works" in " ".join(done.stdout.split())
 
 
 @pytest.mark.parametrize("options", ["--fix --all", "--fix --on n1", "--fix-cluster"])
@@ -128,10 +131,10 @@ def test_an_option_answers_the_question_about_ssh(diagnose, options):
     assert (questions(done), applied(cluster)) == ("plan", ["copy", "a", "c"])
 
 
-def test_allow_answers_the_question_about_an_outage(diagnose):
-    cluster = FakeCluster([MOVES])
-    assert questions(diagnose(cluster, "--fix-cluster --allow failover", "y\n")) == "plan"
-    assert applied(cluster) == ["c"]
+def test_an_allowed_outage_needs_no_question_of_its_own(diagnose):
+    cluster = FakeCluster([A, MOVES])
+    said = diagnose(cluster, "--fix-cluster --allow failover", "y\n").stdout
+    assert (said.count("[y/N]"), applied(cluster)) == (1, ["a", "c"])
 
 
 def test_a_script_is_told_of_a_denied_login(diagnose):
@@ -176,7 +179,7 @@ def test_a_dry_run_asks_only_about_ssh(diagnose, typed, scope):
     cluster = FakeCluster([A, RESTART])
     done = diagnose(cluster, "--fix --dry-run", typed)
     assert (questions(done), cluster.scopes, cluster.locks) == ("ssh", [NODE, scope], [])
-    assert ("2. c" in done.stdout) == (scope is CLUSTER)
+    assert ("2. C" in done.stdout) == (scope is CLUSTER)
 
 
 @pytest.mark.parametrize("terminal", [None, "y\n" * 9], ids=["script", "terminal"])
@@ -258,7 +261,7 @@ def test_a_later_prediction_is_asked_about_if_it_is_worse(
     done = diagnose(cluster, "--fix-cluster", answers(f"y {typed if agrees else ''}"))
     assert questions(done) == f"plan{asked}"
     assert applied(cluster) == (["copy", "c"] if agrees or not asked else ["copy"])
-    assert ("the plan has changed" in done.stdout) == (asked in (" outage", " plan"))
+    assert ("Change 2 has " in done.stdout) == (asked in (" outage", " plan"))
 
 
 def writing(before, after):
@@ -348,9 +351,7 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
     done = diagnose(cluster, "--fix", "n\ny\n" if is_down else "y\n")
     expected = ("ssh plan", ["b"]) if is_down else ("plan", ["a"])
     assert (questions(done), applied(cluster)) == expected
-    assert (
-        "for later: it is wrong: hadoctor diagnose --fix --select QUO005" in done.stdout
-    ) == is_down
+    assert ("1 recommendation can wait: hadoctor diagnose\n" in done.stdout) == is_down
 
 
 @table(
@@ -405,7 +406,8 @@ def test_json_is_printed_if_a_call_fails_after_a_rollout(diagnose, monkeypatch, 
 
 def test_a_managed_file_is_named_before_the_question(diagnose):
     cautions = tuple(ManagedFile(node, "/etc/hosts", "Puppet") for node in NODES)
-    said = diagnose(FakeCluster([A, B], cautions=cautions), "--fix", "n\n").stdout
+    said = diagnose(FakeCluster([A], cautions=cautions), "--fix", "n\n").stdout
+    said = " ".join(said.split())
     assert said.index("/etc/hosts on n1 and n2 says that Puppet manages it") < said.index("[y/N]")
     assert said.count("Puppet") == 1
 
@@ -464,4 +466,4 @@ def test_a_command_of_a_rollout_has_a_line_of_its_own(diagnose):
 def test_accepted_jobs_are_finished_before_the_next_question(diagnose):
     cluster = FakeCluster([A, B, Fault(repair("c"), after="a")])
     said = diagnose(cluster, "--fix", "y\ny\n").stdout
-    assert said.index("change 2: done") < said.index("Apply change 3?")
+    assert said.index("change 2: done") < said.index("3. C")

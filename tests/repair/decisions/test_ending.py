@@ -41,8 +41,9 @@ from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import JOINS, NO_EVENT, Run
+from hadoctor.report.change import change_lines
 from hadoctor.report.diagnosis import short_causes
-from hadoctor.report.short_plan import job_lines
+from hadoctor.report.job_change import change_of
 from hadoctor.thing import node
 from tests.diagnosis.test_without_ssh import facts as facts_with_pcsd
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -85,6 +86,10 @@ def outcome_of(*steps):
 
 def text_of(lines):
     return ["".join(text for _, text in line) for line in lines]
+
+
+def job_lines(job, number, **how):
+    return change_lines(change_of(job, number, **how))
 
 
 OPENS = repair(code="FW001"), diagnosed(NODE, Cause(finding("FW001"), (finding("RUN029"),)))
@@ -252,14 +257,14 @@ def test_a_refused_change_without_steps_is_not_called_the_next_one(diagnose, mon
     plan = RepairPlan((), (), {"n1": Plan((), (refused,))}, ABSENT)
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: plan)
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
-    assert "\nnot done: start pacemaker: it is unsafe\nnext, on n2" in said
+    assert said.index("\nnot done: start pacemaker: it is unsafe\n") < said.index("\nnext, on n2")
 
 
 @table(
     "code, label",
     {"a setting": ("QUO005", "still found"), "old logs": ("RUN037", "reported about the past")},
 )
-def test_the_ending_names_the_cause_and_the_warning_that_remains(
+def test_the_end_of_a_log_names_the_cause_and_the_warning_that_remains(
     diagnose, monkeypatch, code, label
 ):
     warning = Cause(finding(code, Severity.WARNING))
@@ -267,11 +272,11 @@ def test_the_ending_names_the_cause_and_the_warning_that_remains(
     monkeypatch.setattr(
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
     )
-    done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
-    assert done.stdout.splitlines()[-6:-1] == [
+    *log, _state, undo = diagnose(FakeCluster([repair()]), "--fix --yes").stdout.splitlines()
+    assert undo == "undo: hadoctor undo id-a"
+    assert log[-4:] == [
         "done: a",
         "was wrong: SEC003 is wrong",
-        "undo: hadoctor undo id-a",
         f"{label}: {code} {code} is wrong",
         f"exit code 1: {code} is still found",
     ]
@@ -286,7 +291,8 @@ def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied and helps else before
     )
     said = diagnose(FakeCluster([Fault(repair(), helps=helps)]), "--all --fix", "y\n").stdout
-    assert ("RUN432 is wrong\n  = fix: accept tcp/80\n" in said) == helps
+    assert said.count("RUN432 is wrong") == 1
+    assert said.endswith("\nnext, by hand: accept tcp/80\n") == helps
 
 
 @table("code, is_named", {"a comparison": ("CLU001", True), "another rule": ("TOT001", False)})
@@ -308,7 +314,7 @@ def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypa
 @table("to_repair, code", {"nothing": ((), "TOT001"), "an info finding": (("NET006",), "NET006")})
 def test_the_introduction_names_what_is_repaired(to_repair, code):
     diagnosis = diagnosed(NODE, "TOT001", infos=[finding("NET006", Severity.INFO)])
-    assert [cause.code for cause in short_causes(diagnosis, to_repair)] == [code]
+    assert [cause.reported.code for cause in short_causes(diagnosis, to_repair)] == [code]
 
 
 @table(
@@ -324,19 +330,21 @@ def test_a_plan_says_nothing_twice(title, rows):
     assert len(text_of(job_lines(job._replace(title=title, work=work), 1, with_node=True))) == rows
 
 
-@table("intent, notes", {"it has its own question": ("root set it", 0), "it has none": ("", 1)})
-def test_a_repair_is_shown_without_its_waiting_and_with_its_node_once(intent, notes):
+@table("intent, label", {"who": ("root set it", "risk"), "nobody": ("", "note")})
+def test_a_repair_is_shown_without_its_waiting_and_with_its_node_once(intent, label):
     job = repair("clear it on n1", code="RUN044", intent=intent)
-    work = job.work._replace(steps=(*job.work.steps, wait_step()), risk=INTENTIONAL)
-    title, *rest = text_of(job_lines(job._replace(work=work), 1, with_node=True))
-    assert (title, len(rest)) == ("1. clear it on n1", 1 + notes)
+    work = job.work._replace(steps=(*job.work.steps, wait_step()))
+    job = job._replace(work=work, note=INTENTIONAL)
+    title, _, last = text_of(job_lines(job, 1, with_node=True))
+    assert (title, last.split()[0]) == ("1. Clear it on n1", f"{label}:")
 
 
 @table(
     "preview, is_alone", {"it moves something": (("db moves",), True), "it does not": ((), False)}
 )
 def test_a_prediction_says_that_it_ignores_an_earlier_change(preview, is_alone):
-    first, second = (rollout(prediction=Prediction(lines)) for lines in (preview, ("db stops",)))
+    first = rollout(prediction=Prediction(preview))
+    second = rollout(prediction=Prediction(("db stops",), affected=frozenset(["db"])))
     said = text_of(job_lines(second, 2, with_node=True, earlier=[first]))
     assert ("for this change alone" in said[-2]) == is_alone
 
@@ -344,7 +352,7 @@ def test_a_prediction_says_that_it_ignores_an_earlier_change(preview, is_alone):
 @table("preview, has_note", {"with one": (("db moves",), False), "without": ((), True)})
 def test_a_prediction_replaces_the_note_about_a_start(preview, has_note):
     job = repair()
-    job = job._replace(work=job.work._replace(risk=JOIN_RISK, preview=preview))
+    job = job._replace(work=job.work._replace(preview=preview), note=JOIN_RISK)
     assert (JOIN_RISK in "".join(text_of(job_lines(job, 1, with_node=True)))) == has_note
 
 
@@ -356,7 +364,7 @@ def test_a_failed_fencing_ends_with_its_way_out(diagnose, monkeypatch, fails):
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
-    assert (said.splitlines()[-2] == "only then: stonith_admin --confirm n2") == fails
+    assert (said.splitlines()[-1] == "only then: stonith_admin --confirm n2") == fails
     assert ("next, on n2" in said) != fails
 
 
@@ -364,7 +372,7 @@ def test_the_copy_of_a_key_shows_only_its_way():
     job = transfer()
     key = job._replace(work=job.work._replace(old=None, new=None))
     title, way = text_of(job_lines(key, 1, with_node=True))
-    assert title == "1. copy"
+    assert title == "1. Copy"
     assert "through hadoctor's own connections" in way
     assert len(text_of(job_lines(job, 1, with_node=True))) == 3
 
@@ -383,13 +391,15 @@ def with_work(job, **fields):
     return job._replace(work=job.work._replace(**fields))
 
 
-def test_the_last_lines_have_the_fate_of_each_change(diagnose):
+def test_the_last_lines_of_a_log_have_the_fate_of_each_change(diagnose):
     temporary = with_work(repair("a"), is_temporary=True)
     cluster = FakeCluster([temporary, Fault(repair("b"), helps=False), repair("c")])
-    ending = diagnose(cluster, "--all --fix", "y\n").stdout.rpartition("\n\n")[2].splitlines()
+    said = diagnose(cluster, "--fix-cluster --yes").stdout
+    ending = said.rpartition("\n\n")[2].splitlines()
     assert len(ending) < 12
     for start in (
-        "done, but only until a reboot: a (on n1)",
+        "done: a (on n1)",
+        "change 1 only lasts until a reboot",
         "failed: b (on n1)",
         "not tried: c (on n1)",
         "undo: ",
@@ -399,10 +409,13 @@ def test_the_last_lines_have_the_fate_of_each_change(diagnose):
         assert any(line.startswith(start) for line in ending), ending
 
 
-def test_a_change_that_another_has_made_needless_is_named(diagnose):
+@table("options, typed, said", {
+    "a person": ("--fix", "y\n", "\nchange 2 was no longer needed\n"),
+    "a script": ("--fix --yes", None, "\ndone: a\nno longer needed: b\n"),
+})  # fmt: skip
+def test_a_change_that_another_has_made_needless_is_named(diagnose, options, typed, said):
     first = Fault(repair("a"), meanwhile=lambda cluster: cluster.faults.pop())
-    done = diagnose(FakeCluster([first, repair("b")]), "--fix", "y\n")
-    assert "\ndone: a\nno longer needed: b\n" in done.stdout
+    assert said in diagnose(FakeCluster([first, repair("b")]), options, typed).stdout
 
 
 def test_one_finding_gets_one_job_on_each_node():
@@ -461,15 +474,16 @@ def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnos
     "advice that is an error": ("FEN027", Severity.ERROR, "recommendations remain"),
     "a fault": ("SEC003", Severity.ERROR, "another error remains"),
 })  # fmt: skip
-def test_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, reason):
+def test_the_log_of_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, reason):
     left = Cause(finding(code, severity))
     before, after = diagnosed(NODE, "SEC003", left), diagnosed(NODE, left)
     monkeypatch.setattr(
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
     )
     monkeypatch.setattr("hadoctor.repair.remainder.judge_operation", lambda *_: Operation.WORKS)
-    done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
+    done = diagnose(FakeCluster([repair()]), "--fix --yes")
     assert f"exit code 1: {reason}, but the repair has worked" in done.stdout
+    assert "exit code" not in diagnose(FakeCluster([repair()]), "--fix", "y\n").stdout
 
 
 @table("typed, silent", {"ssh is declined": ("n\n", ()), "ssh fails": ("y\n", ("n2",))})
@@ -488,10 +502,11 @@ def test_without_a_repair_the_cause_is_not_repeated(diagnose, monkeypatch, typed
     assert ("if that does not help, with ssh" in said) == (not silent)
 
 
-def test_the_reason_for_a_failure_is_said_once(diagnose):
-    said = diagnose(FakeCluster([Fault(repair(), helps=False)]), "--fix", "y\n").stdout
+@table("options, typed", {"a person": ("--fix", "y\n"), "a script": ("--fix --yes", None)})
+def test_the_reason_for_a_failure_is_said_once(diagnose, options, typed):
+    said = diagnose(FakeCluster([Fault(repair(), helps=False)]), options, typed).stdout
     assert said.count("rolled back: still found") == 1
-    assert "rolled back; the reason is above" in said
+    assert ("rolled back; the reason is above" in said) == (typed is None)
 
 
 @table("code, options, is_left", {

@@ -96,7 +96,7 @@ def test_a_job_may_reveal_the_next_one():
     cluster, operator = FakeCluster([A, Fault(B, after="a")]), FakeOperator()
     outcome = run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
     assert (applied(cluster), outcome.shown) == (["a", "b"], (A, B))
-    assert [made[2:] for made in operator.told(events.PlanMade)] == [
+    assert [made[2:4] for made in operator.told(events.PlanMade)] == [
         ((A,), True),
         ((B,), False),
         ((), False),

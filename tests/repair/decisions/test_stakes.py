@@ -9,7 +9,7 @@ from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import Run
-from hadoctor.report.short_plan import question_about
+from hadoctor.report.job_change import change_of
 from tests.repair.tables import table
 
 from .fakes import FakeCluster, repair
@@ -43,9 +43,11 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
     "command, is_said",
     {"a cleanup": (cleanup_command("db", "n1"), True), "other": (("true",), False)},
 )
-def test_the_question_about_a_cleanup_says_that_it_corrects_nothing(command, is_said):
+def test_a_cleanup_says_that_it_corrects_nothing(command, is_said):
     job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))
-    assert ("only helps if you have corrected the cause" in question_about(job, 1)) is is_said
+    assert (
+        "unless the cause is gone" in " ".join(change_of(job, 1, with_node=False).notes)
+    ) is is_said
 
 
 @table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})
@@ -79,7 +81,7 @@ def test_a_repair_ends_with_the_outage_and_its_way_back(diagnose, monkeypatch, t
     done = diagnose(
         FakeCluster([repair()]), f"--fix --yes --output json-summary={tmp_path}/summary"
     )
-    *_, outage, _, command = done.stdout.splitlines()
+    *_, outage, _undo, _, command = done.stdout.splitlines()
     assert (outage, command) == ("OUTAGE: db is down", "  bring db back")
     assert "cluster works" not in done.stdout
     summary = json.loads((tmp_path / "summary").read_bytes())
@@ -104,21 +106,24 @@ def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
     job = repair(prediction=Prediction(joins=joins))
     said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
     assert ("ssh?" in said) is bool(joins)
-    assert ("twice; hadoctor could not look at n2. Apply this change?" in said) is is_warned
+    assert ("or run it twice" in said) is is_warned
+    assert ("the configuration of n2 was not examined" in said) is is_warned
+    assert ("although it may replace a node's configuration?" in said) is is_warned
     diagnose(FakeCluster([job]), f"--fix --dry-run --output plan={tmp_path}/plan")
     assert ("A join can" in (tmp_path / "plan").read_text()) is is_warned
 
 
 @table("join, gap", {
-    "a node": (Join(True, ("n2",)), "at n2"),
-    "a service": (Join(True, (), ("app",)), "for copies of app"),
+    "a node": (Join(True, ("n2",)), "to look at n2: hadoctor diagnose --all"),
+    "a service": (Join(True, (), ("app",)), "could not look for copies of app"),
     "nothing": (Join(True), ""),
 })  # fmt: skip
 def test_a_script_joins_and_ends_with_what_was_not_searched(diagnose, join, gap):
     cluster = FakeCluster([repair(prediction=Prediction(joins=(join,)))])
     said = " ".join(diagnose(cluster, "--fix --yes").stdout.split())
     assert cluster.orders == ["apply a", "keep a"]
-    assert said.partition("unnoticed, as hadoctor could not look ")[2] == gap
+    ending = said.partition("whether the cluster works")[2]
+    assert ("twice unnoticed" in ending, gap in ending) == (bool(gap), True)
 
 
 @table("kind, options, typed, is_undone", {
@@ -144,9 +149,9 @@ def test_a_risk_is_said_once(diagnose, options, typed):
 
 
 def test_a_no_to_a_doubt_gets_the_way_to_settle_it(diagnose):
-    doubt = Unmet("n2 was not read", ("Look there.",), question="Replace its resources?")
+    doubt = Unmet("n2 was not read", ("Look there.",), risk="this may replace its resources")
     prediction = Prediction().with_doubts((doubt,))
     cluster = FakeCluster([repair(prediction=prediction, intent=prediction.risk)])
     said = " ".join(diagnose(cluster, "--fix-cluster", "n\n").stdout.split())
-    assert said.index("Replace its resources? [y/N]") < said.index("Look there.")
+    assert said.index("may replace its resources") < said.index("[y/N]") < said.index("Look there.")
     assert cluster.orders == []

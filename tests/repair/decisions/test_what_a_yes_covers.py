@@ -29,7 +29,8 @@ from hadoctor.repair.permit.saved_plan import (
 from hadoctor.repair.work import actions, step
 from hadoctor.repair.work.actions import CONF, Rollout
 from hadoctor.repair.work.step import Disruption, Repair
-from hadoctor.report.short_plan import question_about
+from hadoctor.report.change import question
+from hadoctor.report.job_change import change_of
 
 PLAN, STAKES, NAME = "plan", "stakes", "name of the cluster"
 ONE, BOTH, UNITS = ("n1",), ("n1", "n2"), ("corosync", "pacemaker")
@@ -63,30 +64,36 @@ TRANSFER = Job("transfer", Transfer("n1", ORDER, "", b"old\n", b"new\n"), "n1")
 FULL_STOP = Job(
     "full stop", Rollout(BOTH, (actions.WhileStopped(BOTH, UNITS),), Disruption.RESTART)
 )
+HARMLESS = Job("harmless", Repair("harmless", (), ()), "n9")
 JOBS = (REPAIR, ROLLOUT, TRANSFER, FULL_STOP)
 
 
 class Terminal:
-    """Says yes, and notes the kind of each question."""
+    """Says yes, and notes the kind of each question. One about stakes covers no other job."""
 
     def __init__(self):
         self.asked = []
 
-    def confirm_plan(self, _jobs):
-        self.asked.append(PLAN)
-        return True
-
-    def confirm_stakes(self, job):
-        question = question_about(job, 1)
-        assert job.intent in question
-        is_outage = interrupted_by(job) or job.prediction.unknown_effects
-        assert ("outage" in question) is bool(is_outage)
-        self.asked.append(STAKES)
+    def confirm_changes(self, jobs):
+        # The varied steps are no real ones, and cannot be shown.
+        shown = (job._replace(work=without_steps(job.work)) for job in jobs)
+        changes = [change_of(job, 1, with_node=True) for job in shown]
+        job, change = jobs[0], changes[0]
+        fenced = {loss.subject for loss in job.prediction.losses if loss.kind is LossKind.FENCED}
+        is_outage = interrupted_by(job) - fenced or job.prediction.unknown_effects
+        assert ("outage" in question(changes)) is bool(is_outage)
+        assert ("fenced" in question(changes)) is bool(fenced)
+        assert all(risk.text in change.risks for risk in job.prediction.risks)
+        self.asked.append(PLAN if jobs[1:] else STAKES)
         return True
 
     def ask_cluster_name(self, name):
         self.asked.append(NAME)
         return name
+
+
+def without_steps(work):
+    return work._replace(actions=()) if isinstance(work, Rollout) else work
 
 
 def further_questions(accepted, job):
@@ -95,7 +102,7 @@ def further_questions(accepted, job):
     consent.ask([accepted])
     terminal.asked.clear()
     if not consent.is_decided(job):
-        consent.ask([job])
+        consent.ask([job, HARMLESS])
     assert consent.refusal(job) == ""
     return terminal.asked
 

@@ -287,12 +287,13 @@ def test_a_person_may_keep_resources_that_were_made_while_cut_off():
     cluster = with_cibs(Cluster("1|2"), [cib(4, "", quorum=0, by="crmd"), cib(5, quorum=0)])
     assert planned_alone(cluster, can_ask=False).jobs == ()
     (job,) = planned_alone(cluster, can_ask=True).jobs
-    question = "Keep the resources of n1 (app), and replace those of n2?"
+    (doubt,) = job.prediction.doubts
+    assert ("n1" in doubt.risk, "app" in doubt.risk) == (True, True)
     assert job.prediction.needs_person
-    assert job.prediction.approval(job.disruption).questions == {question}
+    assert job.prediction.approval(job.disruption).doubts == {doubt.risk}
     fresh = Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL)
-    assert not fresh.without_answered([question]).objections
-    assert fresh.without_answered(["Another question?"]).objections
+    assert not fresh.without_answered([doubt.risk]).objections
+    assert fresh.without_answered(["another risk"]).objections
     assert fresh.with_objections(["two primaries"]).for_a_person().doubts == ()
 
 
