@@ -151,7 +151,8 @@ def test_a_dry_run_and_other_repairs_change_nothing(cluster):
     three.run("rm", CONF, check=True)
     before = [node.fingerprint() for node in cluster.nodes]
     out = said(one, *FIX, "--dry-run")
-    assert re.search("(?s)1. install the corosync.conf of n1 on n3.*left out.*on n2: restrict", out)
+    assert "\n1. Install the corosync.conf of n1 on n3" in out
+    assert re.search("(?m)^left out, .*: restrict .*, on n2$", out)
     assert [node.fingerprint() for node in cluster.nodes] == before
 
 

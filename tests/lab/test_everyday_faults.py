@@ -110,7 +110,7 @@ def test_one_run_repairs_it(lab: Lab, fault: EverydayFault) -> None:
         faulty = fingerprints(cluster)
         repaired = repair(cluster, fault)
         assert harm_on_a_terminal(repaired) == []
-        assert "FAILED" not in repaired.said
+        assert not repaired.admits_failure
         assert (cluster.sound(), repaired.after.answers) == ([], True)
         assert fault.is_repaired(cluster)
         assert_undo_does_what_it_says(cluster, fault, repaired, faulty)

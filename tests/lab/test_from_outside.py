@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from tests.disks import disks, sbd, show
@@ -93,8 +95,9 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
 
         shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
         print(shown.out)
-        titles = ("install the authkey", "start the cluster on n2", "on n1: restrict")
-        assert all(f"{n}. {title}" in shown.out for n, title in enumerate(titles, 1)), shown
+        titles = ("Install the authkey", "Start the cluster on n2", "Restrict .*, on n1")
+        for number, title in enumerate(titles, 1):
+            assert re.search(rf"(?m)^{number}\. {title}", shown.out), shown
         assert two.run("test", "-e", KEY).code == 1
 
         desk.hadoctor(*DIAGNOSE, "--fix", "--yes", "--allow", "failover", timeout=180)
@@ -137,7 +140,7 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
         plan, stop = (question.text for question in session.questions)
         assert plan.endswith("[y/N]")
         assert stop.endswith("type its name (lab):")
-        assert "done and verified" in session.text
+        assert "Done and verified." in session.lines
         cluster.wait_sound(60)
         assert "transport knet" in cluster["n2"].sh("corosync-cfgtool -s").out
         undo = ("undo", "--on", "n1", "--yes")

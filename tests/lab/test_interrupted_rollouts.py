@@ -72,7 +72,7 @@ def test_a_dry_run_shows_the_rest() -> None:
         before = one.sh(records).out
         shown = cluster.desk.run(*rolling.again(cluster), "--dry-run", timeout=300).out
         print(shown)
-        assert "1. finish what was interrupted" in shown
+        assert "1. Finish what was interrupted" in shown
         assert "in maintenance mode, services keep running" in shown
         assert one.sh(records).out == before
         done = cluster.desk.run(*rolling.again(cluster), timeout=300)

@@ -32,18 +32,18 @@ def test_the_logged_reason_of_a_failed_start_is_tested_again(lab: Lab) -> None:
             (
                 "true",
                 f"printf '{RING_NAMES}' >> /etc/hosts",
-                "still does not resolve",
+                "ring-n",
                 "resolves now",
             ),
-            (f"mv {KEY} /root/key", f"mv /root/key {KEY}", "is still missing", "exists now"),
+            (f"mv {KEY} /root/key", f"mv /root/key {KEY}", KEY, "exists now"),
         ):
             assert node.sh(f"{fault}; systemctl restart corosync", timeout=60).code
-            down = until(lambda: findings(node)["RUN017"], lambda seen: "logged" in seen["message"])
-            assert down["message"].endswith(lasting)
+            down = findings(node)["RUN017"]
+            assert lasting in down["message"].partition("'corosync -t' fails: ")[2], down
             assert "a start is all" not in json.dumps(down)
 
             node.sh(repair, check=True)
-            down = findings(node)["RUN017"]
+            down = until(lambda: findings(node)["RUN017"], lambda seen: "logged" in seen["message"])
             assert down["message"].endswith(gone)
             assert not down["follows_from"]
             assert down["fix"]["title"].startswith("a start is all that is needed")

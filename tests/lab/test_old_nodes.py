@@ -99,7 +99,13 @@ def test_kept_listed_and_undone(cluster):
     identity, state, title = listed.strip().split(maxsplit=2)
     assert (identity[:3], state, title) == ("n2:", "kept", "close the key")
     undone = cluster.desk.hadoctor("undo", "--on", "n1", "--yes", identity, timeout=120)
-    assert (undone.code, undone.out, mode(cluster)) == (0, "undone: close the key on n2\n", "644")
+    assert (undone.code, mode(cluster)) == (0, "644"), undone
+    assert undone.out.splitlines() == [
+        f"Undo {identity}: close the key on n2",
+        "undone: close the key on n2",
+        "the services are as before: hadoctor saw none stop or move",
+        "to see what is wrong now: hadoctor diagnose --on n1",
+    ]
 
 
 @pytest.mark.exhaustive
@@ -144,7 +150,7 @@ def test_an_unfinished_rollout_is_mentioned_listed_and_undone(cluster):
     listed = desk.hadoctor("undo", "--on", "n1", "--list", timeout=120)
     assert listed.out.split(maxsplit=1)[1] == "unfinished  raise the token\n", listed
     undone = desk.hadoctor("undo", "--on", "n1", "--yes", timeout=180)
-    assert (undone.code, undone.out.splitlines()[-1]) == (0, "undone: raise the token"), undone
+    assert (undone.code, "undone: raise the token" in undone.out.splitlines()) == (0, True), undone
     assert [node.read(CONF) for node in cluster.nodes] == [before, before]
 
 

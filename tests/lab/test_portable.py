@@ -95,7 +95,7 @@ def test_it_diagnoses_repairs_and_undoes(node):
     assert shows("…2 nodes…error SEC003 on n1…", hadoctor(node, "diagnose --all"))
     assert "done and verified" in hadoctor(node, "diagnose --fix --yes --select SEC003")
     assert node.run("stat", "-c", "%a", KEY).out == "400\n"
-    assert "undone" in hadoctor(node, "undo --yes")
+    assert "\nundone: restrict" in hadoctor(node, "undo --yes")
     assert node.run("stat", "-c", "%a", KEY).out == "644\n"
 
 

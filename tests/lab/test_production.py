@@ -66,7 +66,7 @@ def cluster(site: Cluster) -> Cluster:
 
 
 def assert_works(cluster: Cluster, repaired: Observed) -> None:
-    assert "FAILED" not in repaired.said
+    assert not repaired.admits_failure
     assert (cluster.sound(), repaired.after.web_status) == ([], 200)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import NamedTuple
 
 import pytest
@@ -16,7 +17,7 @@ from .node import Node
 from .polling import until
 from .procedures.case import COROSYNC, PACEMAKER
 from .procedures.host import CHRONY, RELOAD, UNITS
-from .terminal import on_a_terminal
+from .terminal import labelled, on_a_terminal
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
@@ -139,7 +140,7 @@ def test_repaired(lab: Lab, fault: Fault) -> None:
         assert scripted.states == [], scripted.ran
         session = on_a_terminal(node, "diagnose", fault.option)
         print(session)
-        assert fault.repair in session.text
+        assert fault.repair.lower() in session.accepted.lower()
         node.sh(fault.check, check=True, timeout=40)
         cluster.wait_sound(60)
         assert fault.code not in codes(node)
@@ -157,9 +158,10 @@ def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
         assert ("RES014" in scripted.codes, scripted.states) == (True, []), scripted.ran
         session = on_a_terminal(node, "diagnose", "--fix")
         print(session)
-        assert "remove nic=eth7 from 'vip'" in session.text
-        assert "start vip" in session.text
-        assert session.lines[-1].startswith("the cluster works")
+        assert "Remove nic=eth7 from 'vip'" in session.accepted
+        effects = "\n".join(labelled("effect", session.accepted))
+        assert re.search(r"(?m)^vip\b.* starts? on n", effects)
+        assert re.search(r"\bvip\b.* back, on n\d\. The cluster works\.", session.text)
         cluster.wait_sound(60)
 
 

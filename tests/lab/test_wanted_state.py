@@ -47,7 +47,7 @@ def test_one_run_corrects_a_mistake_of_all_nodes(lab: Lab, script: str) -> None:
                 node.sh(command, timeout=LIMIT)
         repaired = observe(cluster, cluster["n1"], "diagnose", "--fix", policy=always_yes)
         assert (harm_on_a_terminal(repaired), cluster.sound()) == ([], [])
-        assert "FAILED" not in repaired.said
+        assert not repaired.admits_failure
         assert "cluster_name: lab" in cluster["n2"].read(CONF)
 
 
@@ -57,7 +57,7 @@ def test_one_run_restores_the_files(lab: Lab, fault) -> None:
     fault(cluster)
     repaired = observe(cluster, cluster["n2"], "diagnose", "--fix", policy=always_yes)
     assert harm_on_a_terminal(repaired) == []
-    assert "FAILED" not in repaired.said
+    assert not repaired.admits_failure
     assert cluster.sound() == []
     assert len({node.run("sha256sum", CONF, KEY, check=True).out for node in cluster.nodes}) == 1
 
@@ -68,6 +68,6 @@ def test_a_node_without_ssh_takes_the_multicast_address_of_the_one_that_serves(l
     sound = cluster["n1"].read(CONF)
     for node in cluster.nodes:
         repaired = observe(cluster, node, "diagnose", "--fix", policy=no_to("ssh"))
-        assert "FAILED" not in repaired.said
+        assert not repaired.admits_failure
     cluster.wait_sound(LIMIT)
     assert [node.read(CONF) for node in cluster.nodes] == [sound, sound]
