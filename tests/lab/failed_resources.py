@@ -12,8 +12,8 @@ from .polling import until
 from .service_faults import failed
 from .services import LIMIT, MARIADB, REDIS, settle
 
-LOST_WRITES = "lose writes|writes may be lost"
-"""This pattern finds the questions that accept them."""
+LOST_WRITES = "lose writes"
+"""A question that accepts them has these words."""
 FILE_SYSTEM, DISK_GROUP, REDIS_CLONE = "mariadb-fs", "mariadb-group", "redis-clone"
 _WAIT = "crm_resource --wait"
 _MAGIC = f"dd of={MARIADB.device} bs=1 seek=1080 conv=notrunc,fsync"

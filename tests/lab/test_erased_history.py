@@ -138,7 +138,7 @@ class TestRedis:
         session = in_person(current, *FIX, policy=no_to(LOST_WRITES))
         assert is_kept()
         assert session.agreed_to("ssh")
-        assert any("lose writes" in question.text for question in session.questions)
+        assert any(LOST_WRITES in question.text for question in session.questions)
         for command in (FIX, FIX_CLUSTER):
             in_a_script(current, *command, *FAILOVER)
             assert is_kept()
