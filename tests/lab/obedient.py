@@ -4,6 +4,8 @@
 
 The user runs `diagnose` on a terminal. After each screen, they do the first of these that it has: advice in
 words that the case expects, the steps after `$ `, or the command after `next:`. Or they diagnose again.
+
+A service can come back while the cause of its outage remains. hadoctor must then go on naming that `Cause`.
 """
 
 from __future__ import annotations
@@ -21,6 +23,7 @@ from .terminal import Policy, Session, always_yes, on_a_terminal
 
 MOST_SCREENS = 10
 _NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.+)")
+_ALL_CLEAR = re.compile(r"(?<!not )\bhealthy\b|\bcluster works|no problems found")
 _STATE = """
     cksum /etc/corosync/corosync.conf /etc/corosync/authkey /etc/hosts
     pidof corosync pacemakerd
@@ -40,6 +43,13 @@ class InWords(NamedTuple):
     act: Callable[[re.Match[str]], object]
 
 
+class Cause(NamedTuple):
+    """`pattern` finds its name on a screen. `is_there` looks at the cluster itself."""
+
+    pattern: str
+    is_there: Callable[[], object]
+
+
 class Command(NamedTuple):
     node: str
     line: str
@@ -50,13 +60,15 @@ def obey(
     node: Node,
     works: Callable[[], object],
     *expected: InWords,
+    cause: Cause | None = None,
     first: str = "hadoctor diagnose",
     policy: Policy = always_yes,
     patience: float = 20,
 ) -> list[Session]:
     """Returns the screens that led to a working service. A change gets `patience` seconds to have its effect.
 
-    Fails if the advice goes round in a circle, or if some of the `expected` advice never comes."""
+    Fails if the advice goes round in a circle, or if some of the `expected` advice never comes.
+    Also fails if hadoctor says that the cluster works, but not that the `cause` is still there."""
     assert not works(), "the fault has no effect"
     start = command = Command(node.name, first)
     awaited, screens, seen = list(expected), [], set()
@@ -68,13 +80,29 @@ def obey(
         here = cluster[command.node]
         screen = _run(here, command.line, policy)
         screens.append(screen)
+        if cause and command.line.startswith("hadoctor") and cause.is_there():
+            assert not hides(screen, cause.pattern), f"an all-clear that omits {cause.pattern}"
         has_acted = _follow_words(screen, awaited) or _type_steps(cluster, here, screen)
         has_changed = has_acted or _state(cluster) != state
         if until(works, bool, patience) if has_changed else works():
             assert not awaited, f"never advised: {[words.pattern for words in awaited]}"
+            if cause and cause.is_there():
+                later = _run(node, "hadoctor diagnose --all", policy)
+                assert re.search(cause.pattern, later.text), f"{cause.pattern} is forgotten"
             return screens
         command = start if has_acted else next_command(screen.rows, here.name) or start
     raise AssertionError(f"the service does not work after {MOST_SCREENS} commands")
+
+
+def hides(screen: Session, cause: str) -> bool:
+    """Returns whether a run ends with an all-clear, and without naming the cause."""
+    ending = " ".join(_below_questions(screen).split())
+    is_all_clear = screen.code == 0 or _ALL_CLEAR.search(ending)
+    return bool(is_all_clear) and not re.search(cause, ending)
+
+
+def _below_questions(screen: Session) -> str:
+    return re.split(r"(?i)\[y/n\]", screen.screen)[-1]
 
 
 def next_command(rows: Sequence[str], here: str) -> Command | None:
@@ -108,7 +136,7 @@ def _follow_words(screen: Session, awaited: list[InWords]) -> bool:
 
 def _type_steps(cluster: Cluster, node: Node, screen: Session) -> bool:
     """Types the steps by hand. Commands above a question belong to a change that hadoctor has offered."""
-    below_questions = re.split(r"(?i)\[y/n\]", screen.screen)[-1]
+    below_questions = _below_questions(screen)
     steps = re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.+)", below_questions)
     if place := re.search(r"(?m)^next on (n\d+), as root:", below_questions):
         node = cluster[place[1]]
