@@ -134,10 +134,10 @@ def test_the_last_node_is_not_restarted_while_the_other_is_away(pair: Cluster) -
     pair["n2"].sh(STOP, timeout=LIMIT, check=True)
     node.sh(edit("s/cluster_name: .*/cluster_name: renamed/"), check=True)
     daemons = pids(pair)
-    session = on_a_terminal(node, "diagnose", "--fix", policy=no_to("ssh|outage"))
+    policy = no_to("ssh|risk: n1 stops .* until n2 is back")
+    session = on_a_terminal(node, "diagnose", "--fix", policy=policy)
     asked = session.questions[-1]
-    (risk,) = (line for line in session.leading_to(asked) if "until n2 is back" in line)
-    assert (risk.startswith("   risk: n1 stops "), asked.agreed) == (True, False), str(session)
+    assert ("outage" in asked.text, asked.agreed) == (True, False), str(session)
     assert pids(pair) == daemons
     assert is_active(node, "pacemaker")
     node.write(CONF, sound)

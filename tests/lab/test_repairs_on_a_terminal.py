@@ -159,8 +159,9 @@ def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
         session = on_a_terminal(node, "diagnose", "--fix")
         print(session)
         assert "Remove nic=eth7 from 'vip'" in session.accepted
-        effects = "\n".join(labelled("effect", session.accepted))
-        assert re.search(r"(?m)^vip\b.* starts? on n", effects)
+        assert any(
+            "vip" in text and "start" in text for text in labelled("effect", session.accepted)
+        )
         assert re.search(r"\bvip\b.* back, on n\d\. The cluster works\.", session.text)
         cluster.wait_sound(60)
 

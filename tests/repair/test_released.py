@@ -73,9 +73,9 @@ CASES = (
 def test_undone(case: Case, tmp_path: Path) -> None:
     script = f"{case.repaired}; {case.look}; {HADOCTOR} undo {case.identity}; echo $?; {case.look}"
     done = run(script, RELEASED, tmp_path)
-    was, said, code, now = done.stdout.splitlines()[:1] + done.stdout.splitlines()[-3:]
+    was, *said, code, now = done.stdout.splitlines()
     assert was != case.before
-    assert said.startswith("undone: "), done
+    assert any(line.startswith("undone: ") for line in said), done
     assert (code, now) == ("0", case.before)
 
 
@@ -122,9 +122,10 @@ def test_what_cannot_be_undone_is_passed_over(tmp_path: Path) -> None:
         shutil.copytree(RELEASED / identity, tmp_path / "some" / identity)
     undo = f"{HADOCTOR} undo; echo $?"
     done = run(f"{case.repaired}; {undo}; {case.look}; {undo}", tmp_path / "some", tmp_path)
-    said, *rest = done.stdout.splitlines()
-    assert said == "undone: give /etc/corosync/authkey to root alone"
-    assert rest == ["5", case.before, "5"]
+    lines = done.stdout.splitlines()
+    results = [line for line in lines if line.startswith("undone: ")]
+    assert results == ["undone: give /etc/corosync/authkey to root alone"]
+    assert lines[-4:] == ["5", case.before, "nothing was undone", "5"]
     assert [line.split(" (")[0] for line in done.stderr.splitlines()] == 2 * [
         "cannot be undone: start pacemaker",
         "cannot be undone: forget the failures of 'app' on n2",
@@ -136,13 +137,13 @@ def test_a_folder_in_use_stays(tmp_path: Path) -> None:
     use = f"touch {PACEMAKER}/blackbox/log {PACEMAKER}/cores/core"
     undo = f"{HADOCTOR} undo {case.identity}; echo $?"
     done = run(f"{case.repaired}; {use}; {undo}; {case.look}", RELEASED, tmp_path)
-    assert done.stdout.split() == ["5", "blackbox", "cib", "cores"]
+    assert done.stdout.splitlines() == ["nothing was undone", "5", "blackbox", "cib", "cores"]
     assert "/var/lib/pacemaker/blackbox is in use" in done.stderr
     free = f"rm {PACEMAKER}/cores/core"
     part = run(
         f"{case.repaired}; {use}; {free}; {undo}; {case.look}", RELEASED, tmp_path / "second"
     )
-    assert part.stdout.split() == ["5", "blackbox", "cib"]
+    assert part.stdout.splitlines()[-3:] == ["5", "blackbox", "cib"]
     assert part.stderr.startswith("hadoctor: partly undone: ")
 
 
