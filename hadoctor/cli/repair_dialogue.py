@@ -78,6 +78,8 @@ class RepairDialogue(Dialogue):
         the scope in which the job ran."""
         self._changes: dict[tuple[str, str], Change] = {}
         """How each job was shown last, by its title and node. They are numbered in this order."""
+        self.accepted: set[int] = set()
+        """The numbers of the changes that have got a yes."""
         self._is_batch = False
         """Whether the latest question has covered several changes."""
         self._step = ""
@@ -159,7 +161,10 @@ class RepairDialogue(Dialogue):
 
     def confirm_changes(self, jobs: Sequence[Job]) -> bool:
         self._is_batch = bool(jobs[1:])
-        return ask_yes_or_no(question(self._show_jobs(jobs, is_asked=True)))
+        changes = self._show_jobs(jobs, is_asked=True)
+        agrees = ask_yes_or_no(question(changes))
+        self.accepted.update(change.number for change in changes if agrees)
+        return agrees
 
     def tell_step(self, text: str) -> None:
         """A script's log has no progress line, so it gets each step."""
@@ -288,6 +293,8 @@ class RepairDialogue(Dialogue):
         self._services = services
         causes = short_causes(diagnosis, to_repair)
         failed = {cause.finding.code: failed_nodes(cause) for cause in diagnosis.report.causes}
+        if not with_failures and causes and failed.get(causes[0].reported.code):
+            return
         if not with_failures:
             causes = [cause for cause in causes if not failed.get(cause.reported.code)]
         self._show_causes(causes, lambda item: bool(failed.get(item.code)) or needs_fix(item))
@@ -301,7 +308,9 @@ class RepairDialogue(Dialogue):
             identity = _identity(cause.reported)
             has_advice = needs_fix(cause.reported) and identity not in self._advised
             if has_advice or cause.reported.code not in known_codes:
-                self.show(iter([cause.line, *(cause.fix_lines if has_advice else ())]))
+                # A person is offered the cleanup, with its prediction.
+                fix = cause.fix_lines(with_cleanup=not self.asks) if has_advice else ()
+                self.show(iter([cause.line, *fix]))
                 self._causes.add(identity)
             if has_advice:
                 self._advised.add(identity)
@@ -337,7 +346,7 @@ class RepairDialogue(Dialogue):
 
     def _show_jobs(self, planned: Sequence[Job], *, is_asked: bool) -> list[Change]:
         """Shows the jobs, and of those that were shown before only what is new."""
-        changes = []
+        changes: list[Change] = []
         for position, job in enumerate(planned):
             shown = self._changes.get((job.title, job.node))
             change = change_of(
@@ -349,7 +358,10 @@ class RepairDialogue(Dialogue):
                 earlier=planned[:position],
             )
             self._changes[job.title, job.node] = change
+            # One yes accepts a risk for all of these changes.
+            told = {risk for other in changes for risk in other.risks} if is_asked else set()
             changes.append(change)
+            change = change._replace(risks=tuple(r for r in change.risks if r not in told))
             gap: list[list[Piece]] = [] if position and not self.is_verbose else [[]]
             self.show(iter([*gap, *change_lines(change, shown, is_asked=is_asked)]))
         return changes

@@ -136,7 +136,7 @@ def _steps_by_hand(
         procedure, place = work.procedure, _place(work, dialogue)
         if procedure.lines:
             yield indented_line("plain", f"next{place}, as root:", 0)
-            yield from procedure_lines(procedure, verbose=dialogue.is_verbose)
+            yield from procedure_lines(procedure, verbose=not dialogue.is_brief)
         else:
             yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
 
@@ -172,29 +172,26 @@ def _still_wrong(
 ) -> Iterator[str]:
     """Yields the problems that the top of the screen does not have. A failure is never left to the
     recommendations, as the next failover would meet its cause."""
-    if not outcome.shown:
-        return
-    has_problem = any(is_current_problem(cause.findings) for cause in diagnosis.report.causes)
-    if not has_problem:
-        yield from _kept_failures(diagnosis, dialogue)
+    if not outcome.results:
         return
     retries = [result.retry for result in outcome.results if result.retry]
     is_unchanged = bool(retries) and all(item.failures and item.is_same_error for item in retries)
     is_down = bool(service_overview(diagnosis.snapshots).outages)
-    for reported in (cause.reported for cause in short_causes(diagnosis)):
-        is_repetition = is_unchanged and is_down and dialogue.has_advised_on(reported)
-        if not (dialogue.has_shown(reported) or is_repetition):
-            yield f"still wrong: {reported.finding.message}"
-
-
-def _kept_failures(diagnosis: Diagnosis, dialogue: RepairDialogue) -> Iterator[str]:
-    for cause in diagnosis.report.causes:
+    kept = [] if is_down else [cause for cause in diagnosis.report.causes if failed_nodes(cause)]
+    for cause in kept:
         failures = failed_nodes(cause)
-        if failures and not dialogue.has_explained(failures):
+        if not dialogue.has_explained(failures):
             yield f"still wrong: {cause.finding.finding.message}"
             continue
         for resource, nodes in failures.items():
             yield f"still wrong: {resource} has failed on {listed(nodes)}, for the reason above"
+    if not any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
+        return
+    for reported in (cause.reported for cause in short_causes(diagnosis)):
+        is_kept = any(cause.finding.code == reported.code for cause in kept)
+        is_repetition = is_unchanged and is_down and dialogue.has_advised_on(reported)
+        if not (is_kept or is_repetition or dialogue.has_shown(reported)):
+            yield f"still wrong: {reported.finding.message}"
 
 
 def _remarks(
@@ -208,7 +205,11 @@ def _remarks(
             yield f"{result.retry.resource} has not been tried on {listed(nodes)} since it failed there"
     if dialogue.is_brief:
         needless = (dialogue.number(change) for change in outcome.no_longer_needed)
-        yield from (f"change {number} was no longer needed" for number in needless if number)
+        yield from (
+            f"change {number} was no longer needed"
+            for number in needless
+            if number in dialogue.accepted
+        )
     if remainder.referral and remainder.referral.is_awaited:
         yield f"this node continues automatically as soon as it sees {listed(remainder.referral.nodes)}"
     yield from _doubt_after_join(outcome, dialogue)

@@ -19,6 +19,8 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     cure_by_hand,
+    has_problem,
+    is_left_alone,
     lacks_next_step,
     next_with_saved_plan,
     next_without_sudo,
@@ -38,7 +40,11 @@ def next_steps(
     dialogue: RepairDialogue,
     extent: FinalReport,
 ) -> Iterator[NextStep]:
-    yield from _way_on(outcome, remainder, planner, dialogue, extent)
+    steps = list(_way_on(outcome, remainder, planner, dialogue, extent))
+    yield from steps
+    was_refused = outcome.is_declined or outcome.refusals
+    if dialogue.is_brief and was_refused and not steps and has_problem(planner.diagnosis):
+        yield NextStep("when you are ready", "", (dialogue.diagnose_command("--fix"),))
     for item in outcome.announcements:
         if not item.is_sent:
             advice = f"tell the clients that still send to the old copy of {item.address}"
@@ -81,6 +87,8 @@ def _way_on(
         yield from _steps_beyond_this_node(remainder.referral, outcome, diagnosis)
         if any(work.procedure.unmet for work in remainder.to_follow):
             yield NextStep("once each node has had its run", "follow the steps above")
+    elif is_left_alone(outcome, diagnosis):
+        return  # A remark names it, and nothing must be done.
     elif has_steps:
         yield NextStep(BY_HAND, "follow the steps above")
     elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):

@@ -30,6 +30,7 @@ from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.action_failures import FailedOn, headline_of
 from hadoctor.facts.node.cluster import is_real_name
 from hadoctor.facts.node.fencing import FENCE_TEST
+from hadoctor.facts.node.processes import Stack
 from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.thing import ThingKind
@@ -73,6 +74,9 @@ def next_command(
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
         return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
+    if root.code == "RUN017" and _is_live(diagnosis) and _is_start_rejected(diagnosis):
+        start = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+        return NextCommand(start, purpose=_AFTER_CORRECTION)
     if step := _with_all_nodes_named(diagnosis):
         return step
     if step := _step_for_faulty_resource(diagnosis, after_fix=after_fix, ssh_denied=ssh_denied):
@@ -101,6 +105,12 @@ def next_command(
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
+
+
+def _is_start_rejected(diagnosis: Diagnosis) -> bool:
+    """Returns whether `corosync -t` has named a line on each node, so that no log can add to it."""
+    stacks = [member.facts.get(Stack) for member in diagnosis.snapshots.members]
+    return all(isinstance(stack, Stack) and stack.conf_error for stack in stacks)
 
 
 def _with_all_nodes_named(diagnosis: Diagnosis) -> NextCommand | None:

@@ -12,6 +12,7 @@ from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine.diagnosis_results import Cause
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.action_failures import FailedOn
@@ -114,7 +115,7 @@ def final_report(
     ):
         return FinalReport.ADVICE
     if outcome.results:
-        return FinalReport.SHORT if _has_problem(diagnosis) else FinalReport.SERVICES
+        return FinalReport.SHORT if has_problem(diagnosis) else FinalReport.SERVICES
     # Without a next step on this node, the user needs the advice of the whole diagnosis.
     plan = outcome.last_plan
     if not (plan.jobs or remainder.to_follow or has_choices):
@@ -161,6 +162,15 @@ def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remain
     if fix and fix.before_cleanup:
         return f"{fix.before_cleanup}; then run this again"
     return fix.title if fix else ""
+
+
+def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
+    """Returns whether all current problems are states that the run has left, as they may be intentional."""
+    codes = {cure.code for job in outcome.left_alone for cure in job.cures}
+    current = (cause for cause in diagnosis.report.causes if is_current_problem(cause.findings))
+    return (
+        bool(codes) and not outcome.failed and all(cause.finding.code in codes for cause in current)
+    )
 
 
 def without_cleanups(remainder: Remainder) -> Remainder:
@@ -305,7 +315,7 @@ def lacks_next_step(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Rem
     if outcome.failed:
         return True
     has_plan = bool(outcome.last_plan.jobs or remainder.to_follow)
-    return bool(outcome.results) and _has_problem(diagnosis) and not has_plan
+    return bool(outcome.results) and has_problem(diagnosis) and not has_plan
 
 
 def _manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:
@@ -330,7 +340,7 @@ def _open_work(
         return Remainder(referral)
     # The user who has selected a rule gets its steps, even if a job could replace them.
     urgent = _manual_work(plan.by_node if has_selection else plan.by_hand)
-    is_repaired = bool(outcome.results) and not _has_problem(diagnosis)
+    is_repaired = bool(outcome.results) and not has_problem(diagnosis)
     causes = tuple(cause.finding for cause in report.causes) if is_repaired else ()
     if has_selection:
         return Remainder(referral, tuple(urgent), unrepaired=() if urgent else causes)
@@ -409,7 +419,7 @@ def _referral(outcome: RepairOutcome, diagnosis: Diagnosis) -> Referral | None:
     return Referral(absent, is_certain=bool(results), may_need_ssh=not results)
 
 
-def _has_problem(diagnosis: Diagnosis) -> bool:
+def has_problem(diagnosis: Diagnosis) -> bool:
     """Returns whether something is still down or disconnected."""
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
     return operation in (Operation.OUTAGE, Operation.IMPAIRED)

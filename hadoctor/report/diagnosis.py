@@ -70,12 +70,11 @@ class ShortCause(NamedTuple):
     reported: Reported
     line: list[Piece]
 
-    @property
-    def fix_lines(self) -> Lines:
+    def fix_lines(self, *, with_cleanup: bool = True) -> Lines:
         fix = self.reported.finding.fix
         alternatives = labelled_alternatives(fix) if fix else []
-        if fix and fix.before_cleanup:
-            alternatives = [("fix", fix.before_cleanup)]  # The repair offers the cleanup.
+        if fix and fix.before_cleanup and not with_cleanup:
+            alternatives = [("fix", fix.before_cleanup)]
         return (
             [("plain", f"  {word}: "), HANG, ("plain", printable(text))]
             for word, text in alternatives
@@ -88,7 +87,7 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
     for cause in short_causes(diagnosis):
         yield cause.line
         if with_advice:
-            yield from cause.fix_lines
+            yield from cause.fix_lines()
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:

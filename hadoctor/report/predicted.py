@@ -20,7 +20,7 @@ _TOLD_BY_ACTIONS = (*_SHORT_OUTAGES, LossKind.INSTANCE, LossKind.FENCED)
 _SENTENCES = {
     NOTHING_MOVES: "Pacemaker predicts that nothing moves or stops",
     NO_EFFECT: "Pacemaker predicts that nothing moves, starts or stops",
-    NOT_PREDICTED_YET: "it is predicted after the changes above, and a new risk gets a new question",
+    NOT_PREDICTED_YET: "hadoctor predicts it after the changes above, and asks again if it finds a risk",
 }
 _VERBS = {
     "promote": ("is promoted", "are promoted"),
@@ -43,18 +43,21 @@ def with_prediction(change: Change, prediction: Prediction, preview: Sequence[st
     stakes = {risk.stake for risk in prediction.risks} | {item.stake for item in gaps if item.stake}
     if prediction.unknown_effects:
         stakes.add(Stake.OUTAGE)
-    if any(join.unread_nodes for join in joins):
-        stakes.add(Stake.CONFIGURATION)
-    effects = _once(change.effects, _effects(prediction, preview))
-    notes = (item.text for item in gaps if not item.stake and item.text not in effects)
+    unchecked = {item.text for item in prediction.unchecked}
+    effects = (text for text in _effects(prediction, preview) if text not in unchecked)
+    notes = (item.text for item in gaps if not item.stake)
     outages = prediction.outages
     fenced = {loss.subject for loss in outages if loss.kind is LossKind.FENCED}
     if fenced:
         stakes.add(Stake.FENCING)
+    # Any join with an unread node has this risk, so it must not hide a particular one.
+    is_particular = any(stake > Stake.OUTAGE for stake in stakes)
+    if any(join.unread_nodes for join in joins) and not is_particular:
+        stakes.add(Stake.CONFIGURATION)
     services = {*change.outages} or {loss.subject for loss in outages}
     return change._replace(
         notes=_once(change.notes, notes),
-        effects=effects,
+        effects=_once(change.effects, effects),
         risks=_once(risks, change.risks, _risks_of_join(joins)),
         outages=tuple(sorted(services - fenced)),
         is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
@@ -74,6 +77,7 @@ def _effects(prediction: Prediction, preview: Sequence[str]) -> Iterator[str]:
     yield from action_sentences(prediction.reactions)
     lasting = (loss for loss in prediction.losses if loss.kind not in _TOLD_BY_ACTIONS)
     yield from describe_losses(sorted(lasting, key=lambda loss: loss.text))
+    yield from prediction.other_effects
     told = {*map(str, prediction.reactions), *prediction.lines, NO_EFFECT}
     yield from (line for line in preview if line not in told)
 

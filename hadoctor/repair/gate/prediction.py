@@ -119,6 +119,8 @@ class Prediction(NamedTuple):
     """The preconditions that a person decides on. Each is also one of the `risks`."""
     programs: frozenset[str] = frozenset()
     """See `Approval.programs`."""
+    other_effects: tuple[str, ...] = ()
+    """Those lines that neither `reactions` nor `losses` stand for."""
 
     @property
     def risk(self) -> str:
@@ -185,6 +187,7 @@ class Prediction(NamedTuple):
             joins=_united(self.joins, other.joins),
             doubts=_united(self.doubts, other.doubts),
             programs=self.programs | other.programs,
+            other_effects=_united(self.other_effects, other.other_effects),
         )
 
     @property

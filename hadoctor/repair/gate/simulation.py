@@ -125,6 +125,7 @@ class Simulation:
         self._stays_in_maintenance = self._resources_stay
         self._latest: ResourceHealth | None = None  # the simulated state
         self._lines: list[str] = []
+        self._loss_lines: set[str] = set()
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
         self._stakes: dict[str, Stake] = {}  # of the objections that are worse than an outage
@@ -172,6 +173,7 @@ class Simulation:
             ),
             affected=affected_resources(self._actions) | self._stopped_outside,
             reactions=tuple(dict.fromkeys(self._reactions)),
+            other_effects=tuple(line for line in self._lines if line not in self._loss_lines),
         ).plus(self._further)
 
     def tasks(self, tasks: Iterable[Task]) -> None:
@@ -512,7 +514,9 @@ class Simulation:
 
     def _show(self, when: str, new_losses: Collection[LiveLoss]) -> None:
         self._losses.update(new_losses)
-        self._lines += (f"{when}: {text}" if when else text for text in describe_losses(new_losses))
+        lines = [f"{when}: {text}" if when else text for text in describe_losses(new_losses)]
+        self._lines += lines
+        self._loss_lines.update(lines)
 
     def _unames(self, nodes: Iterable[str]) -> list[str]:
         """Returns Pacemaker's names for those of the nodes that take part in running the resources."""

@@ -63,8 +63,9 @@ class PlanConsent:
                 self._refused.append((job, PLAN_CHANGED))
         asked = [job for job in due if not self.refusal(job)]
         if asked and not self._operator.confirm_changes(asked):
-            self._refused += ((job, SKIPPED) for job in (asked if is_grave else jobs))
-            self.is_declined = not is_grave
+            # Whoever knows that a retry would fail may still want another way out of the outage.
+            self.is_declined = not (is_grave or all(job.retried_nodes for job in asked))
+            self._refused += ((job, SKIPPED) for job in (jobs if self.is_declined else asked))
             return due
         for job in asked:
             if why := self._why_no_stop(job):
