@@ -514,9 +514,19 @@ class _Stream(StringIO):
         return self.is_terminal
 
 
-def run_command(line, typed=None, *, terminals=("stdin", "stdout"), is_root=True):
+class _Keyboard(_Stream):
+    """Shows what is typed, as a terminal does."""
+
+    def readline(self):
+        line = super().readline()
+        sys.stdout.write(line)
+        return line
+
+
+def run_command(line, typed=None, *, terminals=("stdin", "stdout"), is_root=True, echo=False):
     """Runs a command line. Without a text that is `typed`, there is no terminal."""
-    streams = {"stdin": _Stream(typed or ""), "stdout": _Stream(), "stderr": _Stream()}
+    stdin = (_Keyboard if echo else _Stream)(typed or "")
+    streams = {"stdin": stdin, "stdout": _Stream(), "stderr": _Stream()}
     threshold = gc.get_threshold()
     with pytest.MonkeyPatch.context() as patch:
         for name, stream in streams.items():

@@ -55,6 +55,7 @@ from tests.repair.fake_sessions import FakeSessions
 
 from .model import Model, ModelNode, is_rejected
 
+REPAIR_ID = "20270103T030000Z-1"
 RULES = """
     COR TOT QUO001 QUO002 QUO006 NET006 NET018 NET031 SEC001 SEC005 SEC006 CLU001 CLU002 CLU025 CLU029
     RUN001 RUN002 RUN003 RUN004 RUN010 FW001
@@ -140,7 +141,7 @@ class Agents(FakeSessions):
         return SimpleNamespace(
             recovered=(),
             begin=lambda work, *_: self._begin(node, work),
-            decide=lambda objection: Result(Status.KEPT),
+            decide=lambda objection: Result(Status.KEPT, "", REPAIR_ID),
         )
 
     def _begin(self, node, work):
@@ -152,7 +153,7 @@ class Agents(FakeSessions):
                 node.fallback = (PACEMAKER,), step.awaited_members
             else:
                 self._carry_out(node, "execute", step.do, 0)
-        return Result(Status.WAITING)
+        return Result(Status.WAITING, "", REPAIR_ID)
 
     def _carry_out(self, node, call, *arguments):
         model, before, answer = self.cluster, dict(node.files), None
@@ -228,6 +229,17 @@ def planner(model: Model, here: str, scope: Scope, *, can_ask: bool) -> planning
     return planning.RepairPlanner(request, diagnoser.poll(), diagnoser, diagnoser, Person())
 
 
+def operations_of(model: Model, agents: type[Agents] = Agents, baseline=lambda *_: None):
+    return REAL_OPERATIONS._replace(
+        lock=lambda _, access: agents(model, access),
+        baseline=baseline,
+        read_history=lambda _: RepairHistory({}, (), {}),
+        read_local_runs=tuple,
+        find_cautions=lambda *_: (),
+        force_new_connection=lambda _: "",
+    )
+
+
 def fix(
     model: Model,
     here: str,
@@ -238,19 +250,11 @@ def fix(
     baseline=lambda *_: None,
 ) -> RepairOutcome:
     """Runs `diagnose --fix` on a terminal; with ssh, it adds --all."""
-    operations = REAL_OPERATIONS._replace(
-        lock=lambda _, access: agents(model, access),
-        baseline=baseline,
-        read_history=lambda _: RepairHistory({}, (), {}),
-        read_local_runs=tuple,
-        find_cautions=lambda *_: (),
-        force_new_connection=lambda _: "",
-    )
     course = RepairCourse(
         lambda scope: planner(model, here, scope, can_ask=True),
         consent or Consent(),
         Person(allows_ssh=ssh),
-        operations,
+        operations_of(model, agents, baseline),
         is_root=True,
     )
     return course.run(Scope.CLUSTER if ssh else Scope.NODE)
