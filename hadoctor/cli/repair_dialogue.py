@@ -69,6 +69,8 @@ class RepairDialogue(Dialogue):
         """The codes and messages of the causes that have been shown."""
         self._advised: set[tuple[str, str]] = set()
         """Those of them that were shown with their fix."""
+        self._curable: set[str] = set()
+        """The codes of the findings that a job of the latest plan repairs."""
         self._explained: set[str] = set()
         """The names of the things that those are about."""
         self._unreached: set[str] = set()
@@ -297,7 +299,8 @@ class RepairDialogue(Dialogue):
             return
         if not with_failures:
             causes = [cause for cause in causes if not failed.get(cause.reported.code)]
-        self._show_causes(causes, lambda item: bool(failed.get(item.code)) or needs_fix(item))
+        by_hand = {code for code, nodes in failed.items() if nodes} - self._curable
+        self._show_causes(causes, lambda item: item.code in by_hand or needs_fix(item))
 
     def _show_causes(
         self, causes: Sequence[ShortCause], needs_fix: Callable[[Reported], bool]
@@ -318,6 +321,8 @@ class RepairDialogue(Dialogue):
 
     def _show_plan(self, made: events.PlanMade) -> None:
         self._cautions = made.cautions
+        cures = (job for job in made.plan.jobs if not job.clears_failures)
+        self._curable = {cure.code for job in cures for cure in job.cures}
         if not made.new_jobs:
             return
         # A cleanup only lets the cluster try again, so the cure is left to the user.

@@ -9,7 +9,7 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile, StoppedUnits
-from hadoctor.repair.plan.cluster import DOWN_CODES
+from hadoctor.repair.plan.cluster import DOWN_CODES, RUNS_SAMPLE
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.step import Repair, Stake
@@ -52,7 +52,7 @@ def change_of(
         notes=tuple(_notes(job, earlier)),
         effects=tuple(_own_effects(job, cautions)),
         risks=tuple(_own_risks(job, cautions)),
-        action=name,
+        action=name.removesuffix(RUNS_SAMPLE),
         outages=tuple(sorted(interrupted_by(job))),
         stakes=frozenset([Stake.PLANNED_WORK] if job.who else ()),
     )
