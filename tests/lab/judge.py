@@ -31,7 +31,7 @@ SHORT_OUTAGE = 12.0
 WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
 _NO_PREDICTION = re.compile(
-    "predicts that nothing moves|is predicted after the changes above|^nothing |^this interrupts "
+    "predicts that nothing moves|after the changes above|^nothing |^this interrupts "
     "|^the cluster stops on all nodes|will stop with the cluster|gratuitous ARP"
     "|^a daemon reloads|^daemons are started|has repaired can come back"
 )

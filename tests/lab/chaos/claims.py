@@ -7,6 +7,7 @@ import re
 from typing import NamedTuple
 
 from ..inside import Result
+from ..judge import FAILURE
 
 REPAIRED, PARTLY_REPAIRED, FAILED = "repaired", "partly repaired", "failed"
 NOT_ALLOWED, BY_THE_GATE = "refused for a missing allowance", "refused by the gate"
@@ -15,8 +16,12 @@ DRILL_PASSED, DRILL_REFUSED, DRILL_FAILED = "drill passed", "drill refused", "dr
 _ALLOWANCE = re.compile(
     r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation|a terminal)"
 )
+_WAY_FORWARD = "repair again|Resolve that first|(?:With ssh|On a terminal), hadoctor|First run this"
 _GATE = (
     re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),
+    # A person is spared those steps, and only gets the gate's way forward.
+    re.compile(rf"why not automatic: (.*)\n(?: .*\n)*? .*(?:{_WAY_FORWARD})"),
+    re.compile(r"^refused\b[^:]*: (.*)", re.MULTILINE),
     # A refused rollout that has no commands for the administrator ends with the reason.
     re.compile(r"why not automatic: (.*)\n\n"),
     re.compile(r"^ *not started: (.*)", re.MULTILINE),
@@ -40,7 +45,7 @@ def claim_of_repair(said: str, code: int) -> Claim:
     refusals = tuple(dict.fromkeys(why for pattern in _GATE for why in pattern.findall(said)))
     allowances = tuple(dict.fromkeys(_ALLOWANCE.findall(said)))
     by_hand = tuple(why for why in dict.fromkeys(_BY_HAND.findall(said)) if why not in refusals)
-    if "FAILED" in said or "the cluster is not as before" in said or "but not confirmed" in said:
+    if FAILURE.search(said) or re.search("cluster is not as before|but not confirmed", said):
         kind = FAILED
     elif "and verified" in said:
         kind = PARTLY_REPAIRED if refusals or allowances or by_hand else REPAIRED
