@@ -16,7 +16,9 @@ DRILL_PASSED, DRILL_REFUSED, DRILL_FAILED = "drill passed", "drill refused", "dr
 _ALLOWANCE = re.compile(
     r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation|a terminal)"
 )
-_WAY_FORWARD = "repair again|Resolve that first|(?:With ssh|On a terminal), hadoctor|First run this"
+_WAY_FORWARD = (
+    "(?<!Then )repair again|Resolve that first|(?:With ssh|On a terminal), hadoctor|First run this"
+)
 _GATE = (
     re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),
     # A person is spared those steps, and only gets the gate's way forward.
