@@ -71,7 +71,7 @@ def test_a_start_that_failed_on_the_other_node(lab: Lab) -> None:
         settle(cluster)
         run(standby, "mv /root/logs /var/log/nginx")
         words = InWords(
-            f"{NGINX.log}.*on {standby.name}, check that the folder /var/log/nginx exists; then: {CLEANUP}",
+            f"on {standby.name}: .*{NGINX.log}.*/var/log/nginx exists now.*?; then: {CLEANUP}",
             lambda advice: run(standby, advice[1]),
         )
         obey(
