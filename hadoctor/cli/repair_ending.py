@@ -39,7 +39,7 @@ from hadoctor.report.diagnosis import short_causes, short_report_lines
 from hadoctor.report.distribution import remaining_steps
 from hadoctor.report.ending import Ending, ending_lines, with_outages
 from hadoctor.report.job_change import job_name
-from hadoctor.report.repairs import procedure_lines, selection_of
+from hadoctor.report.repairs import instruction_lines, procedure_lines, selection_of
 from hadoctor.report.services import state_sentences, unexamined_remark
 from hadoctor.report.text import Lines, Piece, indented_line, plural
 
@@ -134,9 +134,14 @@ def _steps_by_hand(
         yield from remaining_steps(title, steps)
     for work in remainder.to_follow:
         procedure, place = work.procedure, _place(work, dialogue)
-        if procedure.lines:
+        if procedure.way_forward and dialogue.is_brief:
+            # The refused steps are left out, so that nobody types them.
+            yield indented_line("warning", f"refused: {procedure.title}: {procedure.why}", 0)
             yield indented_line("plain", f"next{place}, as root:", 0)
-            yield from procedure_lines(procedure, verbose=not dialogue.is_brief)
+            yield from instruction_lines(procedure.way_forward)
+        elif procedure.lines:
+            yield indented_line("plain", f"next{place}, as root:", 0)
+            yield from procedure_lines(procedure)
         else:
             yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
 

@@ -90,7 +90,8 @@ def _way_on(
     elif is_left_alone(outcome, diagnosis):
         return  # A remark names it, and nothing must be done.
     elif has_steps:
-        yield NextStep(BY_HAND, "follow the steps above")
+        is_refused = any(work.procedure.unmet for work in remainder.to_follow)
+        yield NextStep(BY_HAND, "follow the steps above" + "; then run this again" * is_refused)
     elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):
         step = next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
         if untold:

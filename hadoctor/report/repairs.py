@@ -61,12 +61,15 @@ def describe_undo(repair: Repair) -> str:
     return "hadoctor undo" + (" (partly)" if reversal.lasting_effects else "")
 
 
-def procedure_lines(procedure: Procedure, *, verbose: bool = True) -> Lines:
-    """Unless `verbose`, the steps that the gate has refused are left out."""
+def procedure_lines(procedure: Procedure) -> Lines:
     yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
-    for line in procedure.lines if verbose else procedure.way_forward or procedure.lines:
+    yield from instruction_lines(procedure.lines)
+
+
+def instruction_lines(lines: Iterable[str]) -> Lines:
+    for line in lines:
         text = printable(_mask_secrets(line))
         # Commands stay whole, so that they can be copied.
         command = text.startswith(("$", " "))

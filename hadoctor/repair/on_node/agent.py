@@ -213,7 +213,7 @@ _writing = threading.Lock()
 
 
 def execute(command: list[str], limit: float) -> None:
-    """Runs a command or raises RefusedError. `rollout.allowlist` limits what hadoctor sends."""
+    """Runs a command or raises RefusedError. `work.allowlist` limits what hadoctor sends."""
     program = find_program(command[0])
     proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
     if isinstance(proc, Unknown):

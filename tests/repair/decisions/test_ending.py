@@ -519,3 +519,21 @@ def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
     said = diagnose(cluster, f"{options} --select {code}", "y\n").stdout
     assert cluster.applied
     assert (f"each other node: hadoctor diagnose --fix --select {code}" in said) == is_left
+
+
+@table("typed, has_steps", {"a person": ("n\n", False), "a script": (None, True)})
+def test_a_person_gets_only_the_way_forward_of_a_refusal(diagnose, monkeypatch, typed, has_steps):
+    way = ("Stop the copy.",)
+    refused = START._replace(
+        why="it is unsafe", lines=(*way, "$ start"), unmet=(Unmet("unsafe", way),), way_forward=way
+    )
+    monkeypatch.setattr(
+        FakePlanner, "plan", lambda *_: RepairPlan((), (), {"n1": Plan((), (refused,))})
+    )
+    said = diagnose(FakeCluster(), "--fix", typed).stdout
+    assert ("$ start" in said, "refused: start pacemaker: it is unsafe" in said) == (
+        has_steps,
+        not has_steps,
+    )
+    assert "Stop the copy." in said
+    assert said.endswith("follow the steps above; then run this again\n")
