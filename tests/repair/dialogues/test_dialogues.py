@@ -11,6 +11,7 @@ from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler import simulate
+from tests.docs.pages import shows, tokens
 from tests.repair.decisions.fakes import FakePlanner, run_command
 from tests.repair.fake_clock import fake_clock
 from tests.repair.states import runs
@@ -138,3 +139,8 @@ def test_a_failed_resource(monkeypatch, request, make_site, options, answers):
 def test_each_record_has_its_dialogue():
     names = {name.replace(" ", "-") for name in (*COROSYNC_FAULTS, *FAILED_RESOURCES)}
     assert {path.stem for path in RECORDED.iterdir()} == names
+
+
+def test_the_manual_shows_a_recorded_dialogue():
+    (block,) = (token.content for token in tokens("docs/repair.md") if token.info == "console")
+    assert shows(f"{block}…", (RECORDED / "a-retry-and-a-standby.txt").read_text())

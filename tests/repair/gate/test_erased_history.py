@@ -7,7 +7,7 @@ from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_co
 from hadoctor.repair.gate.erased_history import after_restart, stops_before_probe
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.gate.prediction import Prediction, Stake
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.second_copies import copies_after_edit, mounts_before_join
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.permit.accepted_work import covers
@@ -16,7 +16,7 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.standby import online_command, standby_command
-from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Disruption, Repair, Run
+from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Disruption, Repair, Run, Stake
 from hadoctor.scheduler.graph import GraphAction
 from hadoctor.scheduler.history import failed_instances
 from tests.repair.changes import maintenance, patch, restart, tasks

@@ -80,7 +80,7 @@ class ModelNode(Node):
         return re.sub("<resources>.*</resources>", "<resources/>", text) if self.is_empty else text
 
     def _output(self, command):
-        if command[0] == "sh" and "-t" in command:
+        if command[0] == "sh" and "corosync -t" in command[2]:
             return "" if self.files[AUTHKEY] and not is_rejected(self.files[CONF]) else None
         if command[0] == "sha256sum":
             return sha256(self.files[command[1]] or b"").hexdigest()

@@ -11,7 +11,7 @@ from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan, plan_field
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model
-from .record import PLANS
+from .record import PLANS, saved_plan
 from .runs import connect_to, fix
 from .state import STATES
 
@@ -59,3 +59,14 @@ def test_a_plan_of_an_earlier_release_is_applied(release, name, monkeypatch):
     assert not outcome.missed
     assert len(outcome.results) == len(plan.changes) > 0
     assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)
+
+
+@pytest.mark.parametrize("name", PLANS)
+def test_a_saved_plan_keeps_its_words_although_the_screen_has_others(name, monkeypatch):
+    state, ssh = PLANS[name]
+    connect_to(model := Model(state), monkeypatch)
+    released = json.loads((RELEASED / f"v0.7.0/plans/{name}.json").read_text())
+    for old, new in zip(released["changes"], saved_plan(model, ssh=ssh)["changes"], strict=True):
+        assert [line for line in new["description"] if line in old["description"]] == old[
+            "description"
+        ]

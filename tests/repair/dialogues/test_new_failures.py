@@ -1,0 +1,71 @@
+"""What a run does about a resource that fails again after its cleanup."""
+
+import json
+from types import SimpleNamespace
+
+import pytest
+
+from hadoctor.repair.gate.prediction import Prediction
+from tests.repair.decisions.fakes import FakePlanner
+from tests.repair.fake_clock import fake_clock
+
+from .site import Site, Stage, cleanup, starts, state
+from .test_dialogues import screen
+
+__all__ = ["fake_clock"]
+RETRY, ERASURE = cleanup("n1", starts("n1")), cleanup("n2", Prediction())
+
+
+def after_monitor(seen, seconds):
+    failures = (item._replace(task="monitor", interval=seconds * 1000) for item in seen.failures)
+    return seen._replace(failures=tuple(failures))
+
+
+def run(monkeypatch, site, options="--fix --yes"):
+    return screen(
+        monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, options, None
+    )
+
+
+def test_a_script_does_not_erase_the_failure_that_it_has_just_seen(monkeypatch):
+    down, down_again = state(failed=["n1"]), state(failed=["n1", "n2"], minute=1)
+    site = Site(Stage(down, (RETRY,)), Stage(down_again, (ERASURE,)), Stage(state(on="n1")))
+    run(monkeypatch, site)
+    assert [fault.job for fault in site.applied] == [RETRY]
+
+
+class DyingSite(Site):
+    """nginx starts, and its first monitor finds it dead if it `dies`."""
+
+    dies = False
+    is_dead = False
+
+    @property
+    def _stage(self):
+        dead = Stage(after_monitor(state(failed=["n1"], minute=1), 10))
+        return dead if self.is_dead else super()._stage
+
+    def _poll(self, _access, _names):
+        self.is_dead = self.dies
+        answer = "n1", SimpleNamespace(cluster=self._stage.state)
+        return SimpleNamespace(in_transition=False, pacemaker=lambda: answer)
+
+
+def dying_site(seconds, *, dies):
+    down = after_monitor(state(failed=["n1"]), seconds)
+    site = DyingSite(Stage(down, (RETRY,)), Stage(state(on="n1")))
+    site.dies = dies
+    return site
+
+
+@pytest.mark.parametrize(("dies", "result"), [(True, "stuck"), (False, "kept")])
+def test_a_new_start_is_watched_through_its_monitor(monkeypatch, dies, result):
+    shown = run(monkeypatch, dying_site(10, dies=dies), "--fix --yes --format json-summary")
+    summary = json.loads(shown[shown.index("{") : shown.rindex("}") + 1])
+    assert [item["state"] for item in summary["results"]] == [result]
+
+
+def test_a_monitor_that_is_too_far_away_is_named_as_open(monkeypatch):
+    shown = run(monkeypatch, dying_site(60, dies=True))
+    assert "nginx has started, but its next monitor is up to 60 s away" in shown
+    assert "verified" not in shown

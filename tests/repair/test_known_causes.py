@@ -1,0 +1,47 @@
+"""What corosync and its quorum device say about themselves decides which repair is offered."""
+
+import pytest
+
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.votequorum import QdeviceState
+from hadoctor.repair.choose.copies import Certainty
+from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
+from hadoctor.repair.work.actions import DEVICE
+from tests.repair.fake_clock import fake_clock
+from tests.repair.tables import table
+
+from .planned import planned
+from .states import runs
+from .states.model import Model
+from .states.state import STOPS, State
+from .test_later_effects import NOTHING
+
+__all__ = ["fake_clock"]
+
+
+@pytest.mark.parametrize("ssh", [True, False])
+@pytest.mark.parametrize("error", ["", "parser error: /etc/corosync/uidgid.d/x:3: no such group"])
+def test_no_start_is_offered_that_corosync_would_refuse(monkeypatch, error, ssh):
+    def probe(node, plain=runs.probe):
+        snapshot = plain(node)
+        stack = snapshot.facts[Stack]._replace(conf_error=error)
+        return snapshot._replace(facts={**snapshot.facts, Stack: stack})
+
+    monkeypatch.setattr(runs, "probe", probe)
+    runs.connect_to(model := Model(State(2, (), False, STOPS, STOPS)), monkeypatch)
+    assert bool(runs.fix(model, "n1", ssh=ssh).shown) == (not error)
+
+
+@table("state, unit, lowest, is_offered", {
+    "a person": ("Connect failed", "active", Certainty.PROPOSED, True),
+    "a script": ("Connect failed", "active", Certainty.PROVEN, False),
+    "it is connected": ("Connected", "active", Certainty.PROPOSED, False),
+    "it is stopped": ("Connect failed", "inactive", Certainty.PROPOSED, False),
+})  # fmt: skip
+def test_who_is_offered_a_restart_of_the_quorum_device(state, unit, lowest, is_offered):
+    device = QdeviceState("Net", state, "10.0.0.9:5403")
+    services = Services((Service(DEVICE, True, "enabled", unit),))
+    plan = planned(NOTHING, device, services, lowest=lowest)
+    restarts = [repair for repair in plan.repairs if RESTART_DEVICE in repair.steps]
+    assert [repair.is_proposed for repair in restarts] == [True] * is_offered
