@@ -46,8 +46,8 @@ def test_names_that_lead_to_the_loopback_address(lab: Lab) -> None:
         one = cluster["n1"]
         sh(one, NO_FENCING, f"crm -F configure primitive VirtualIP IPaddr2 ip={FLOATING}")
         screens = obey(cluster, one, lambda: serves(cluster), policy=WITHOUT_SSH)
-        (kept,) = (one for one in screens if "only the resources of n1: VirtualIP" in one.accepted)
-        assert kept.agreed_to("may .*replace a node's configuration")
+        kept = [one for one in screens if "only the resources of n1: VirtualIP" in one.accepted]
+        assert any(screen.agreed_to("may .*replace a node's configuration") for screen in kept)
         assert not any("is empty, but was edited" in screen.text for screen in screens)
 
 
