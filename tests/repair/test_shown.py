@@ -32,8 +32,8 @@ SCRIPT = b"#!/usr/sbin/nft -f\nnotify --to ops s3cr3tword\nflush ruleset\n"
             "+insert rule inet filter input accept",
         ),
         (SCRIPT + b"login password=s3cr3tword\n", "+login password=**********"),
-        (SCRIPT.replace(b"--to ops", b"--to everyone"), "+notify *"),
-        (SCRIPT + b"notify --to ops s3cr3tword\n", "+notify *"),
+        (SCRIPT.replace(b"--to ops", b"--to everyone"), "+notify --to everyone *"),
+        (SCRIPT + b"notify --to ops s3cr3tword\n", "+notify --to ops *"),
     ],
     ids=["its own line", "with a named secret", "an edited line", "a copied line"],
 )

@@ -103,7 +103,7 @@ class FilePassages:
         """The pieces of configurations, the saved firewall rules and our own comments, by line."""
         source = self._source
         rules = (rule.at for rule in in_saved_rules(source))
-        spans = [at for at in rules if not re.search(_MORE_THAN_A_RULE, at.text)]
+        spans = [_without_comment(at) for at in rules if not re.search(_MORE_THAN_A_RULE, at.text)]
         spans += (source.span(*match.span()) for match in re.finditer(_OWN_COMMENT, source.data))
         with suppress(TooLargeError):
             spans += (
@@ -141,6 +141,12 @@ def _command_words(flow: ShellFlow) -> Iterator[list[Span]]:
                 if not _runs_command(text)
                 for at in copied_spans(flow.source.span(start, end))
             ]
+
+
+def _without_comment(rule: Span) -> Span:
+    """The comment of a firewall rule is free text, which no finding is about."""
+    comment = re.compile(rb" +(?:-m )?comment\b").search(rule.source.data, rule.start, rule.end)
+    return rule.source.span(rule.start, comment.start()) if comment else rule
 
 
 def _runs_command(word_part: str) -> bool:
