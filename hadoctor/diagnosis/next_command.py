@@ -74,7 +74,8 @@ def next_command(
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
         return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
-    if root.code == "RUN017" and _is_live(diagnosis) and _is_start_rejected(diagnosis):
+    is_down = causal_role(root).shows & Condition.COROSYNC_DOWN
+    if is_down and _is_live(diagnosis) and _is_start_rejected(diagnosis):
         start = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
         return NextCommand(start, purpose=_AFTER_CORRECTION)
     if step := _with_all_nodes_named(diagnosis):

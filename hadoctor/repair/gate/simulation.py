@@ -34,6 +34,7 @@ from hadoctor.repair.observe.health import (
     LossKind,
     ResourceHealth,
     describe_losses,
+    has_masked_parameters,
     losses,
     promotable_nodes,
     resource_health,
@@ -437,7 +438,7 @@ class Simulation:
         if self._live_state and (state := self._state()):
             when = "when maintenance mode ends"
             self._record_losses(when, self._live_state, state)
-            if _has_masked_parameters(state):
+            if has_masked_parameters(state):
                 # The scheduler takes them for changed, so its restarts are not those of the cluster.
                 self._actions += (action for action in self._pending if action.task != "restart")
             else:
@@ -689,17 +690,3 @@ class Simulation:
                 origin = find_source(action, content.sources, self._access, self._status) or node
                 new = file_version(self._access.world(origin), path)
             self.membership.files[node, path] = new
-
-
-def _has_masked_parameters(state: ResourceHealth) -> bool:
-    """Returns whether the node has masked a secret on which the restart of a service depends."""
-    relevant = (
-        primitive
-        for primitive in state.pacemaker.primitives
-        if not primitive.is_fencing or primitive.meta("provides")
-    )
-    return any(
-        "**" in (pair.get("value") or "")
-        for primitive in relevant
-        for pair in primitive.element.walk()
-    )

@@ -307,3 +307,17 @@ def _fenceable_nodes(state: ResourceHealth) -> set[str]:
 def _pauses(cluster: ClusterState) -> dict[str, str]:
     paused = {node.name: f"{node.name} is on standby" for node in cluster.nodes if node.standby}
     return paused | ({"": "the cluster is in maintenance mode"} if cluster.maintenance else {})
+
+
+def has_masked_parameters(state: ResourceHealth) -> bool:
+    """Returns whether the node has masked a secret on which the restart of a service depends."""
+    relevant = (
+        primitive
+        for primitive in state.pacemaker.primitives
+        if not primitive.is_fencing or primitive.meta("provides")
+    )
+    return any(
+        "**" in (pair.get("value") or "")
+        for primitive in relevant
+        for pair in primitive.element.walk()
+    )
