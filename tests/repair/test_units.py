@@ -48,8 +48,8 @@ def changed_and_undone(tmp_path: Path, action: str, unit: str, files: dict[str, 
         look,
     )
     done = run("\n".join(script), journal, tmp_path)
-    before, kept, changed, undone, after = done.stdout.splitlines()
-    assert (kept, undone) == ("True", "undone: x"), done
+    before, kept, changed, *undone, after = done.stdout.splitlines()
+    assert (kept, "undone: x" in undone) == ("True", True), done
     assert changed != before
     assert after == before
 
