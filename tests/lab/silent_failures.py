@@ -207,7 +207,7 @@ MORE = (
         f"sed -i s/version:.2/version:1/ {CONF}; systemctl restart corosync; sleep 2;"
         f" sed -i s/version:1/version:2/ {CONF}",
         "RUN017",
-        "has been changed since",
+        "'corosync -t' passes now",
         FULL,
     ),
     Silent(
