@@ -187,6 +187,7 @@ class RepairDialogue(Dialogue):
             case events.JobRefused(_, why) if self.asks and why == SKIPPED:
                 pass  # The person has just said no.
             case events.JobRefused(job, why):
+                self.accepted.discard(self.number(job))
                 # The plan above has said what is at stake.
                 news = why.removesuffix(intent_clause(job)) if self.human else why
                 self.say(f"- {self._job_name(job)}: {news}")

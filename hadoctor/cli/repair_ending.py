@@ -190,12 +190,11 @@ def _still_wrong(
             continue
         for resource, nodes in failures.items():
             yield f"still wrong: {resource} has failed on {listed(nodes)}, for the reason above"
-    if not any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
-        return
+    others = (cause for cause in diagnosis.report.causes if cause not in kept)
+    current = {cause.finding.code for cause in others if is_current_problem(cause.findings)}
     for reported in (cause.reported for cause in short_causes(diagnosis)):
-        is_kept = any(cause.finding.code == reported.code for cause in kept)
         is_repetition = is_unchanged and is_down and dialogue.has_advised_on(reported)
-        if not (is_kept or is_repetition or dialogue.has_shown(reported)):
+        if reported.code in current and not (is_repetition or dialogue.has_shown(reported)):
             yield f"still wrong: {reported.finding.message}"
 
 

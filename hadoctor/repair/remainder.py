@@ -159,9 +159,17 @@ def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remain
     if needs_cure_first(outcome, remainder):
         fixes += (cause.finding.finding.fix for cause in diagnosis.report.causes)
     fix = next(filter(None, fixes), None)
-    if fix and fix.before_cleanup:
+    if fix and fix.before_cleanup and _will_offer_cleanup(outcome, diagnosis):
         return f"{fix.before_cleanup}; then run this again"
     return fix.title if fix else ""
+
+
+def _will_offer_cleanup(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
+    """After a hard error, a cleanup is only offered while the resource runs nowhere."""
+    if not any(work.procedure.is_cleanup for work in _manual_work(outcome.last_plan.by_node)):
+        return True
+    is_down = bool(service_overview(diagnosis.snapshots).outages)
+    return is_down and any(job.cleanups for job in outcome.shown)
 
 
 def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
@@ -174,7 +182,7 @@ def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
 
 
 def without_cleanups(remainder: Remainder) -> Remainder:
-    """For a person who will run the repair again, which then offers the cleanup with its prediction."""
+    """For a person whose next step ends with the cleanup, or with a run that offers it."""
     return remainder._replace(
         to_follow=tuple(work for work in remainder.to_follow if not work.procedure.is_cleanup),
         to_mention=tuple(work for work in remainder.to_mention if not work.procedure.is_cleanup),

@@ -6,6 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.procedure import Procedure
 from tests.repair.decisions.fakes import FakePlanner
 from tests.repair.fake_clock import fake_clock
 
@@ -69,3 +71,14 @@ def test_a_monitor_that_is_too_far_away_is_named_as_open(monkeypatch):
     shown = run(monkeypatch, dying_site(60, dies=True))
     assert "nginx has started, but its next monitor is up to 60 s away" in shown
     assert "verified" not in shown
+
+
+@pytest.mark.parametrize(
+    ("is_manual", "step"), [(False, "run this again"), (True, "crm_resource --cleanup")]
+)
+def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(monkeypatch, is_manual, step):
+    manual = Procedure("clear it", RETRY.cures, "a hard error", ("$ clear",), is_cleanup=True)
+    monkeypatch.setattr(FakePlanner, "plan_here", lambda *_: Plan((), (manual,) * is_manual))
+    site = Site(Stage(state(on="n2", failed=["n1"])))
+    shown = screen(monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n")
+    assert step in " ".join(shown.partition("next, by hand")[2].split())
