@@ -76,9 +76,13 @@ def test_a_monitor_that_is_too_far_away_is_named_as_open(monkeypatch):
 @pytest.mark.parametrize(
     ("is_manual", "step"), [(False, "run this again"), (True, "crm_resource --cleanup")]
 )
-def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(monkeypatch, is_manual, step):
+def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(
+    monkeypatch, is_manual, step
+):
     manual = Procedure("clear it", RETRY.cures, "a hard error", ("$ clear",), is_cleanup=True)
     monkeypatch.setattr(FakePlanner, "plan_here", lambda *_: Plan((), (manual,) * is_manual))
     site = Site(Stage(state(on="n2", failed=["n1"])))
-    shown = screen(monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n")
+    shown = screen(
+        monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n"
+    )
     assert step in " ".join(shown.partition("next, by hand")[2].split())
