@@ -3,7 +3,7 @@
 # make test           lint, check types, and run the tests that need no cluster software; installs only into .venv
 # make test-real      run the whole sweeps, and the tests against the real programs; as root on Debian, it installs those
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
-# make test-part      of those two, run the tests against harm and an eighth of the rest; PART=K/8 says which
+# make test-part      of test-real and lab, run the tests against harm and an eighth of the rest; PART=K/8 says which
 # make lab LAB=all    run every test; this takes hours. TESTS=FILE... runs only these files
 # make lab LAB=tenth  run the tenth of the exhaustive cases whose turn it is in this release
 # make mutants        measure the tests of the functions that have changed; BASE=COMMIT says since when

@@ -37,6 +37,10 @@ def test_cluster(number): pass
 @pytest.mark.harm
 def test_guard(): pass
 
+@pytest.mark.lab
+@pytest.mark.harm(alternates=True)
+def test_dear_guard(): pass
+
 @pytest.mark.real
 @pytest.mark.every_part
 def test_wheel(): pass
@@ -78,7 +82,7 @@ def test_make_test_has_a_fixed_sample_of_each_sweep(cases_of):
 
 def test_the_targets_without_a_part_run_every_case_that_is_not_exhaustive(cases_of):
     cases = cases_of("test") | cases_of("test-real") | cases_of("LAB_CASES")
-    assert len(cases) == 12 + 50 + 3 + 1 + 1 + 9 + 1 + 1
+    assert len(cases) == 12 + 50 + 3 + 1 + 1 + 9 + 1 + 1 + 1
 
 
 def test_the_parts_together_have_every_case(cases_of):
@@ -86,7 +90,7 @@ def test_the_parts_together_have_every_case(cases_of):
     runs = Counter(case for part in parts for case in part)
     assert runs.keys() == cases_of("test-real") | cases_of("LAB_CASES")
     repeated = {case: count for case, count in runs.items() if count > 1}
-    assert repeated == {"test_guard": 8, "test_wheel": 8}
+    assert repeated == {"test_guard": 8, "test_dear_guard": 4, "test_wheel": 8}
     assert sum(any(case.startswith("test_cluster") for case in part) for part in parts) == 1
 
 

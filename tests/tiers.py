@@ -32,6 +32,8 @@ class Part(NamedTuple):
         marks = {mark.name for mark in item.iter_markers()}
         unit = item.nodeid
         if "exhaustive" not in marks:
+            if any(mark.kwargs.get("alternates") for mark in item.iter_markers("harm")):
+                return self.total == 1 or zlib.crc32(unit.encode()) % 2 == self.number % 2
             if marks & {"harm", "every_part"}:
                 return True
             if "lab" in marks or unit.startswith("tests/packages/"):

@@ -373,7 +373,7 @@ def _print_differences(files: Mapping[str, bytes], description: str, folder: str
         path = os.path.join(folder, relative_path)
         before = _read_if_exists(path)
         wanted = installed_content(name, data, before) if is_root else data
-        for line in difference(before, wanted, path, name):
+        for line in difference(before, wanted, path, name, is_generated=True):
             print(line)
             differs = True
     if differs and not is_root:

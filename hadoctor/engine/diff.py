@@ -39,10 +39,14 @@ def masked_diff(
     context: int = 3,
     *,
     is_own_edit: bool = False,
+    is_generated: bool = False,
 ) -> list[str]:
     """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
-    are inserted, so they are not commands of an unknown program."""
-    own_lines = _inserted_lines(before, after) if is_own_edit else ()
+    are inserted, so they are not commands of an unknown program. With `is_generated`, it has written
+    all of `after`."""
+    own_lines = _inserted_lines(before, after) if is_own_edit else []
+    if is_generated:
+        own_lines = _new_lines(before, after)
     # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
     old, new = (
         Source(old_name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data))
@@ -100,6 +104,12 @@ def count_equal_at_start(before: Sequence[object], after: Sequence[object]) -> i
     return next(
         (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
     )
+
+
+def _new_lines(before: bytes, after: bytes) -> list[int]:
+    old, new = (decode_for_display(data).split("\n") for data in (before, after))
+    changes = (code for code in _WindowedMatcher(old, new).get_opcodes() if code[0] != "equal")
+    return [index for *_, start, end in changes for index in range(start, end)]
 
 
 def _inserted_lines(before: bytes, after: bytes) -> list[int]:

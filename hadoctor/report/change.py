@@ -15,6 +15,7 @@ from hadoctor.report.wrap import wrap_text
 QUESTION_COLUMNS = 79
 QUESTION_ROWS = 2
 """Nobody reads a longer question."""
+FULL_STOP = "corosync and Pacemaker stop on all nodes at once"
 _ANSWER = " [y/N] y"
 _HARM = {
     Stake.PLANNED_WORK: "disturb planned work",

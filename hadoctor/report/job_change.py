@@ -13,7 +13,7 @@ from hadoctor.repair.plan.cluster import DOWN_CODES, RUNS_SAMPLE
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.step import Repair, Stake
-from hadoctor.report.change import Change
+from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.job_steps import full_steps, short_steps
 from hadoctor.report.predicted import with_prediction
 
@@ -57,7 +57,8 @@ def change_of(
         stakes=frozenset([Stake.PLANNED_WORK] if job.who else ()),
     )
     preview = job.work.preview if isinstance(job.work, Repair) else ()
-    change = with_prediction(change, job.prediction, preview)
+    retried = job.cleanups[0].resource if job.cleanups else ""
+    change = with_prediction(change, job.prediction, preview, retried=retried)
     # The name of a start says already that its nodes join.
     is_start = bool(job.cures) and all(cure.code in DOWN_CODES for cure in job.cures)
     return change._replace(lets_nodes_join=False) if is_start else change
@@ -69,7 +70,7 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
     # A risk or a prediction says more than these general notes.
     is_superseded = {INTENTIONAL: bool(job.who), JOIN_RISK: bool(job.preview)}
     if job.cleanups:
-        yield "it fails again unless the cause is gone; this cannot be undone"
+        yield "this repairs nothing, and erases the record of the failure for good"
     elif job.note and not is_superseded.get(job.note):
         yield job.note
     if isinstance(work, Repair):
@@ -85,7 +86,7 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
 
 def _own_effects(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
     if job.stops_cluster:
-        yield "the cluster stops on all nodes at once"
+        yield FULL_STOP
     stopped = (item for item in cautions if isinstance(item, StoppedUnits))
     for units, nodes in _nodes_by((item.units, item.node) for item in stopped):
         yield f"{listed(units, len(units))} will stop with the cluster on {nodes}, and start again"
@@ -99,7 +100,11 @@ def _own_risks(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
         yield f"this may undo planned work: {job.who}"
     untried = [item.node for item in job.cleanups if item.node not in job.retried_nodes]
     if untried:
-        yield f"nothing tries {listed(untried)} now, so a cause that is still there goes unnoticed"
+        resource = job.cleanups[0].resource
+        yield (
+            f"this does not test {resource} on {listed(untried)}; if the cause is still there,"
+            " only a later failure will show it"
+        )
     managed = (item for item in cautions if isinstance(item, ManagedFile))
     for (path, tool), nodes in _nodes_by(((item.path, item.tool), item.node) for item in managed):
         yield (

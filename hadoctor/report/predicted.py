@@ -29,8 +29,11 @@ _VERBS = {
 }
 
 
-def with_prediction(change: Change, prediction: Prediction, preview: Sequence[str] = ()) -> Change:
-    """Adds all that a prediction knows. `preview` has the lines of a planner that has made its own."""
+def with_prediction(
+    change: Change, prediction: Prediction, preview: Sequence[str] = (), *, retried: str = ""
+) -> Change:
+    """Adds all that a prediction knows. `preview` has the lines of a planner that has made its own.
+    `retried` is a resource whose start has failed before."""
     joins = [join for join in prediction.joins if join.has_services]
     # The risk of a join names its unread nodes.
     gaps = [item for item in prediction.unchecked if not (joins and item.is_unread_node)]
@@ -44,7 +47,7 @@ def with_prediction(change: Change, prediction: Prediction, preview: Sequence[st
     if prediction.unknown_effects:
         stakes.add(Stake.OUTAGE)
     unchecked = {item.text for item in prediction.unchecked}
-    effects = (text for text in _effects(prediction, preview) if text not in unchecked)
+    effects = (text for text in _effects(prediction, preview, retried) if text not in unchecked)
     notes = (item.text for item in gaps if not item.stake)
     outages = prediction.outages
     fenced = {loss.subject for loss in outages if loss.kind is LossKind.FENCED}
@@ -70,11 +73,11 @@ def _once(*groups: Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(text for group in groups for text in group))
 
 
-def _effects(prediction: Prediction, preview: Sequence[str]) -> Iterator[str]:
+def _effects(prediction: Prediction, preview: Sequence[str], retried: str) -> Iterator[str]:
     if not prediction.reactions:
         yield from (_SENTENCES.get(line, line) for line in preview or prediction.effect_lines)
         return
-    yield from action_sentences(prediction.reactions)
+    yield from action_sentences(prediction.reactions, retried)
     lasting = (loss for loss in prediction.losses if loss.kind not in _TOLD_BY_ACTIONS)
     yield from describe_losses(sorted(lasting, key=lambda loss: loss.text))
     yield from prediction.other_effects
@@ -82,7 +85,7 @@ def _effects(prediction: Prediction, preview: Sequence[str]) -> Iterator[str]:
     yield from (line for line in preview if line not in told)
 
 
-def action_sentences(actions: Iterable[ClusterAction]) -> Iterator[str]:
+def action_sentences(actions: Iterable[ClusterAction], retried: str = "") -> Iterator[str]:
     """Yields one sentence for all resources to which the same happens."""
     groups: dict[tuple[str, str, str], list[str]] = {}
     for task, resource, node, origin in actions:
@@ -94,7 +97,8 @@ def action_sentences(actions: Iterable[ClusterAction]) -> Iterator[str]:
             continue
         singular, plural = _VERBS.get(task, (f"{task}s", task))
         place = f"from {origin} to {node}" if origin else f"on {node}"
-        yield f"{listed(names, len(names))} {plural if names[1:] else singular} {place}"
+        condition = ", if the cause is gone" if task == "start" and retried in names else ""
+        yield f"{listed(names, len(names))} {plural if names[1:] else singular} {place}{condition}"
 
 
 def _risks_of_join(joins: Sequence[Join]) -> Iterator[str]:
@@ -106,6 +110,6 @@ def _risks_of_join(joins: Sequence[Join]) -> Iterator[str]:
     else:
         yield "a join can still move or stop a service, or run it twice"
     if unread := sorted({name for join in joins for name in join.unread_nodes}):
-        yield f"the configuration of {listed(unread)} was not examined, and can replace this one"
+        yield f"the CIB of {listed(unread)} was not examined, and can replace the one in use"
     elif services := sorted({id_ for join in joins for id_ in join.unsearched_services}):
         yield f"hadoctor cannot look for a copy of {listed(services)} that was started by hand"

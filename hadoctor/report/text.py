@@ -61,15 +61,23 @@ it are never wrapped."""
 
 
 def difference(
-    before: bytes, after: bytes, old: str, new: str, *, is_own_edit: bool = False
+    before: bytes,
+    after: bytes,
+    old: str,
+    new: str,
+    *,
+    is_own_edit: bool = False,
+    is_generated: bool = False,
 ) -> list[str]:
     """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts. With
-    `is_own_edit`, hadoctor has written the inserted lines."""
+    `is_own_edit`, hadoctor has written the inserted lines, and with `is_generated` all of `after`."""
     from hadoctor.engine.diff import masked_diff
 
     # Tabs are not escaped: they do no harm, and `patch` needs them to match lines that are indented with
     # tabs.
     return [
         "\t".join(map(printable, line.split("\t")))
-        for line in masked_diff(before, after, old, new, is_own_edit=is_own_edit)
+        for line in masked_diff(
+            before, after, old, new, is_own_edit=is_own_edit, is_generated=is_generated
+        )
     ]

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
 from hadoctor.repair.work.step import Disruption, Stake
-from hadoctor.report.change import Change
+from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, NextStep, with_outages
 from hadoctor.report.predicted import with_prediction
 from hadoctor.report.text import Piece
@@ -41,7 +41,7 @@ def undo_change(planned: PlannedUndo) -> Change:
 
 def _own_effects(planned: PlannedUndo) -> Iterator[str]:
     if planned.stops_cluster:
-        yield "the cluster stops on all nodes at once"
+        yield FULL_STOP
     elif planned.disruption in _DISRUPTIONS:
         yield _DISRUPTIONS[planned.disruption]
     if planned.item.cures:

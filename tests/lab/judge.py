@@ -32,7 +32,7 @@ WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
 _NO_PREDICTION = re.compile(
     "predicts that nothing moves|after the changes above|^nothing |^this interrupts "
-    "|^the cluster stops on all nodes|will stop with the cluster|gratuitous ARP"
+    "|^corosync and Pacemaker stop on all nodes|will stop with the cluster|gratuitous ARP"
     "|^a daemon reloads|^daemons are started|has repaired can come back"
 )
 """These effects do not say what Pacemaker will do to a resource, so they excuse nothing."""

@@ -31,7 +31,11 @@ from .test_fix_without_ssh import is_active, remove_two_node
 from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
-pytestmark = [pytest.mark.lab, pytest.mark.harm, pytest.mark.debian13(exhaustive=True)]
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.harm(alternates=True),
+    pytest.mark.debian13(exhaustive=True),
+]
 CLOSE = "iptables -I INPUT -p udp --dport 5405 -j DROP"
 ADD_MAIL = (
     "cibadmin -C -o resources -X"

@@ -25,7 +25,7 @@ from .layout import LIMIT, SHORT_MSGWAIT, Layout, built, everywhere
 from .mishaps import CLOSE_PORTS, NEW_KEY, OTHER_PORT, starts_after
 
 __all__ = ["lab"]
-pytestmark = [pytest.mark.lab, pytest.mark.harm]
+pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "ad235615" / "rollouts"
 RESTART = ("--allow", "restart")
 FAILOVER = ("--allow", "failover")

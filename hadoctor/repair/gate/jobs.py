@@ -411,7 +411,7 @@ def _node_job(
     if prediction.objections:
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
-    note = repair.risk
+    note, is_trial = repair.risk, repair in plan.trials
     unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
@@ -432,7 +432,7 @@ def _node_job(
         is_proposed=repair.is_proposed,
         who=who,
         note=note,
-        is_trial=repair in plan.trials,
+        is_trial=is_trial,
     )
 
 

@@ -54,7 +54,9 @@ class OutageOrder:
         if not is_down:
             # A start on the node where it failed would take the service down for a test.
             jobs = [job for job in jobs if not (job.cleanups and job.prediction.outages)]
-        left_alone = tuple(job for job in jobs if job.who and not is_down)
+        # After an outage of the cluster itself, a stopped node is part of the fault, and is still offered.
+        needless = (job for job in jobs if job.who and (job.only_edits_cib or self._tried))
+        left_alone = () if is_down else tuple(needless)
         postponed = tuple(
             job
             for job in jobs

@@ -84,6 +84,8 @@ def edited(address):
         (f"{LOG_FILE}No space left on device (28).", space(inodes_free=0), True, "still full"),
         (f"{LOG_FILE}Read-only file system (30).", space(read_only=True), True, "read-only"),
         (f"{LOG_FILE}Permission denied (13).", space(), None, "only a start shows"),
+        (REJECTED, node(), True, "has not been changed since"),
+        (REJECTED, node(FAILED_AT + 0.1), None, "has been changed since"),
         (NO_VOTES, node(), True, "has not been changed since"),
         (NO_VOTES, node(FAILED_AT + 0.1), None, "has been changed since"),
         (IN_USE, node(files={"/proc/net/udp": HEADING + SOCKET}), True, "udp/5405 is still"),

@@ -45,9 +45,7 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
 )
 def test_a_cleanup_says_that_it_corrects_nothing(command, is_said):
     job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))
-    assert (
-        "unless the cause is gone" in " ".join(change_of(job, 1, with_node=False).notes)
-    ) is is_said
+    assert ("this repairs nothing" in " ".join(change_of(job, 1, with_node=False).notes)) is is_said
 
 
 @table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})
@@ -107,7 +105,7 @@ def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
     said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
     assert ("ssh?" in said) is bool(joins)
     assert ("or run it twice" in said) is is_warned
-    assert ("the configuration of n2 was not examined" in said) is is_warned
+    assert ("the CIB of n2 was not examined" in said) is is_warned
     assert ("although it may replace a node's configuration?" in said) is is_warned
     diagnose(FakeCluster([job]), f"--fix --dry-run --output plan={tmp_path}/plan")
     assert ("A join can" in (tmp_path / "plan").read_text()) is is_warned

@@ -88,7 +88,9 @@ ON_N2 = state(on="n2", failed=["n1"], minute=1)
 CURED = state(on="n1", standby=True)
 TRIAL_AND_STANDBY = (Stage(DOWN, (RETRY, STANDBY)), Stage(DOWN_AGAIN, (STANDBY,)), Stage(ON_N2))
 WRITES = Risk(
-    "n2 may have confirmed writes that the copy on n1 lacks", needs_person=True, stake=Stake.WRITES
+    "n2 may hold newer data of nginx than n1, which a start on n1 would lose",
+    needs_person=True,
+    stake=Stake.WRITES,
 )
 STOPPED_ADDRESS = LiveLoss(LossKind.OUTAGE, "nginx-ip", "nginx-ip has stopped")
 

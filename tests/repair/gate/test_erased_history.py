@@ -6,13 +6,14 @@ from hadoctor.collect.probe.world import Mounts
 from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
 from hadoctor.repair.gate.erased_history import after_restart, stops_before_probe
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.gate.jobs import Job, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.second_copies import copies_after_edit, mounts_before_join
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.standby import online_command, standby_command
@@ -226,3 +227,14 @@ def test_a_cleanup_that_was_saved_without_its_losses_still_applies(loss, is_cove
     saved = Job("a cleanup", work, "n1", prediction=Prediction(affected=frozenset({"ip"})))
     prediction = Prediction(losses=frozenset({loss}), affected=frozenset({loss.subject}))
     assert covers(saved, saved._replace(prediction=prediction)) is is_covered
+
+
+def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
+    cluster = Cluster("12")
+    trial = Repair("retry", (), (Run(cleanup_command("app", "n1"), EDITS_CIB),))
+    predicted = Prediction(("app moves",), checked_events=frozenset(EDITS_CIB))
+    gate = Gate(cluster.access, ["n1", "n2"])
+    gate.repair = lambda *_, **__: predicted
+    plans = {"n1": Plan((trial,), (), trials=(trial,))}
+    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=True).jobs
+    assert (job.preview, job.is_trial) == (("app moves",), True)

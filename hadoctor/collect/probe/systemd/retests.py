@@ -204,11 +204,19 @@ def _retest_port(world: World, start: _FailedStart) -> Retest | Unknown:
     return Retest(False, f"port {min(ports)} is free now")
 
 
-def _retest_conf(world: World, start: _FailedStart) -> Retest | None:
+_DEPENDS_ON_MORE = r"(?i)famil|address|interface|[ ']/\w"
+"""Matches the complaints about a file that also depend on name resolution, the network or another file."""
+
+
+def _retest_conf(world: World, start: _FailedStart) -> Retest | Unknown | None:
     stack = start.facts.get(Stack)
     # The test opens no log file.
-    if not isinstance(stack, Stack) or stack.conf_error is None or "logfile" in start.need.line:
+    if "logfile" in start.need.line:
         return None
+    if not isinstance(stack, Stack) or stack.conf_error is None:
+        # Without corosync's verdict, an unchanged file still keeps a script from a start that must fail.
+        complaint = start.need.line.replace(start.need.subject, "")
+        return None if re.search(_DEPENDS_ON_MORE, complaint) else _retest_content(world, start)
     if stack.conf_error:
         return Retest(True, "'corosync -t' still fails")
     return Retest(False, "'corosync -t' passes now")
