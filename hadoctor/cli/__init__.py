@@ -8,6 +8,7 @@ The commands share:
 
 * `options`, `targets`, `completion`, `help` and `help_guides` for the command line;
 * `collector`, `all_nodes`, `cluster_input` and `log_input` for their input;
+* `login_scope` and `logins` for ssh;
 * `output`, `overwrite_guard`, `browser`, `pipes`, `progress`, `prompts` and `dialogue` for their output;
 * `settings` and `report_options` for their report;
 * `exit`, `exit_code` and `plugin` for their end."""

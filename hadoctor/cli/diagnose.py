@@ -10,6 +10,7 @@ from hadoctor.cli.completion import complete_from
 from hadoctor.cli.diagnose_wait import WAIT_INTERVAL, run_wait
 from hadoctor.cli.diagnose_watch import WATCH_INTERVAL, run_watch
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     DEFAULT_PATHS,
@@ -43,6 +44,7 @@ ALLOW_CHOICES = {
 is never applied."""
 
 
+@opens_logins_with("all_", "on", "fix", "fix_cluster")
 def diagnose(
     bundles: Annotated[
         list[str] | None,

@@ -11,6 +11,7 @@ import typer
 
 from hadoctor.cli.dialogue import Dialogue, print_json
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.login_scope import opens_logins
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     Color,
@@ -35,6 +36,7 @@ MAX_SETTLE_SECONDS = 3600.0
 FORMATS = ("human", "json")
 
 
+@opens_logins
 def drill(
     node: Annotated[
         str | None,

@@ -142,17 +142,6 @@ class GuidedCommand(TyperCommand):
                 ctx.fail(f"No such option: {given}. Use {instead}.")
             raise
 
-    def invoke(self, ctx: Any) -> Any:
-        """Runs the command. One that may use ssh can offer logins, which end with it."""
-        asks_for_ssh = any(map(ctx.params.get, ("on", "all_", "fix", "fix_cluster")))
-        # A drill always examines the other nodes.
-        if "on" not in ctx.params or not (asks_for_ssh or self.name == "drill"):
-            return super().invoke(ctx)
-        from hadoctor.cli.logins import LOGINS
-
-        with LOGINS.during_command(ctx.params):
-            return super().invoke(ctx)
-
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _write_page(self.name or "", ctx, formatter)
 

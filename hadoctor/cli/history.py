@@ -12,6 +12,7 @@ import typer
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.log_input import parse_period, read_logs
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     AllNodes,
@@ -29,6 +30,7 @@ from hadoctor.report.history import FORMATS, render_history
 from hadoctor.report.history.report import HistoryReport
 
 
+@opens_logins_with("all_", "on")
 def history(
     inputs: Annotated[
         list[str] | None,

@@ -9,6 +9,7 @@ import typer
 
 from hadoctor.cli.completion import complete_from
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     COLOR_CHOICES,
     DEFAULT_OPTIONS,
@@ -37,6 +38,7 @@ LOAD_CHOICES = ("replace", "update")
 FAIL_ON_CHOICES = ("moves", "unsafe")
 
 
+@opens_logins_with("all_", "on")
 def plan(
     change: Annotated[
         str | None,

@@ -11,6 +11,7 @@ import typer
 
 from hadoctor.cli.completion import complete_from
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     AllNodes,
@@ -30,6 +31,7 @@ from hadoctor.cli.settings import load_config_and_rules
 TOPICS = ("facts", "config", "schema")
 
 
+@opens_logins_with("all_", "on")
 def show(
     what: Annotated[
         str,

@@ -11,6 +11,7 @@ import typer
 
 from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import AllNodes, On, Yes
 from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.progress import progress_paused, showing_progress
@@ -40,6 +41,7 @@ from hadoctor.report.undo import undo_change, undo_ending
 from hadoctor.target import DEFAULT_TARGETS
 
 
+@opens_logins_with("all_", "on")
 def undo(
     repair_ids: Annotated[
         list[str] | None,

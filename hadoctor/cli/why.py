@@ -12,6 +12,7 @@ import typer
 from hadoctor.cli.cluster_input import ClusterInput, read_cluster
 from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     COLOR_CHOICES,
     DEFAULT_OPTIONS,
@@ -60,6 +61,7 @@ if TYPE_CHECKING:
 FORMATS = ("human", "json")
 
 
+@opens_logins_with("all_", "on")
 def why(
     name: Annotated[
         str,

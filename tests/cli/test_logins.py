@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli import logins
+from hadoctor.cli import COMMANDS, logins
 from hadoctor.collect.remote import lock_out, masters
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
@@ -16,6 +16,7 @@ from hadoctor.collect.remote.survey import Survey
 from hadoctor.collect.sudo_user import as_typed, without_sudo
 from hadoctor.command import sh
 from hadoctor.facts.unreachable import ConnectionFailure
+from tests.docs.words import options
 
 DENIED = ConnectionLostError(ConnectionFailure.LOGIN, "denied")
 ROUTES = {name: SshRoute(name) for name in ("n1", "n2")}
@@ -82,6 +83,36 @@ def test_one_answer_holds_until_a_login_fails(tried, answers, attempts):
 )
 def test_a_script_is_offered_nothing(tried, how):
     assert tried("y\n", **how) == []
+
+
+class ScopeEnteredError(BaseException):
+    """Ends a command before it looks at any machine."""
+
+
+WITH_ON = [name for name in COMMANDS if ["--on"] in options(name)]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        *(f"{name} --on n1" for name in WITH_ON),
+        *(f"{name} --all" for name in WITH_ON if name != "drill"),
+        *("diagnose --fix", "diagnose --fix-cluster", "drill"),
+    ],
+)
+def test_each_command_that_uses_ssh_says_so(cli, monkeypatch, line):
+    def enter(_parameters):
+        raise ScopeEnteredError
+
+    monkeypatch.setattr(logins.LOGINS, "during_command", enter)
+    operand = {"show": "facts", "why": "web", "plan": "new.crm"}.get(line.split()[0], "")
+    with pytest.raises(ScopeEnteredError):
+        cli(f"{line} {operand}")
+
+
+def test_a_command_without_ssh_opens_no_login(cli, monkeypatch):
+    monkeypatch.setattr(logins.LOGINS, "during_command", None)
+    assert cli("show config").code == 0
 
 
 @pytest.mark.parametrize(
