@@ -178,9 +178,23 @@ def on_a_terminal(
                 questions.append(last_question(rows_of(sent), policy, questions))
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
-    session = Session(code, rows, questions)
+    return _checked(Session(code, rows, questions))
+
+
+def _checked(session: Session) -> Session:
     assert not flaws(session), f"{'; '.join(flaws(session))}\n{session}"
     return session
+
+
+def check_dialogue(sent: str) -> None:
+    """Fails if a dialogue that another driver has answered has `flaws`."""
+    _checked(asked_in(rows_of(sent)))
+
+
+def asked_in(rows: list[str]) -> Session:
+    prompts = (number for number, row in enumerate(rows) if _ANSWERED.search(row))
+    questions = [last_question([*rows[:at], rows[at][:-1]], always_yes) for at in prompts]
+    return Session(0, rows, questions)
 
 
 def last_question(

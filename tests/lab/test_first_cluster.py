@@ -3,6 +3,7 @@ the commands of the README from top to bottom. A client then reaches nginx throu
 
 from __future__ import annotations
 
+import io
 import re
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
@@ -19,6 +20,7 @@ from .lab import Lab
 from .node import Node
 from .polling import until
 from .services import NGINX, options
+from .terminal import check_dialogue
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
@@ -41,10 +43,12 @@ class Login:
 
     def type(self, line: str) -> None:
         """Types a line and agrees to what the command asks. The command must succeed."""
+        self.terminal.logfile_read = sent = io.StringIO()
         self.terminal.sendline(line)
         while self.expect(PROMPT, r"\[y/N\] "):
             self.terminal.sendline("y")
         assert self.terminal.match[1] == "0", line
+        check_dialogue(sent.getvalue())
 
     def expect(self, *patterns: str) -> int:
         index = self.terminal.expect(list(patterns))

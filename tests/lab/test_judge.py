@@ -17,7 +17,7 @@ from .state import State, real_places
 from .terminal import (
     Question,
     Session,
-    always_yes,
+    asked_in,
     flaws,
     in_turn,
     last_question,
@@ -363,13 +363,6 @@ def test_a_service_that_was_moved_by_hand_counts_where_it_runs() -> None:
     assert real_places(recorded, frozenset()) == recorded
 
 
-def asked_in(screen: str) -> Session:
-    rows = screen.splitlines()
-    prompts = (number for number, row in enumerate(rows) if row.endswith("[y/N] y"))
-    questions = [last_question([*rows[:at], rows[at][:-1]], always_yes) for at in prompts]
-    return Session(0, rows, questions)
-
-
 ONE, TWO, AGAIN = "1. Open the port\n", "2. Start n2\n", "Change 1 has a new prediction:\n"
 WORDS = "word " * 14 + "words\n    "
 
@@ -391,7 +384,7 @@ WORDS = "word " * 14 + "words\n    "
     ],
 )
 def test_questions_are_short_and_in_order(screen: str, flaw: str) -> None:
-    found = flaws(asked_in(screen))
+    found = flaws(asked_in(screen.splitlines()))
     assert [flaw in text for text in found] == [True] * bool(flaw), found
 
 

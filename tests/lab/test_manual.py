@@ -27,6 +27,7 @@ from .inside import ENVIRONMENT
 from .lab import Lab
 from .node import Node
 from .plan import FLOATING
+from .terminal import check_dialogue
 from .test_remote import wait_for_sshd
 
 __all__ = ["lab"]
@@ -85,6 +86,7 @@ def on_a_terminal(node: Node, command: Command) -> str:
     sent, code = pexpect.run(line, LIMIT, True, ANSWERS, env=env, encoding="utf-8")
     screen = re.sub(r"\x1b\[[\d;]*[a-zA-Z]|\x1b\]8;.*?\x1b\\", "", sent)
     print(f"{node.name}$ {command.text}\n{screen}")
+    check_dialogue(sent)
     may_find = any(one.may_find for one in parts(command.text))
     assert code == 0 or (code == 1 and may_find), f"exit code {code}: {screen}"
     return screen

@@ -1,5 +1,6 @@
 """A new user's first repair: with the portable archive on an old node, and as the README shows it."""
 
+import io
 import json
 import re
 import shutil
@@ -25,7 +26,7 @@ from .polling import until
 from .record_demo import FIREWALL
 from .services import NGINX, options
 from .state import at_rest
-from .terminal import on_a_terminal
+from .terminal import check_dialogue, on_a_terminal
 from .test_packages import BLOCK
 from .test_remote import wait_for_sshd
 from .tutorial import PASSWORD_ACCOUNT
@@ -105,9 +106,13 @@ def unconfirmed_repair(node):
     command = "echo $$ > /run/repair.pid; exec hadoctor diagnose --fix --select FW001"
     program, *words = [*node.enter(), "sh", "-c", command]
     env = ENVIRONMENT | {"SSH_CONNECTION": f"10.10.0.99 50000 {node.address()} 22"}
-    with pexpect.spawn(program, words, cwd="/", env=env, timeout=LIMIT) as terminal:
+    with pexpect.spawn(
+        program, words, cwd="/", env=env, encoding="utf-8", timeout=LIMIT
+    ) as terminal:
+        terminal.logfile_read = sent = io.StringIO()
         while asked := terminal.expect([r"Keep\s+it\?", r"ssh\? \[y/N\] ", r"\[y/N\] "]):
             terminal.sendline("n" if asked == 1 else "y")
+        check_dialogue(sent.getvalue())
         yield node.read("/run/repair.pid").strip()
 
 

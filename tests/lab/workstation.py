@@ -10,7 +10,7 @@ from .cluster import Cluster
 from .inside import ENVIRONMENT, Result
 from .polling import until
 from .production import PASSWORD
-from .terminal import LIMIT, rows_of
+from .terminal import LIMIT, check_dialogue, rows_of
 
 _ANSIBLE_PAUSE = "Type yes to apply this plan:"
 _BACKSPACE, _CLEAR_LINE = "\x7f", "\x1b[K"
@@ -52,8 +52,10 @@ def type_in(cluster: Cluster, command: str) -> Result:
             if shell.after == _ANSIBLE_PAUSE:
                 _wait_until_ansible_reads(shell)
             shell.send(f"{answers[prompt]}\r")
-        screen = "\n".join(rows_of(sent + shell.before))
+        sent += shell.before
+        screen = "\n".join(rows_of(sent))
         code = shell.wait()
     print(f"desk$ {command}\n{screen}[exit code {code}]", flush=True)
     assert PASSWORD not in screen
+    check_dialogue(sent)
     return Result(code, screen, "")
