@@ -10,6 +10,7 @@ from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 FAILED = Failure("web:0", "start", "n1", 1, logged=("cannot run /opt/web/bin/web.",))
 TYPO = Need(NeedKind.TEST, "nginx -t", problem="fails", prevents_start=True, lines=("bad",))
 PROGRAM = Need(NeedKind.PROGRAM, "/opt/web/bin/web", problem="is missing")
+DEVICE = Need(NeedKind.DEVICE, "/dev/vg0/a", problem="is missing")
 MASKED = Observation("its unit is masked", is_lasting=True)
 
 
@@ -25,7 +26,13 @@ MASKED = Observation("its unit is masked", is_lasting=True)
         (FAILED, (PROGRAM,), "the program /opt/web/bin/web is missing"),
         (FAILED, (PROGRAM._replace(problem=""),), None),
         (FAILED, (PROGRAM._replace(name="/opt/web/bin"),), None),
-        (FAILED, (PROGRAM._replace(kind=NeedKind.DEVICE),), None),
+        (FAILED, (PROGRAM._replace(kind=NeedKind.SERVER),), None),
+        (
+            FAILED._replace(reason="Couldn't find device [/dev/vg0/a]."),
+            (DEVICE,),
+            "the device /dev/vg0/a is missing",
+        ),
+        (FAILED, (DEVICE,), None),
         (FAILED._replace(node="n2"), (PROGRAM,), None),
     ],
 )

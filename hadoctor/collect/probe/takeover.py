@@ -84,7 +84,9 @@ _STATE_FILE = re.compile(
 )
 _HTTPD_INIT = "/usr/libexec/httpd-ssl-gencerts"
 _HTTPD_INIT_FILES = (PLACEHOLDER_CERTIFICATE, "/etc/pki/tls/private/localhost.key")
-_LISTENER = re.compile(r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)".*)?$')
+_LISTENER = re.compile(
+    r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)"(?:,pid=(\d+))?.*)?$'
+)
 
 
 class _Path(NamedTuple):
@@ -672,7 +674,11 @@ def bound_ports(world: World) -> tuple[BoundPort, ...]:
     result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", required_text=":")
     lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
     matches = (_LISTENER.match(line.split(None, 3)[-1].strip()) for line in lines if line)
-    return tuple(BoundPort(match[1], int(match[2]), match[3] or "") for match in matches if match)
+    return tuple(
+        BoundPort(match[1], int(match[2]), match[3] or "", int(match[4] or 0))
+        for match in matches
+        if match
+    )
 
 
 PROBES = (Probe(Readiness, "needs of the services", readiness, is_intrusive=True),)

@@ -12,7 +12,15 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 
-_LOCAL_KINDS = (NeedKind.PROGRAM, NeedKind.COMMAND, NeedKind.MODULE, NeedKind.USER, NeedKind.FILE)
+_LOCAL_KINDS = (
+    NeedKind.PROGRAM,
+    NeedKind.COMMAND,
+    NeedKind.MODULE,
+    NeedKind.USER,
+    NeedKind.FILE,
+    # A device only counts as a need if no earlier resource could provide it.
+    NeedKind.DEVICE,
+)
 """The needs that no resource which starts earlier is likely to meet."""
 
 

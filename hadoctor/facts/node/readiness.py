@@ -98,6 +98,16 @@ class BoundPort(NamedTuple):
     address: str
     port: int
     process: str = ""
+    pid: int = 0
+
+    @property
+    def user(self) -> str:
+        """Returns what messages call the process."""
+        return f"{self.process} (PID {self.pid})" if self.pid else self.process
+
+    @property
+    def is_on_all_addresses(self) -> bool:
+        return self.address in ("*", "0.0.0.0")
 
     def blocks(self, address: str, port: str) -> bool:
         """Returns whether this keeps another program from binding. `*` stands for both IP versions."""

@@ -41,6 +41,7 @@ DISK = "ocf:heartbeat:Filesystem directory=/srv/app"
 LOG = "/var/log/redis/redis.log"
 READ_ONLY = PathState(FILE, "r", f"{LOG} has the owner root:root and the mode 644")
 WITH_LOG = {"read_settings": ((ConfigSetting("logfile", LOG, "redis.conf:1"),),)}
+APACHE = BoundPort("*", 80, "apache2", 7)
 SILENCE = "neither its agent nor the logs give a reason"
 
 
@@ -56,14 +57,16 @@ def needs(keyword, value):
 def observed(monkeypatch):
     """Returns a function that says what a node with these answers shows about a failure."""
 
-    def observe(primitive, failure, paths=(), unit=None, runs=False, mounts=(), **answers):
+    def observe(
+        primitive, failure, paths=(), unit=None, runs=False, mounts=(), port=APACHE, **answers
+    ):
         text = f"primitive app {primitive.replace(' ', ' params ', 1)}\n"
         subject = pacemaker_subject(Source("a.crm", text.encode()), "crm", DEFAULT_TARGETS)
         app = ResourceState("app", "", "Started", ("n1",) if runs else ())
         state = ClusterState("n1", resources=(app,), failures=(failure,))
         local = LocalCluster(subject.facts.get(Pacemaker), state, "n1")
         monkeypatch.setattr(look_ups, "local_cluster", lambda *_: local)
-        monkeypatch.setattr(look_ups, "bound_ports", lambda _: (BoundPort("*", 80, "apache2"),))
+        monkeypatch.setattr(look_ups, "bound_ports", lambda _: (port,))
         monkeypatch.setattr(look_ups._Inspector, "_unit_state", lambda _: unit)
 
         def on_node(task, *arguments):
@@ -155,6 +158,25 @@ def test_what_the_node_shows(observed, primitive, failure, answers, words, is_la
 )
 def test_nothing_is_added_without_need_or_evidence(observed, primitive, failure, answers):
     assert observed(primitive, failure, **answers) == ()
+
+
+@pytest.mark.parametrize(
+    ("port", "configured", "is_lasting"),
+    [
+        (APACHE, "80", True),
+        (APACHE, "8080", False),
+        (APACHE._replace(address="127.0.0.1"), "80", False),
+        (APACHE._replace(process="nginx"), "80", False),
+    ],
+)
+def test_a_port_stays_taken_while_the_service_still_wants_it(
+    observed, port, configured, is_lasting
+):
+    failure = logged("bind() to 0.0.0.0:80 failed (98: Address already in use)")
+    settings = ((ConfigSetting("port", configured, "nginx.conf:1"),),)
+    (seen,) = observed("ocf:heartbeat:nginx", failure, port=port, read_settings=settings)
+    assert seen.text == f"{port.process} (PID 7) listens on port 80"
+    assert seen.is_lasting is is_lasting
 
 
 def test_a_new_log_needs_a_writable_folder(observed):

@@ -15,7 +15,7 @@ from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_servic
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.systemd.unit_failures import explain_unit
 from hadoctor.collect.probe.takeover import agent_path, bound_ports, provided_folders, resource_unit
-from hadoctor.collect.probe.tasks.config_settings import read_settings
+from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
 from hadoctor.collect.probe.tasks.failure_traces import (
     awaited_command,
     folder_users,
@@ -126,6 +126,13 @@ class _Inspector:
         return (*self._ask(inspect_paths, [(path, user)], self.hidden_folders), PathState(HIDDEN))[
             0
         ]
+
+    def _settings(self) -> Iterator[ConfigSetting]:
+        """Yields the settings of the service's configuration file, and of the files that it includes."""
+        existing = (path for path in self.service.config if self._path(path).kind == FILE)
+        if config := next(existing, ""):
+            for settings in self._ask(read_settings, [config], self.hidden_folders):
+                yield from settings
 
     def _unit_state(self) -> Service | None:
         # `explain_unit` only knows services.
@@ -248,13 +255,9 @@ class _Inspector:
         if self.unit:
             user = "".join(self._ask(unit_settings, self.unit, ["User"])).partition("=")[2]
         paths = [path for path in service.logs if path in service.from_cib and "*" not in path]
-        existing = (path for path in service.config if self._path(path).kind == FILE)
-        if service.log_setting and (config := next(existing, "")):
-            for settings in self._ask(read_settings, [config], self.hidden_folders):
-                named = (
-                    item for item in settings if re.fullmatch(f"(?i){service.log_setting}", item[0])
-                )
-                paths += (item.value for item in named)
+        if service.log_setting:
+            keyword = re.compile(service.log_setting, re.IGNORECASE)
+            paths += (item.value for item in self._settings() if keyword.fullmatch(item.keyword))
         for path in dict.fromkeys(path for path in paths if path.startswith("/")):
             state, folder = self._path(path, user), posixpath.dirname(path)
             if state.kind == MISSING and not is_below(folder, _VOLATILE):
@@ -271,8 +274,8 @@ class _Inspector:
                 )
 
     def _subject_of(self, line: str, failure: Failure) -> Iterator[Observation]:
-        """Yields the present state of the file or port in a line. It never counts as lasting, as the
-        service may have been given another one since."""
+        """Yields the present state of the file or port in a line. A file never counts as a lasting cause, as
+        the service may have been given another one since."""
         need = logged_need([line])
         if (path := missing_path(line)) and self._path(path).kind not in (MISSING, HIDDEN):
             advice = f"unless that was the cause, {self._advice_without_reason(failure)}"
@@ -283,14 +286,24 @@ class _Inspector:
             if state.detail and not state.access.startswith("rw"):
                 yield Observation(state.detail, f"{self.here} give {user} access to {path}")
         elif need and need.lack is Lack.PORT and need.subject:
-            bound = (port for port in bound_ports(self.world) if str(port.port) == need.subject)
-            if users := [*dict.fromkeys(port.process for port in bound if port.process)]:
-                advice = (
-                    f"{self.here} stop and disable {listed(users, NAMED_MAX)}, or use another port"
-                )
-                yield Observation(
-                    f"{listed(users, NAMED_MAX)} listens on port {need.subject}", advice
-                )
+            yield from self._port_users(need.subject)
+
+    def _port_users(self, number: str) -> Iterator[Observation]:
+        bound = [
+            port for port in bound_ports(self.world) if str(port.port) == number and port.process
+        ]
+        if not bound:
+            return
+        users = listed(dict.fromkeys(port.user for port in bound), NAMED_MAX)
+        # Pacemaker would adopt a copy of the service itself.
+        own = {name[:PROCESS_NAME_MAX] for name in self.service.processes}
+        is_taken = any(port.is_on_all_addresses and port.process not in own for port in bound)
+        settings = self._settings() if is_taken else ()
+        yield Observation(
+            f"{users} listens on port {number}",
+            f"{self.here} stop and disable {users}, or use another port",
+            is_lasting=any((item.keyword, item.value) == ("port", number) for item in settings),
+        )
 
     def _left_processes(self, failure: Failure) -> Iterator[Observation]:
         states = (state for state in self.local.cluster.resources if self.local.node in state.nodes)
