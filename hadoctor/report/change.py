@@ -49,6 +49,8 @@ class Change(NamedTuple):
     is_outage_short: bool = False
     stakes: frozenset[Stake] = frozenset()
     """What the risks may cost, as far as the question must say so."""
+    fenced: tuple[str, ...] = ()
+    """The nodes that the cluster is predicted to fence."""
     lets_nodes_join: bool = False
 
     def news_since(self, shown: Change) -> Change:
@@ -114,8 +116,10 @@ def _wordings(changes: Sequence[Change]) -> Iterator[str]:
     outages = (
         [f", with {outage} of {listed(services, 4)}", f", with {outage}"] if services else [""]
     )
-    join = ", and let the nodes join" if any(change.lets_nodes_join for change in changes) else ""
     risk = _risk_clause(changes, has_outage=bool(services))
+    # Nobody follows a question with three clauses, and the join is the least of them.
+    names_join = any(change.lets_nodes_join for change in changes) and not (services and risk)
+    join = ", and let the nodes join" if names_join else ""
     for action in actions:
         for clause in outages:
             yield f"{capitalized(action)}{join}{clause}{risk}?"
@@ -132,4 +136,7 @@ def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
     if has_outage and max(stakes) is Stake.OUTAGE:
         return ", although it may get worse"
     named = {max(stakes)} if has_outage else {max(stakes)} | (stakes & {Stake.OUTAGE})
-    return f", although it may {' or '.join(_HARM[stake] for stake in sorted(named))}"
+    harm = dict(_HARM)
+    if fenced := sorted({node for change in changes for node in change.fenced}):
+        harm[Stake.FENCING] = f"get {listed(fenced)} fenced"
+    return f", although it may {' or '.join(harm[stake] for stake in sorted(named))}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.phrase import INTENTIONAL, listed
@@ -10,8 +11,9 @@ from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile, StoppedUnits
 from hadoctor.repair.plan.cluster import DOWN_CODES, RUNS_SAMPLE
+from hadoctor.repair.plan.planners.cib import CHANGES_BEHAVIOUR
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
-from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.actions import CONF, Rollout
 from hadoctor.repair.work.step import Repair, Stake
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.job_steps import full_steps, short_steps
@@ -52,7 +54,7 @@ def change_of(
         notes=tuple(_notes(job, earlier)),
         effects=tuple(_own_effects(job, cautions)),
         risks=tuple(_own_risks(job, cautions)),
-        action=name.removesuffix(RUNS_SAMPLE),
+        action=name.removesuffix(RUNS_SAMPLE).replace(CONF, posixpath.basename(CONF)),
         outages=tuple(sorted(interrupted_by(job))),
         stakes=frozenset([Stake.PLANNED_WORK] if job.who else ()),
     )
@@ -68,7 +70,11 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
     work = job.work
     yield from job.evidence
     # A risk or a prediction says more than these general notes.
-    is_superseded = {INTENTIONAL: bool(job.who), JOIN_RISK: bool(job.preview)}
+    is_superseded = {
+        INTENTIONAL: bool(job.who),
+        JOIN_RISK: bool(job.preview),
+        CHANGES_BEHAVIOUR: bool(job.prediction.risks),
+    }
     if job.cleanups:
         yield "this repairs nothing, and erases the record of the failure for good"
     elif job.note and not is_superseded.get(job.note):

@@ -65,6 +65,7 @@ def with_prediction(
         outages=tuple(sorted(services - fenced)),
         is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
         stakes=change.stakes | stakes,
+        fenced=tuple(sorted(fenced)),
         lets_nodes_join=bool(joins),
     )
 

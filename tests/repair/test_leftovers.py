@@ -197,3 +197,6 @@ def test_an_error_refuses_a_start_only_if_its_resource_is_not_down_already(is_do
         (repair.is_proposed, "RES005" in repair.later_effect) for repair in of(made, "CON002")
     ]
     assert offered == ([(True, True)] * 3 if is_down else [])
+    for repair in of(made, "CON002"):
+        node = re.search(r"n\d", repair.title)[0]
+        assert repair.later_sentence.endswith(f"fails too, {node} is fenced")

@@ -14,11 +14,13 @@ from tests.repair.tables import table
 ITEM = UndoItem("id", "open the port", "kept")
 MOVE = Prediction(losses=frozenset([LiveLoss(LossKind.MOVE, "web", "web moves")]))
 FENCING = Prediction().with_risks([Risk("n1 may be fenced", stake=Stake.FENCING)])
+FENCES = Prediction(losses=frozenset([LiveLoss(LossKind.FENCED, "n1", "the cluster fences n1")]))
 NAME = 'Undo the change "open the port"'
 
 
 @table("planned, asked", {
     "nothing is at stake": (PlannedUndo(ITEM, Prediction()), f"{NAME}?"),
+    "a fencing": (PlannedUndo(ITEM, FENCES), f"{NAME}, although it may get n1 fenced?"),
     "a move": (PlannedUndo(ITEM, MOVE), f"{NAME}, with a short outage of web?"),
     "a risk": (PlannedUndo(ITEM, FENCING), f"{NAME}, although it may get a node fenced?"),
     "a restart": (PlannedUndo(ITEM, Prediction(), disruption=Disruption.RESTART), f"{NAME}?"),

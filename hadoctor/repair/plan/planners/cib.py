@@ -18,7 +18,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
+from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, either, listed
 from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.down_services import down_among
@@ -60,6 +60,7 @@ _ACTS_LATER = (
     "the prediction assumes that every action succeeds, but with this setting a later monitor or failover"
     " may stop a service"
 )
+_ACTS_LATER_SENTENCE = "a later monitor or failover will use the new setting, and may stop a service that it does not suit"
 _FENCING_CODES = ("FEN",)
 """hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
 
@@ -97,7 +98,9 @@ def end_pauses(
 
 
 def _as_advice(repair: Repair) -> Repair:
-    return repair._replace(later_effect=repair.later_effect or _ACTS_LATER)
+    if repair.later_effect:
+        return repair
+    return repair._replace(later_effect=_ACTS_LATER, later_sentence=_ACTS_LATER_SENTENCE)
 
 
 def least_disruption(reported: Reported) -> Disruption:
@@ -158,19 +161,24 @@ def plan_fix(
             )
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
-        yield _despite_error(repair, find_error(context, reported, prediction.touched))
+        error = find_error(context, reported, prediction.touched)
+        yield _despite_error(repair, error, prediction.start_nodes) if error else repair
 
 
-def _despite_error(repair: Repair, error: Reported | None) -> Repair:
+def _despite_error(repair: Repair, error: Reported, start_nodes: frozenset[str]) -> Repair:
     """Leaves it to a person to start a resource that is down, and has an error."""
-    if error is None:
-        return repair
-    danger = "may fail, and a failed stop after it can get the node fenced"
+    resources, node = (
+        listed(sorted(_resource_names(error))),
+        either(sorted(start_nodes) or ["a node"]),
+    )
+    fenced = node if len(start_nodes) == 1 else "that node"
     return repair._replace(
         is_proposed=True,
-        later_effect=f"the start {danger}: {error}",
+        later_effect=f"the start may fail, and a failed stop after it can get the node fenced: {error}",
         later_stake=Stake.FENCING,
-        later_sentence=f"the start of {listed(sorted(_resource_names(error)))} {danger}",
+        later_sentence=(
+            f"{resources} may fail to start on {node}; if the stop after that fails too, {fenced} is fenced"
+        ),
     )
 
 
