@@ -262,12 +262,12 @@ class RepairDialogue(Dialogue):
     def has_shown(self, reported: Reported) -> bool:
         return _identity(reported) in self._causes
 
-    def untold_fix(self, diagnosis: Diagnosis) -> str:
-        """Returns the fix of the first cause, unless the screen has it. A log gets whole findings instead."""
+    def untold_cause(self, diagnosis: Diagnosis) -> Reported | None:
+        """Returns the first cause, unless the screen has its fix. A log gets whole findings instead."""
         first = next((cause.reported for cause in short_causes(diagnosis)), None)
         if not self.is_brief or first is None or self.has_advised_on(first):
-            return ""
-        return first.finding.fix.title if first.finding.fix else ""
+            return None
+        return first
 
     def has_explained(self, resources: Collection[str]) -> bool:
         return self._explained.issuperset(resources)

@@ -63,7 +63,9 @@ def _way_on(
     has_steps = any(work.procedure.lines for work in remainder.to_follow)
     had_no_work = extent in (FinalReport.FULL, FinalReport.ONLY_ADVICE)
     needs_advice = extent in (FinalReport.ADVICE, FinalReport.ONLY_ADVICE)
-    untold = dialogue.untold_fix(diagnosis) if needs_advice else ""
+    cause = dialogue.untold_cause(diagnosis) if needs_advice else None
+    untold = cause.finding.fix.title if cause and cause.finding.fix else ""
+    place = f", on {listed(cause.on)}" if cause and cause.on else ""
     restorable = [loss for result in outcome.results for loss in result.restorable]
     if restorable:
         for loss in restorable:
@@ -83,7 +85,7 @@ def _way_on(
         yield NextStep(BY_HAND, cure)
     elif remainder.referral:
         if untold and not remainder.referral.manual_fix:
-            yield NextStep("to repair it by hand", untold)
+            yield NextStep(f"to repair it by hand{place}", untold)
         yield from _steps_beyond_this_node(remainder.referral, outcome, diagnosis)
         if any(work.procedure.unmet for work in remainder.to_follow):
             yield NextStep("once each node has had its run", "follow the steps above")
@@ -95,7 +97,7 @@ def _way_on(
     elif had_no_work or lacks_next_step(outcome, diagnosis, remainder):
         step = next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
         if untold:
-            yield NextStep(BY_HAND, untold)
+            yield NextStep(BY_HAND + place, untold)
             if step is None or step == page_of(diagnosis.report.causes[0].finding.code):
                 return
         if step and not outcome.failed:
