@@ -14,7 +14,7 @@ from hadoctor.scheduler.objection import Risk, StopKind
 from hadoctor.scheduler.plan.stop import on_standby
 
 _MET_BY_STANDBY = (Risk.TAKEOVER, Risk.FAILED_STOP)
-"""The objections that options can override, and that a mere standby makes come true."""
+"""The objections that an option can override, and that apply to a standby as much as to a stop."""
 
 
 def drill_change(plan: DrillPlan, *, is_refused: bool = False) -> Change:

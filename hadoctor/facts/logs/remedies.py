@@ -104,7 +104,9 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
 def named_setting(line: str) -> re.Match[str] | None:
     """Returns the place in a configuration that a line names, with the groups `path` and `line`."""
     matches = filter(None, (re.search(form, line) for form in _SETTINGS))
-    return next((one for one in matches if not one["path"].endswith((".c", ".cc", ".py"))), None)
+    return next(
+        (match for match in matches if not match["path"].endswith((".c", ".cc", ".py"))), None
+    )
 
 
 def _paths(line: str) -> list[str]:

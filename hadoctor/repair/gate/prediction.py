@@ -120,7 +120,7 @@ class Prediction(NamedTuple):
     programs: frozenset[str] = frozenset()
     """See `Approval.programs`."""
     other_effects: tuple[str, ...] = ()
-    """Those lines that neither `reactions` nor `losses` stand for."""
+    """The lines that describe something else than the `reactions` and the `losses`."""
 
     @property
     def risk(self) -> str:
@@ -159,7 +159,7 @@ class Prediction(NamedTuple):
         return self.plus(Prediction(tuple(risk.text for risk in added), risks=added))
 
     def with_unpredictable(self, risk: Risk) -> Prediction:
-        """Adds a risk that the planner knows of. It is no line of the prediction."""
+        """Adds a risk that only the planner knows of, without adding it to `lines`."""
         return self._replace(risks=_united(self.risks, [risk]))
 
     def with_objections(self, objections: Iterable[str]) -> Prediction:

@@ -274,8 +274,8 @@ class Simulation:
         self.join_all()
 
     def _gain_vote(self, node: str) -> None:
-        """Simulates that the quorum device gives a partition quorum. The precondition of that event leaves
-        the fencing of the lost nodes to a person, so it is no objection."""
+        """Simulates that the quorum device gives a partition quorum. The fencing of the lost nodes is not
+        refused here, as the precondition of that event asks a person about it."""
         state = None if self._status.nodes[node].quorate else self._state()
         if state is None:
             return
