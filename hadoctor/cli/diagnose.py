@@ -142,8 +142,8 @@ def diagnose(
             metavar="SECONDS",
             min=0,
             max=86400,
-            help="Wait this long until the cluster is healthy and idle, and its replicas are current."
-            " Only that decides the exit code.",
+            help="Wait this long until the cluster is ready: it works, is idle, and has current"
+            " replicas. Only that decides the exit code.",
         ),
     ] = None,
     interval: Annotated[
