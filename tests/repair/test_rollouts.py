@@ -218,6 +218,14 @@ def test_msgwait_does_not_outgrow_the_timeout_of_a_device(parameter, action, rai
         assert headers.lines[1] == f"$ crm resource param fence set {raised} 36"
 
 
+@pytest.mark.parametrize(("seconds", "is_automatic"), [(35, False), (36, True)])
+def test_only_a_person_raises_msgwait_beyond_a_device(seconds, is_automatic, monkeypatch) -> None:
+    monkeypatch.setattr("tests.repair.planned.check_plan", lambda *_: None)  # It would start bash.
+    procedures = sbd_device_procedures(DISK, f"pcmk_reboot_timeout={seconds}")
+    (headers,) = (made for made in procedures if made.title.startswith("correct the timeouts"))
+    assert bool(headers.rollouts) is is_automatic
+
+
 @pytest.mark.parametrize(
     ("parameter", "cured"), [("pcmk_off_timeout=70", True), ("pcmk_reboot_timeout=70", False)]
 )

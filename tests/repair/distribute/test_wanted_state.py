@@ -1,6 +1,7 @@
 """The wanted file and key: what the peers show, which daemon is out of date, and what is proposed."""
 
 import json
+import re
 
 import pytest
 
@@ -27,6 +28,7 @@ from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.choose.new_file import new_file
 from hadoctor.repair.choose.wanted import choose
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
@@ -150,6 +152,11 @@ def test_members_read_a_newer_key_before_another_node_restarts(times, asks):
     planned = procedures([finding("RUN061", "n1")], hosts)
     assert [procedure.is_proposed for procedure in planned] == asks
     assert actions(planned)[-1][-1].nodes == ("n1",)
+
+
+def test_a_reinstalled_node_is_not_taken_for_the_node_of_the_sample():
+    cluster = ClusterContext.derived(alone(2, runs=SAMPLE, quorate=True).facts)
+    assert (cluster.local, cluster.peers, cluster.all_are_members) == ("n2", ("n1",), False)
 
 
 WRONG_BIND = with_link(PAIR, "bindnetaddr: 10.9.9.0")
@@ -283,6 +290,26 @@ def test_an_invalid_multicast_address_gives_way_to_the_running_one():
     steps, files = proposed(in_file(wrong, "TOT003"), hosts)
     assert files["n2"].links[0].mcastaddr.text == "239.1.1.1"
     assert kinds(steps) == [Require, Install, Start]
+
+
+def test_a_comment_behind_the_addresses_goes_without_a_stop_of_the_running_node():
+    wrong = re.sub(rb"ring0_addr: .*", rb"\g<0> # first network", PAIR)
+    hosts = [alone(1, wrong, quorate=True), node(2, wrong, runs=None)]
+    errors = [
+        item for item in check_conf(wrong, DEFAULT_COROSYNC) if item.severity is Severity.ERROR
+    ]
+    steps, files = proposed(errors, hosts)
+    assert [hosts[0].drift(files[name]) for name in BOTH] == [(), ()]
+    assert kinds(steps) == [Require, Install, Start]
+
+
+def test_the_members_stop_for_an_address_that_a_reload_has_refused():
+    old = conf()
+    new = old.replace(b"192.0.2.3", b"192.0.2.31")
+    hosts = [node(1, new, runs=old), node(2, new, runs=old), alone(3, new, runs=new)]
+    (steps,) = actions(procedures([finding("CLU025", "n1", "n2")], hosts))
+    stops = [step.nodes for step in flatten(steps) if isinstance(step, WhileStopped)]
+    assert stops == [("n1", "n2", "n3")]
 
 
 def test_two_node_is_set_while_a_node_stays_down():

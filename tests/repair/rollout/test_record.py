@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from pathlib import Path
+from shutil import copytree
 
 import pytest
 
@@ -14,6 +16,8 @@ from hadoctor.repair.observe.run_record import (
     merge_records,
     read_record,
 )
+from hadoctor.repair.on_node import disk
+from hadoctor.repair.on_node.store import Store
 from hadoctor.repair.work.actions import (
     Action,
     Execute,
@@ -34,6 +38,7 @@ from hadoctor.repair.work.actions import (
 from hadoctor.repair.work.step import Disruption
 from hadoctor.repair.work.tasks import all_tasks, reverse_tasks, tasks_of
 
+RELEASED = Path(__file__).parents[3] / "fixtures" / "released" / "ad235615"
 ID = "20260101T000000Z-all-00ff"
 NODES, UNITS = ("n1", "n2"), ("corosync", "pacemaker")
 CONF = Install(NODES, "/etc/corosync/corosync.conf", TextEdit(b"old \xff", b"new"))
@@ -92,6 +97,24 @@ def test_a_damaged_record(data: bytes) -> None:
 def test_a_newer_record() -> None:
     with pytest.raises(ValueError, match="upgrade hadoctor"):
         read_record(ID, encode_record(run_of()).replace(b"rollout-1", b"rollout-2"))
+
+
+def test_a_run_of_an_earlier_release_can_be_reversed(tmp_path: Path, monkeypatch) -> None:
+    (folder,) = (RELEASED / "rollouts").iterdir()
+    copytree(RELEASED / "rollouts", tmp_path / "rollouts")
+    store = Store(str(tmp_path))
+    (run,) = merge_records(dict.fromkeys(NODES, store.records()))
+    assert (run.state, run.why_blocked) == (RunState.DONE, "")
+    install, reload = reverse_tasks(tasks_of(run.rollout), run.forward.begun)
+    assert reload.action == Reload("n1")
+
+    file, written = tmp_path / "corosync.conf", []
+    file.write_bytes((folder / "1.after").read_bytes())
+    # Only root could give the file its recorded owner.
+    monkeypatch.setattr(disk, "put_file", lambda *arguments: written.append(arguments[2:]))
+    store.put_back(run.identity, install.number, str(file))
+    ((text, attributes),) = written
+    assert (text, attributes[:3]) == ((folder / "1.before").read_bytes(), (0o644, 0, 0))
 
 
 def test_the_latest_copy_counts() -> None:
