@@ -31,11 +31,9 @@ from .test_fix_without_ssh import is_active, remove_two_node
 from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
-pytestmark = [
-    pytest.mark.lab,
-    pytest.mark.harm(alternates=True),
-    pytest.mark.debian13(exhaustive=True),
-]
+pytestmark = [pytest.mark.lab, pytest.mark.harm, pytest.mark.debian13(exhaustive=True)]
+alternates = pytest.mark.harm(alternates=True)
+"""Not for a test whose guard is in the shell script of the fallback service, which no quick test can run."""
 CLOSE = "iptables -I INPUT -p udp --dport 5405 -j DROP"
 ADD_MAIL = (
     "cibadmin -C -o resources -X"
@@ -108,6 +106,7 @@ def test_a_stopped_cluster_starts_without_fencing_its_last_node(lab: Lab) -> Non
         assert boots(cluster) == before
 
 
+@alternates
 def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> None:
     one, two = pair.nodes
     sh(two, STOP)
@@ -125,6 +124,7 @@ def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> 
     assert not FAILURE.search(session.text)
 
 
+@alternates
 def test_a_firewall_stays_open_if_hadoctor_is_killed_after_the_join(pair: Cluster) -> None:
     two, before = pair["n2"], boots(pair)
     sh(two, f"{STOP}; {CLOSE}; {START}; {AWAIT_DC}")
@@ -141,6 +141,7 @@ def test_a_firewall_stays_open_if_hadoctor_is_killed_after_the_join(pair: Cluste
     assert boots(pair) == before
 
 
+@alternates
 def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> None:
     one, two = pair.nodes
     wanted = resources(one)
@@ -156,6 +157,7 @@ def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> No
     assert resources(one) == resources(two) == wanted
 
 
+@alternates
 def test_the_later_version_of_the_same_cib_is_kept(pair: Cluster) -> None:
     one, two = pair.nodes
     sh(two, STOP)
@@ -166,6 +168,7 @@ def test_the_later_version_of_the_same_cib_is_kept(pair: Cluster) -> None:
     assert two.sh("crm_resource -r app --meta -g migration-threshold").out.strip() == "7"
 
 
+@alternates
 def test_an_edit_in_a_split_brain_is_still_a_sign_after_a_stop(lab: Lab) -> None:
     with lab.cluster(fencing=False, **KNET) as cluster:
         one, two = cluster.nodes
@@ -181,6 +184,7 @@ def test_an_edit_in_a_split_brain_is_still_a_sign_after_a_stop(lab: Lab) -> None
         assert "Mail" in resources(one)
 
 
+@alternates
 def test_a_loss_that_no_sign_foretold_is_reported_and_can_be_restored(pair: Cluster) -> None:
     one, two = pair.nodes
     sh(two, STOP)
@@ -211,6 +215,7 @@ def test_a_node_that_waited_notices_the_loss_of_its_resources(pair: Cluster) -> 
     assert "cluster works" not in session.text
 
 
+@alternates
 def test_a_reload_for_a_timer_does_not_activate_another_key(pair: Cluster) -> None:
     one, two = pair.nodes
     before = boots(pair)
@@ -227,6 +232,7 @@ def test_a_reload_for_a_timer_does_not_activate_another_key(pair: Cluster) -> No
     assert "5000" in one.run("corosync-cmapctl", "-g", "totem.token").out
 
 
+@alternates
 def test_the_end_of_maintenance_starts_no_second_copy(pair: Cluster) -> None:
     (name,) = with_address(pair)
     old, new = sorted(pair.nodes, key=lambda node: node.name != name)
@@ -239,6 +245,7 @@ def test_the_end_of_maintenance_starts_no_second_copy(pair: Cluster) -> None:
     assert "true" not in old.run("crm_attribute", "-n", "maintenance-mode", "-G").out
 
 
+@alternates
 def test_two_node_gives_no_quorum_to_a_node_that_is_alone(lab: Lab) -> None:
     with lab.cluster(fencing=False, **KNET) as cluster:
         one, two = cluster.nodes
@@ -251,6 +258,7 @@ def test_two_node_gives_no_quorum_to_a_node_that_is_alone(lab: Lab) -> None:
         assert not FAILURE.search(session.text)
 
 
+@alternates
 def test_the_clock_does_not_jump_when_the_ntp_port_opens(pair: Cluster) -> None:
     node = pair["n1"]
     sh(node, "iptables -I OUTPUT -p udp --dport 123 -j DROP")
@@ -263,6 +271,7 @@ def test_the_clock_does_not_jump_when_the_ntp_port_opens(pair: Cluster) -> None:
     assert not re.search("was stepped|not step", log)
 
 
+@alternates
 def test_the_tutorial_keeps_its_address_although_the_empty_cib_is_newer(lab: Lab) -> None:
     with tutorial_cluster(lab) as cluster:
         one, two = cluster.nodes
