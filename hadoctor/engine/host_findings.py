@@ -6,11 +6,12 @@ from collections.abc import Sequence
 
 from hadoctor.engine.hook import as_optional
 from hadoctor.engine.ignored import without_ignored
-from hadoctor.engine.registry import HOST_TOPICS, TIME_SYNC
+from hadoctor.engine.registry import HOST_TOPICS, TIME_SYNC, RuleSelection
 from hadoctor.engine.results import Report, empty_report, location_key
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
-from hadoctor.facts.subject import HOST, Subject
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.subject import COROSYNC, HOST, Subject
 from hadoctor.finding import FindingKind, Note, Reported, Severity, guided
 from hadoctor.model.corosync import Corosync
 
@@ -24,6 +25,7 @@ def add_host_results(total: Results, hosts: Sequence[Subject], runner: RuleRunne
         if host.scope == HOST:
             in_file = set(map(location_key, total.findings))
             _drop_repeats(total, results, host.input.path)
+            _refer_to_diagnose(total, host.input.path, runner.rules)
             results.findings = [
                 _about_this_node(item, host, is_in_file=location_key(item) in in_file)
                 for item in results.findings
@@ -48,6 +50,19 @@ def _drop_repeats(of_file: Results, of_host: Results, path: str) -> None:
     codes = of_host.completed_codes | {skip.code for skip in of_host.skipped}
     of_file.skipped = [
         skip for skip in of_file.skipped if skip.input != path or skip.code not in codes
+    ]
+
+
+def _refer_to_diagnose(of_file: Results, path: str, rules: RuleSelection) -> None:
+    """Replaces the request for a copy of the node's addresses, which makes no sense on the node itself."""
+    codes = {rule.code for rule in rules.of(COROSYNC) if Interfaces in rule.needs.values()}
+    # These have run on the host, and so have another reason.
+    codes -= {rule.code for rule in rules.of(HOST)}
+    of_file.skipped = [
+        skip._replace(why="needs 'hadoctor diagnose'")
+        if skip.input == path and skip.code in codes and not (skip.at or skip.cut_off)
+        else skip
+        for skip in of_file.skipped
     ]
 
 

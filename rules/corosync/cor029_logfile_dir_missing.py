@@ -99,5 +99,6 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
         elif isinstance(files, ClusterFiles) and files.get(folder):
             continue
         elif folder != "/var/log":
-            why = f"needs the node: whether the directory {folder or '/'} exists"
+            needed = "'hadoctor diagnose' on the node" if isinstance(files, Unknown) else "the node"
+            why = f"needs {needed}: whether the directory {folder or '/'} exists"
             yield Unchecked(why, entry.span)

@@ -85,3 +85,12 @@ def test_what_the_file_alone_shows_still_counts(cli, node):
     node(text=CONF.replace("totem {", "totem {\ninterface {\nbindnetaddr: 10.9.9.0\n}"))
     done = cli("check corosync.conf --select NET006 --pedantic")
     assert (done.code, "any network of this host" in done.out) == (1, True)
+
+
+def test_on_a_node_the_unchecked_items_name_diagnose(cli, node):
+    node(text=CONF + "logging {\nto_logfile: yes\nlogfile: /var/log/cluster/corosync.log\n}\n")
+    lines = cli("check corosync.conf -v").out.splitlines()
+    for code in ("COR029", "NET013", "NET015", "NET017", "NET101"):
+        (line,) = (line for line in lines if code in line)
+        assert "needs 'hadoctor diagnose'" in line
+    assert "ip-addr.json" in cli("check copy/corosync.conf -v").out
