@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -15,6 +17,8 @@ from tests.cli.here import hadoctor
 from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
 from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT
 from tests.packages.built import origin
+from tests.packages.namespace import OVERLAYS, isolated
+from tests.required import require
 
 __all__ = ["origin"]
 
@@ -36,9 +40,29 @@ WITHOUT_SCHEDULER = {
     """,
 }
 CHECK, HOOK, *QUESTIONS = SHOWN
-INSTALL, *FIRST_SCREEN = (
-    one.text for block in sorted(blocks("README.md")) if block.line <= 25 for one in block.commands
+INSTALL, *_USES = (
+    [one.text for one in block.commands]
+    for block in sorted(blocks("README.md"))
+    if block.line <= 25
 )
+FIRST_SCREEN = [line for lines in _USES for line in lines]
+(HOOK_SETTINGS,) = (token.content for token in tokens("README.md") if token.info == "yaml")
+HOME = "/var/reader"
+NEW_USER = f"""
+# An overlay hides the files that a container mounts into /etc, and pip needs these two.
+cp /etc/hosts /etc/resolv.conf .
+{OVERLAYS}
+cp --remove-destination hosts resolv.conf /etc
+mount -t tmpfs -o mode=755 none /run
+mount -t tmpfs none /dev/shm
+rm -rf /usr/bin/hadoctor /usr/local/bin/hadoctor /etc/corosync /var/lib/pacemaker
+useradd --user-group --create-home --home-dir {HOME} reader
+echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
+git clone --quiet {{origin}} {HOME}/hadoctor
+cp -r clusters {HOME}
+chown -R reader: {HOME}
+"""
+"""Gives a machine without hadoctor or a cluster an account that has sudo, a clone and cluster files."""
 
 
 def test_the_first_screen_has_the_main_uses() -> None:
@@ -53,15 +77,57 @@ def test_the_first_screen_has_the_main_uses() -> None:
     ]
 
 
-@pytest.mark.real
-def test_the_command_that_installs_it(origin: Path, tmp_path: Path) -> None:
-    script = (
-        f"git clone --quiet {origin} . && {INSTALL} && command -v hadoctor && hadoctor --version"
+def in_a_new_shell(*lines: str) -> str:
+    """Returns the command by which root lets the new user type these lines, with no environment active."""
+    # The rest of the environment stays, as it may say where pip finds packages.
+    environment = (
+        f"env -u VIRTUAL_ENV -u PYTHONPATH -u PIP_COMPILE -u PYTHONDONTWRITEBYTECODE HOME={HOME}"
     )
-    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
-    env = os.environ | {"PATH": path, "PYTHONPATH": ""}
-    printed = subprocess.check_output(["sh", "-c", script], cwd=tmp_path, env=env, text=True)
-    assert f"{tmp_path}/.venv/bin/hadoctor\nhadoctor " in printed
+    user = "setpriv --reuid reader --regid reader --init-groups"
+    script = shlex.quote("\n".join(("cd", *lines)))
+    return f"{user} {environment} PATH=/usr/local/bin:/usr/bin:/bin bash -exc {script} 2>&1"
+
+
+@pytest.mark.real
+def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None:
+    require(None if shutil.which("sudo") else "needs sudo")
+    check, hook, repair, *_ = FIRST_SCREEN
+    files = tmp_path / "clusters"
+    files.mkdir()
+    for name in ("corosync.conf", "cluster.crm"):
+        shutil.copy(ROOT / "fixtures/demo" / name, files)
+    (files / ".pre-commit-config.yaml").write_text(HOOK_SETTINGS)
+    commit = "git -c user.name=x -c user.email=x@example.org commit --message x"
+    steps = {
+        "install": in_a_new_shell(
+            "cd hadoctor",
+            *INSTALL,
+            "pip install pre-commit",
+            "cd ../clusters && git init && pre-commit install",
+        ),
+        "sound": in_a_new_shell("cd clusters", "git add .pre-commit-config.yaml", commit),
+        "faulty": in_a_new_shell("cd clusters", "git add --all", commit),
+        "check": in_a_new_shell("cd clusters", check),
+        "hook": in_a_new_shell("cd clusters", hook),
+        # It must not see the processes or the network of a cluster on this machine.
+        "repair": f"unshare --net --pid --fork --mount-proc {in_a_new_shell(repair)}",
+        "root": f"find {HOME} -user root",
+    }
+    typed = (
+        f'({line}) </dev/null >{name} || echo "exit code $?" >>{name}'
+        for name, line in steps.items()
+    )
+    isolated("\n".join((NEW_USER.format(origin=origin), *typed)), tmp_path, has_network=True)
+    printed = {name: (tmp_path / name).read_text() for name in steps}
+
+    assert "exit code" not in printed["install"], printed["install"]
+    assert shows("…hadoctor…Passed…1 file changed…", printed["sound"]), printed["sound"]
+    assert shows("…the commit…exit code 1", printed["faulty"]), printed["faulty"]
+    for name in ("faulty", "check", "hook"):
+        assert "corosync.conf:" in printed[name], printed[name]
+    assert "there is no corosync.conf" in printed["repair"], printed["repair"]
+    # Root's bytecode in the clone would make `make test` fail, and the user could not delete it.
+    assert printed["root"] == ""
 
 
 def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -76,8 +142,8 @@ def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.Monke
 
 def test_the_hook_is_that_of_the_manual() -> None:
     """tests/cli/test_pre_commit.py commits with that one."""
-    (hook,) = (token.content for token in tokens("README.md") if token.info == "yaml")
-    assert hook == next(token.content for token in tokens("docs/ci.md") if token.info == "yaml")
+    in_manual = next(token.content for token in tokens("docs/ci.md") if token.info == "yaml")
+    assert in_manual == HOOK_SETTINGS
 
 
 def demo(**environment: str) -> str:

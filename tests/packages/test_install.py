@@ -1,7 +1,6 @@
 """The real dpkg and rpm, and the zip, in namespaces whose changes end with the test."""
 
 import json
-import os
 import shutil
 import subprocess
 import sys
@@ -14,6 +13,7 @@ from tests.cli.test_site_rules import FILE, RULE
 from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
+from .namespace import OVERLAYS, isolated
 from .questions import assert_answered, script
 
 pytestmark = pytest.mark.real
@@ -21,28 +21,12 @@ pytestmark = pytest.mark.real
 EXAMPLE = CHECKOUT / "fixtures/tutorial"
 JOURNAL = CHECKOUT / "fixtures/released/journal"
 REPAIRS = "/var/lib/hadoctor/repairs"
-OVERLAYS = """
-mkdir layers; mount -t tmpfs none layers
-for top in usr var etc; do
-    mkdir layers/$top layers/work-$top
-    mount -t overlay none -o lowerdir=/$top,upperdir=layers/$top,workdir=layers/work-$top /$top
-done
-rm -rf /var/lib/hadoctor
-"""
 # Debian's rpm does not know about the packages that dpkg has installed.
 RPM = "rpm --dbpath $PWD/layers/rpm --nodeps"
 MANAGERS = {
     "deb": ("dpkg --no-triggers -i", "dpkg --no-triggers -r"),
     "rpm": (f"{RPM} -U", f"{RPM} -e"),
 }
-
-
-def isolated(commands, folder):
-    require(None if os.geteuid() == 0 else "needs root")
-    command = ["unshare", "--mount", "--net", "sh", "-exc", commands]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=600)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
 
 
 def older(kind, stage, folder):

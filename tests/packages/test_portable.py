@@ -20,8 +20,9 @@ from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
 from .built import archive
+from .namespace import isolated
 from .questions import QUESTIONS, assert_answered, script
-from .test_install import EXAMPLE, isolated
+from .test_install import EXAMPLE
 
 __all__ = ["archive", "certificate"]
 pytestmark = pytest.mark.real
