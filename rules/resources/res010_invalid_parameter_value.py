@@ -6,7 +6,7 @@ The agent does not accept the value of this parameter.
 
 Neither the shell nor Pacemaker checks the values of parameters. Only the agent does, when it starts. Some
 agents then report a configuration error, others read an unknown word as "no". A blank at the beginning or end
-of a value is a part of it.
+of a value is a part of it. Fence agents accept their choices in upper or lower case.
 
 ## When to ignore it
 
@@ -23,7 +23,7 @@ primitive fs Filesystem params device=/dev/vg/data directory=srv/data fstype=xfs
 ```crm
 primitive fs Filesystem params device=/dev/vg/data directory=/srv/data fstype=xfs
 primitive vg LVM-activate params vgname=data vg_access_mode=system_id
-primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
+primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1 auth=PASSWORD
 ```
 
 ## Sources
@@ -108,7 +108,8 @@ def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str)
         message = f"'{resource.id}': {must_be(name, 'an absolute path', value)}"
         return Finding(message, setting.at, why="the agent does not find it")
     if parameter.type == "select" and parameter.words and agent.name.startswith("stonith:"):
-        if value and value not in parameter.words:
+        # The library of the fence agents compares all choices without case.
+        if value and value.upper() not in map(str.upper, parameter.words):
             choices = tuple(word for word in parameter.words if word)
             return Finding(
                 f"'{resource.id}': {must_be(name, either(choices), value)}",
