@@ -42,7 +42,7 @@ totem {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Blocks, Finding, Note, Severity, guided
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
@@ -83,7 +83,6 @@ def missing_nodelist(corosync: Corosync) -> Findings:
     yield Finding(
         message,
         at=at,
-        notes=(Note(bind.span, "this does not replace it"),) if bind else (),
         why=why,
         blocks=blocks,
         fix=guided("add a nodelist: name, nodeid and ring0_addr of every node"),
