@@ -100,7 +100,7 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     yield Finding(
         "cluster traffic is neither encrypted nor authenticated",
         at=entry.span if entry and entry.text else corosync.place("totem"),
-        why=why if can_encrypt else f"{why}, and {corosync.transport} does not support it",
+        why=why if can_encrypt else f"{why}; corosync 3 cannot encrypt {corosync.transport}",
         fix=fix,
         data=Minor() if secauth and _is_default_of_pcs(secauth.span) else None,
     )
