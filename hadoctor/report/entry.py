@@ -138,7 +138,8 @@ def format_repeats(entries: Iterable[ShownFinding], limit: int) -> str:
             line = f":{at.line}" if at.source.data else ""
             code = "" if repeat.code == entry.reported.code else f" ({repeat.code})"
             places.append(f"{printable(at.source.name)}{line}{code}")
-    return listed(places, limit) if places else ""
+    # A loop repeats a finding in the same line.
+    return listed(list(dict.fromkeys(places)), limit) if places else ""
 
 
 def line_numbers(numbers: Iterable[int]) -> str:
