@@ -51,8 +51,9 @@ The name is not enough, as `HandlePowerKey=ignore` shows."""
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
-SHELL_WORD = rb"(?:" + QUOTED_STRING + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
-"""A value as a shell reads it: one word, with quotes and escapes."""
+_JINJA_TAG = rb"\{\{ (?:(?!\}\}|\{\{).){0,200}\}\}"
+SHELL_WORD = rb"(?:%s|%s|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+" % (QUOTED_STRING, _JINJA_TAG)
+"""A value as a shell reads it: one word, with quotes, escapes and the tags of a template."""
 BLANKS = rb"(?:[ \t]|\\\r?\n)*"
 REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
 _AFTER_PARAMETER = (

@@ -233,8 +233,8 @@ def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tup
         )
     while waiting and assigned:
         start, end = waiting.pop()
-        # A blank ends the secret in `passwd={{ name }}`, so the variable is searched for in the next 100
-        # bytes as well.
+        # A blank ends the secret in a tag that is wrapped or not closed, so the variable is searched for
+        # in the next 100 bytes as well.
         end += 100 if text.endswith(b"{{", start, end) else 0
         for name in use.findall(text, start, end):
             spans = assigned.pop(name, [])
