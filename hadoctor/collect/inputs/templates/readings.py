@@ -10,6 +10,7 @@ from itertools import islice
 from hadoctor.collect.inputs.local_files import is_local_file
 from hadoctor.collect.inputs.notations import CONF, is_template
 from hadoctor.collect.inputs.templates.branches import (
+    MAX_NESTING,
     TemplateBlock,
     conditions_by_reading,
     flatten,
@@ -303,10 +304,14 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
 
 
 def _why_unreadable(text: TemplateText) -> str:
+    if len(text.source.data) > MAX_TEMPLATE_SIZE:
+        return f"the template is larger than {MAX_TEMPLATE_SIZE // 1024} KiB"
     unclosed = unclosed_tag(text.tags, text.source.text)
     tag = unclosed or unmatched_tag(text.tags, text.source.text)
     if tag is None:
-        return "the template is too large, or nested too deeply"
+        return (
+            f"the template is nested too deeply; the limit is {MAX_NESTING} blocks and conditions"
+        )
     line = original_span(text.source.span(tag.start, tag.end)).line
     if unclosed:
         return f"the tag in line {line} is not closed"
