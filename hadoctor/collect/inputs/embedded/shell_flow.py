@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.embedded.guards import shell_guard
 from hadoctor.collect.inputs.embedded.shell_expansion import (
     MAX_ITEMS,
@@ -276,7 +277,8 @@ class ShellFlow:
             self._undo(mark)
         if self._assignments(node.words):
             return None
-        callee = final_program(self._arguments(node.words))
+        functions = self.functions if is_script(self.source.file) else None
+        callee = final_program(self._arguments(node.words), functions)
         line = text.piece(node.start_with_prompt, node.end)
         if node.here_document:
             stdin = ShellInput(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -47,6 +47,8 @@ _OWN_WRAPPER = (
     r"(?:retry|[a-z]+[_-][\w-]+)"
 )
 """The name of a site's own function or script, unless it suggests that the command is not simply run."""
+_SHORT_WRAPPER = r"run[a-z]*|try"
+"""Further names of a site's own function. Outside a script, they may begin a sentence."""
 _PCS_BEGINNINGS = ("-f", "cluster", "constraint", "property", "resource", "stonith")
 _LONG_WITH_VALUE = ("--user", "--group", "--env", "--workdir", "--signal", "--kill-after")
 _PROGRAM_VARIABLE = re.compile(
@@ -66,8 +68,9 @@ class Program(NamedTuple):
     """The word that names the program."""
 
 
-def final_program(words: Sequence[Argument]) -> Program:
-    """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh."""
+def final_program(words: Sequence[Argument], functions: Container[str] | None) -> Program:
+    """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh. `functions`
+    are those that the script has defined; None if the text is not a script."""
     at, may_open_shell = 0, False
     while at < len(words):
         word, name = words[at], _program_name(words[at].text)
@@ -80,7 +83,7 @@ def final_program(words: Sequence[Argument]) -> Program:
             at, may_open_shell = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:
                 return Program(SHELL, _remote_command(words[at:]))
-        elif re.fullmatch(_OWN_WRAPPER, name) and (skipped := _words_before_pcs(words[at:])) >= 0:
+        elif _is_own_wrapper(name, functions) and (skipped := _words_before_pcs(words[at:])) >= 0:
             at += skipped
         elif not ASSIGNMENT.match(word.text) and (word.is_fully_expanded or name in ("pcs", "crm")):
             return Program(name, words[at:], word)
@@ -94,6 +97,15 @@ def final_program(words: Sequence[Argument]) -> Program:
             break
     # Without a command, sudo (with -i or -s) and chroot start a shell that reads standard input.
     return Program(SHELL if may_open_shell else "", ())
+
+
+def _is_own_wrapper(name: str, functions: Container[str] | None) -> bool:
+    # A script's own `run` or `try` is followed instead, as it may only print or allow a failure.
+    is_from_other_file = functions is not None and name not in functions
+    return bool(
+        re.fullmatch(_OWN_WRAPPER, name)
+        or (is_from_other_file and re.fullmatch(_SHORT_WRAPPER, name))
+    )
 
 
 def _words_before_pcs(words: Sequence[Argument]) -> int:
