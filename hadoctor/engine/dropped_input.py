@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from itertools import islice
+from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.notations import CRM
+from hadoctor.collect.inputs.unread_commands import unread_commands
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped, merge_dropped
 from hadoctor.engine.registry import rule_of
 from hadoctor.engine.results import Report
@@ -18,8 +21,12 @@ from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Trait
-from hadoctor.source import Span
+from hadoctor.source import Source, Span
 
+if TYPE_CHECKING:
+    from hadoctor.facts.script_commands import ScriptCommand
+
+_MAX_UNREAD_COMMANDS = 1000
 HAS_VARIABLE = "the value of a variable is unknown"
 NO_STATEMENT = "the text has no statement"
 NO_RULE_RAN = "the selected rules, as none of them can run on this input"
@@ -55,6 +62,7 @@ def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Drop
         if subject.scope == PACEMAKER and subject.certainty is not Certainty.EXAMPLE
     ]
     gaps = [gap for script in scripts for gap in _never_understood(script)]
+    gaps += _commands_left_out(scripts)
     gaps += _undefined_names(report, {script.input.path for script in scripts}, subjects)
     has_run = report.checked or (report.uncounted and report.uncounted.checked)
     inputs = (*report.inputs, *(report.uncounted.inputs if report.uncounted else ()))
@@ -71,6 +79,22 @@ def _never_understood(script: Subject) -> Iterator[Dropped]:
     versions = [reading.subject for reading in readings] or [script]
     lines = (set(_not_understood(version.facts)) for version in versions)
     yield from sorted(set.intersection(*lines))
+
+
+def _commands_left_out(scripts: Iterable[Subject]) -> Iterator[Dropped]:
+    """Yields the lines that configure a cluster, but are none of the commands that were read."""
+    commands_by_file: dict[Source, set[ScriptCommand]] = {}
+    for script in scripts:
+        if script.source and script.commands:
+            commands_by_file.setdefault(script.source.file, set()).update(script.commands)
+    for file, commands in commands_by_file.items():
+        places = {command.call or command.at for command in commands}
+        own = (at for at in places if at.source.name == file.name)
+        read = {line for at in own for line in range(at.line, at.last.line + 1)}
+        words = "".join(f"\n{command.words}" for command in commands)
+        for line, why, indirect_words in islice(unread_commands(file, read), _MAX_UNREAD_COMMANDS):
+            if not (indirect_words and f"\n{indirect_words}" in words):
+                yield Dropped(file.name, why, (line,))
 
 
 def _undefined_names(report: Report, paths: set[str], subjects: list[Subject]) -> Iterator[Dropped]:

@@ -21,6 +21,7 @@ from hadoctor.collect.inputs.folder_search import SearchOptions, scripts_and_not
 from hadoctor.collect.inputs.host_setup import setup_subjects
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.collect.inputs.unsupported import NOTHING_TO_READ
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
 from hadoctor.source import Source
@@ -47,15 +48,23 @@ class Inputs(NamedTuple):
 
     def with_setups(self, search: SearchOptions, *texts: Source) -> Inputs:
         """Adds the files and texts that set up a host. They are valid inputs without a configuration."""
-        setups = setup_subjects(search.root_by_path, self.items, search.counted_kinds, texts)
+        setups, too_large = setup_subjects(
+            search.root_by_path, self.items, search.counted_kinds, texts
+        )
         recognised = {(setup.input.path, "unknown") for setup in setups}
-        items = (
+        items = [
             item
             for item in self.items
             if isinstance(item, Subject) or (item.path, item.kind) not in recognised
-        )
+        ]
+        # A file that is refused anyway gets the limit as its reason.
+        unread = {file.path: file for file in too_large}
+        for at, item in enumerate(items):
+            if isinstance(item, Input) and (file := unread.pop(item.path, None)):
+                items[at] = item._replace(error=file.why) if item.error in NOTHING_TO_READ else item
         return self._replace(
             items=tuple(items),
+            unread=(*self.unread, *unread.values()),
             setups=(*self.setups, *setups),
             counts_keys=self.counts_keys or CONFIGURATIONS in search.counted_kinds,
         )

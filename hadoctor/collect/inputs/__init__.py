@@ -6,7 +6,7 @@
 * `file_content` reads the bytes, within `size_limits`. `unpack` decompresses them, with `archive` and
   `compression`.
 * `notations` identifies the notation of a text, with `pcs_output`; `unsupported` recognises wrong
-  inputs.
+  inputs. `unread_commands` finds the commands that no reader follows.
 * `restore` undoes what copying has done to a text, with `line_prefixes`, `line_breaks`, `line_kinds`,
   `terminal_marks` and `ansible_output`. `restore_lines` applies it to a log of any size.
   `restore_configuration` and `look_alikes` go on from it for a configuration, and `alteration_finding`

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -22,16 +23,14 @@ from hadoctor.collect.inputs.file_content import head_of, os_error_text
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.collect.inputs.unread_commands import describe_commands
 from hadoctor.source import Source
 
 _HEAD_SIZE = 65536
 _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
-_HEAD_SIZES = {
-    ".json": 1024,
-    **dict.fromkeys((*embedded.DOCUMENTS, ".sh"), 1 << 20),
-    **dict.fromkeys(embedded.YAML, SIZE_MAX),
-}
-"""How much of a file is searched, if not `_HEAD_SIZE`. A long guide may end with the cluster."""
+_JSON_HEAD_SIZE = 1024
+_SEARCHED_TO_THE_END = (*embedded.DOCUMENTS, *embedded.YAML, ".sh", ".bash", ".j2")
+"""A long guide, playbook or script may end with the cluster."""
 _IGNORED_SUFFIXES = {
     *unsupported.PROGRAM_SUFFIXES,
     *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
@@ -40,7 +39,7 @@ _IGNORED_SUFFIXES = {
 }
 _SIGNS = (
     *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
-    *(b"ha_cluster_", b"pacemaker_resource", b"pacemaker_cluster:"),
+    *(b"ha_cluster_", b"pacemaker_resource", b"pacemaker_cluster:", b"cibadmin"),
 )
 """Nearly every configuration contains one of these. Other files are not examined further."""
 _SIGNS_IF_USUAL = (
@@ -88,6 +87,9 @@ _CONFIGURES = (
     rb"|\b(?:pcs|pacemaker)_(?:resource|stonith|constraint_[a-z]+|property):\s"
 )
 """A command or an Ansible module that configures a cluster, or the `totem` section of a corosync.conf."""
+_MAX_PROGRAMS = 500
+"""With more files of source code in a folder, only those that match `_SETUP_PATH` are opened."""
+_SETUP_PATH = r"cluster|corosync|pacemaker|pcs|crm|fenc|stonith|setup|install|deploy|provision"
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
 """The names of Pacemaker's archived CIBs and scheduler inputs."""
 _BUNDLE_MARKERS = {
@@ -137,15 +139,17 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
     if ending in _IGNORED_SUFFIXES:
         return None
     has_usual_name = ending in _USUAL_SUFFIXES
-    size = _HEAD_SIZES.get(ending, _HEAD_SIZE)
+    size = _JSON_HEAD_SIZE if ending == ".json" else _HEAD_SIZE
     try:
-        head = head_of(file, size) if content is None else content[:size]
+        head = searched_part(file, size) if content is None else content
     except OSError as error:
         return (
             Unread(file, os_error_text(error))
             if has_usual_name and isinstance(error, PermissionError)
             else None
         )
+    if len(head) > size and not _is_searched_to_the_end(file, head):
+        head = head[:size]
     text = head.lower() if has_usual_name else head
     for sign in (
         _SIGNS_IF_USUAL if has_usual_name else _SIGNS
@@ -153,6 +157,33 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
         if text.find(sign) >= 0:
             return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
     return None
+
+
+def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:
+    """Returns all of a guide, playbook or script, and the first `size` bytes of any other file."""
+    head = head_of(file, size)
+    is_cut = len(head) == size and _is_searched_to_the_end(file, head)
+    return head_of(file, SIZE_MAX) if is_cut else head
+
+
+def _is_searched_to_the_end(file: str, head: bytes) -> bool:
+    has_commands = head.startswith(b"#!") or file.lower().endswith(_SEARCHED_TO_THE_END)
+    # An installer may end with a large archive.
+    return has_commands and head.find(b"\0", 0, _HEAD_SIZE) < 0
+
+
+def unread_programs(files: Sequence[str], root: str) -> Iterator[Unread]:
+    """Yields the files of source code, such as Python, that run commands to configure a cluster."""
+    if len(files) > _MAX_PROGRAMS:
+        # Opening them all would take longer than the rest of the check.
+        start = 0 if root == "." else len(root)
+        is_likely = re.compile(_SETUP_PATH).search
+        files = [file for file in files if is_likely(file.lower(), start)]
+    for file in files:
+        with suppress(OSError):
+            unread = _unread_if_configuring(file, searched_part(file))
+            if unread and not skip_reason(file, root):
+                yield unread
 
 
 def skip_reason(file: str, root: str) -> str:
@@ -230,7 +261,7 @@ def _classify_other_name(file: str, name: str) -> ChosenFile | Unread | None:
 
 
 def _read_head(file: str, name: str) -> bytes:
-    return head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
+    return searched_part(file, _JSON_HEAD_SIZE if name.endswith(".json") else _HEAD_SIZE)
 
 
 def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
@@ -259,7 +290,7 @@ def _classify_by_content(
     if container in ("document", "playbook") or (container and re.search(_CONFIGURES, head)):
         kind = notations.PCS
     elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
-        return None
+        return _unread_if_configuring(file, head) if container else None
     else:
         # `recognise` takes any name that begins with corosync.conf for one. That prefix is removed so that
         # the content decides: corosync.conf.sh is a script.
@@ -268,7 +299,7 @@ def _classify_by_content(
             is_output = name.endswith(".txt") and unsupported.describe_tool_output(
                 head.decode("latin-1")
             )
-            return Unread(file, why) if is_output else None
+            return Unread(file, why) if is_output else _unread_if_configuring(file, head)
     if re.search(COPY_NAME, name):
         return Unread(file, _COPY_REASON)
     if kind == notations.CIB and embedded.is_script(Source(name, head)):
@@ -288,6 +319,19 @@ def _classify_by_content(
     if kind in (CONF, notations.CRM) and not notations.certain_kind(name, head[:_HEAD_SIZE]):
         return Unread(file, "may be a configuration; give it by name to check it")
     return ChosenFile(file, CONFIGURATIONS)
+
+
+def configures_cluster(file: str) -> bool:
+    """Returns whether a file has a command that configures a cluster, even if no reader follows it."""
+    try:
+        return _unread_if_configuring(file, searched_part(file)) is not None
+    except OSError:
+        return False
+
+
+def _unread_if_configuring(file: str, head: bytes) -> Unread | None:
+    why = describe_commands(Source(file, head))
+    return Unread(file, why) if why else None
 
 
 def has_template_tags(file: str, kind: str, head: bytes) -> bool:

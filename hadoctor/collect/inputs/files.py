@@ -27,8 +27,10 @@ from hadoctor.collect.inputs.notations import (
     recognise,
 )
 from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
+from hadoctor.collect.inputs.unread_commands import describe_commands
 from hadoctor.collect.inputs.unsupported import (
     COMPANIONS,
+    NOTHING_TO_READ,
     PROGRAM_SUFFIXES,
     describe_binary,
     describe_structured,
@@ -123,9 +125,13 @@ def from_bytes(
 
 def _read_file(path: str, search_root: str | None, targets: Targets) -> Iterator[Subject | Input]:
     data = read_bytes(path)
-    yield from (
-        [data] if isinstance(data, Input) else subjects_at_path(path, data, targets, search_root)
-    )
+    if isinstance(data, Input):
+        yield data
+        return
+    for item in subjects_at_path(path, data, targets, search_root):
+        is_vague = isinstance(item, Input) and item.error in NOTHING_TO_READ
+        why = describe_commands(Source(path, data)) if is_vague else ""
+        yield Input(path, "unknown", why) if why else item
 
 
 def subjects_at_path(

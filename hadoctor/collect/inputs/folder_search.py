@@ -1,8 +1,8 @@
 """Searches a folder for configurations, reads them, and marks those whose findings do not affect the exit
 code.
 
-To recognise a file, it reads the first 64 KiB. It reads 1 MiB of a document or shell script, and all of a
-playbook. `host_setup` has its own limit.
+To recognise a file, it reads the first 64 KiB. It reads all of a document, shell script or playbook.
+`host_setup` has its own limit.
 """
 
 from __future__ import annotations
@@ -13,7 +13,14 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from hadoctor.collect.inputs.classify import ChosenFile, Unread, classify_file, skip_reason
+from hadoctor.collect.inputs.classify import (
+    ChosenFile,
+    Unread,
+    classify_file,
+    configures_cluster,
+    skip_reason,
+    unread_programs,
+)
 from hadoctor.collect.inputs.counting import (
     CONFIGURATIONS,
     COUNTED_IF_ALONE,
@@ -26,7 +33,8 @@ from hadoctor.collect.inputs.counting import (
 from hadoctor.collect.inputs.file_content import os_error_text
 from hadoctor.collect.inputs.git_index import GIT
 from hadoctor.collect.inputs.host_setup import may_have_steps, setup_content
-from hadoctor.collect.inputs.notations import CONF, CRM, notation_by_name
+from hadoctor.collect.inputs.notations import CONF, CONTINUATION, CRM, notation_by_name
+from hadoctor.collect.inputs.unsupported import ONLY_QUOTES, PROGRAM_SUFFIXES
 from hadoctor.facts.subject import Certainty, Input, Subject
 from hadoctor.facts.subject_streams import mark_uncounted
 
@@ -158,7 +166,7 @@ def _read_selected(
     and test data are read last, and only if nothing else was found."""
 
     named = search.named_files
-    optional, unlikely = [], {}
+    optional, unlikely, programs = [], {}, []
     nothing_read = True
     # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files affect the exit code
     # without `--count` only if that release would not have read any file here. In a hook they never
@@ -167,6 +175,8 @@ def _read_selected(
     for file in files:
         chosen = _classify_and_record(file, root, search) if isinstance(file, str) else file
         if chosen is None:
+            if isinstance(file, str) and file.endswith(PROGRAM_SUFFIXES):
+                programs.append(file)
             continue
         if _was_read_by_release_0_1(chosen):
             has_no_file_of_release_0_1 = False
@@ -200,6 +210,7 @@ def _read_selected(
             yield from _read_unlikely(chosen, read(chosen.path, root), unread, search)
         elif chosen.is_certainly_configuration:
             unread.append(Unread(chosen.path, why))
+    unread += unread_programs(programs, root)
 
 
 def _classify_and_record(file: str, root: str, search: SearchOptions) -> ChosenFile | Unread | None:
@@ -224,8 +235,18 @@ def _read_counted(
         if isinstance(subject, Subject) and _quotes_conf(subject):
             why = "notes with a corosync.conf; give it by name to check it"
             unread.append(Unread(chosen.path, why))
+        elif isinstance(subject, Input) and _is_script_for_the_list(subject, search):
+            if subject.error != ONLY_QUOTES:
+                unread.append(Unread(subject.path, subject.error))
         else:
             yield _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
+
+
+def _is_script_for_the_list(item: Input, search: SearchOptions) -> bool:
+    """Returns whether a hook passes this script with crm commands, none of which was read. Only a mistake
+    in a script stops a commit."""
+    is_lenient = search.is_pre_commit_hook and SCRIPTS not in search.counted_kinds
+    return is_lenient and item.kind == "unknown" and item.path.endswith(".sh")
 
 
 def _read_unlikely(
@@ -297,13 +318,14 @@ def _is_notes(subject: Subject) -> bool:
     if not isinstance(file, PacemakerFile) or file.notation != CRM:
         return False
     # A line that resembles a statement is a typo rather than prose.
-    return (
-        sum(
-            refusal.stage is RefusalStage.SYNTAX and not refusal.suggestion
-            for refusal in file.refusals
-        )
-        > 2
-    )
+    places = [
+        refusal.at
+        for refusal in file.refusals
+        if refusal.stage is RefusalStage.SYNTAX and not refusal.suggestion
+    ]
+    # A lost backslash is a typo too. It breaks its own line and the next one.
+    continued = {at.line for at in places if re.match(CONTINUATION, at.text)}
+    return sum(continued.isdisjoint((at.line, at.line + 1)) for at in places) > 2
 
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
@@ -336,7 +358,9 @@ def _read_optional(
             yield subject if counts else mark_uncounted(subject, notations_in(subject))
         elif counts and subject.kind != "unknown":
             yield subject
-        elif subject.kind != "unknown" or (
-            chosen.is_certainly_configuration and not chosen.may_only_quote
+        elif (
+            subject.kind != "unknown"
+            or (chosen.is_certainly_configuration and not chosen.may_only_quote)
+            or configures_cluster(chosen.path)
         ):
             unread.append(Unread(subject.path, subject.error))

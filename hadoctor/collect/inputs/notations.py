@@ -68,6 +68,9 @@ _CRM_ONLY = (
 _PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
 _STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
 """The beginning of a statement of the crm shell."""
+CONTINUATION = r"(?:params|meta|op|rule|attributes|utilization)\b|[\w-]+="
+"""The beginning of a line that can only continue a statement of the crm shell."""
+_LOST_BACKSLASH = rf"\n[ \t]+(?={CONTINUATION})"
 _SECTION = (
     r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{(?!\{ ?\w)"
 )
@@ -524,9 +527,9 @@ def _is_damaged_conf(text: str) -> bool:
 
 def _has_statements(text: str) -> bool:
     """Returns whether most lines are statements of the crm shell."""
-    # The control tags of a template are not statements.
-    code = re.sub(_CONTROL_TAG, "", text[:_HEAD_SIZE])
-    lines = re.sub(r"\\\r?\n", " ", code).splitlines()
+    # The control tags of a template are not statements, but a tag may give a resource its name.
+    code = re.sub(_CONTROL_TAG, "", text[:_HEAD_SIZE]).replace("primitive {{", "primitive _")
+    lines = re.sub(rf"\\\r?\n|{_LOST_BACKSLASH}", " ", code).splitlines()
     lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
     lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
     return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)

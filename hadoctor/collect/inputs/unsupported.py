@@ -64,8 +64,14 @@ _OUTPUTS = (
 )
 
 _PCS = r"\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property|cluster setup) "
+_PCS_IN_OTHER_TEXT = f"pcs commands; {_GIVE_CIB}"
+_OTHER_YAML = (
+    "YAML, e.g. an Ansible playbook; check what it creates: crm configure show | hadoctor check -"
+)
+NOTHING_TO_READ = (NOT_RECOGNISED, NO_CODE, ONLY_QUOTES, _PCS_IN_OTHER_TEXT, _OTHER_YAML)
+"""The messages for a file in which no reader has found a command. `unread_commands` may know the reason."""
 _WEAK_SIGNS = (
-    (_PCS, f"pcs commands; {_GIVE_CIB}"),
+    (_PCS, _PCS_IN_OTHER_TEXT),
     (
         r"\):\s+(?:Started|Stopped|FAILED)\b|^[ *]*Online: \[|^Failed (?:Resource )?Actions:",
         "; ".join(_STATUS),
@@ -154,7 +160,7 @@ def describe_playbook(text: str) -> str:
     if "- " in head and re.search(
         r"(?m)^ *- (?:hosts|name|(?:ansible\.builtin\.)?(?:shell|command)): ", head
     ):
-        return "YAML, e.g. an Ansible playbook; check what it creates: crm configure show | hadoctor check -"
+        return _OTHER_YAML
     return ""
 
 

@@ -9,15 +9,16 @@ import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from hadoctor.collect.inputs.classify import skip_reason
+from hadoctor.collect.inputs.classify import Unread, searched_part, skip_reason
 from hadoctor.collect.inputs.embedded import DOCUMENTS
-from hadoctor.collect.inputs.file_content import head_of
 from hadoctor.facts.subject import COROSYNC, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.source import Source
 
 MAX_SIZE = 256 * 1024
-_SUFFIXES = {"", *DOCUMENTS, *".sh .bash .yml .yaml .txt .j2 .v4 .v6 .rules .nft .conf".split()}
+_TOO_LARGE = f"steps for ports or the key in a file larger than {MAX_SIZE // 1024} KiB"
+_STEP_SIZE = 300
+_SUFFIXES = {*DOCUMENTS, *".sh .bash .yml .yaml .txt .j2 .v4 .v6 .rules .nft .conf".split()}
 _FIREWALL_SIGNS = (b"ufw", b"firewall", b"iptables", b"dport", b"saddr")
 _MODE_SIGNS = (b"chmod", b"mode", b"dest", b"install -", b"cp ")
 _CHMOD_OF_FOLDER = rb"chmod .{1,200}/etc/corosync/?(?![\w/])"
@@ -28,21 +29,36 @@ def setup_subjects(
     items: Sequence[Subject | Input],
     counted_kinds: Collection[str],
     texts: Sequence[Source] = (),
-) -> tuple[Subject, ...]:
-    """Returns a subject for each file with such steps. `root_by_path` has each file's
-    `Subject.search_root`, `items` are the configurations of the run, and `texts` its inputs without a
-    file."""
+) -> tuple[tuple[Subject, ...], tuple[Unread, ...]]:
+    """Returns a subject for each file with such steps, and the files that are too large. `root_by_path` has
+    each file's `Subject.search_root`, `items` are the configurations of the run, and `texts` its inputs
+    without a file."""
     sources = [text for text in texts if may_have_steps(text.data)]
     sources += _candidates(root_by_path)
     if not sources:
-        return ()
-    signs = {b"authkey", b"5404", b"5405", b"5406", *_configured_ports(items)}
+        return (), ()
+    signs = {b"authkey", b"5404", b"5405", b"5406", b"high-availability", *_configured_ports(items)}
+    unread = tuple(
+        Unread(source.name, _TOO_LARGE)
+        for source in sources
+        if len(source.data) > MAX_SIZE and _shows_step(source.data, signs)
+    )
+    sources = [source for source in sources if len(source.data) <= MAX_SIZE]
     has_sign = any(sign in source.data for source in sources for sign in signs)
     if not (has_sign or any(re.search(_CHMOD_OF_FOLDER, source.data) for source in sources)):
-        return ()
+        return (), unread
     from hadoctor.collect.inputs.host_setup.subjects import subjects_of
 
-    return tuple(subjects_of(sources, root_by_path, items, counted_kinds))
+    return tuple(subjects_of(sources, root_by_path, items, counted_kinds)), unread
+
+
+def _shows_step(data: bytes, signs: Collection[bytes]) -> bool:
+    """Returns whether a sign is close to a word of a step. A long file may have both by chance."""
+    for sign in re.finditer(rb"(?:%s)\b|%s" % (b"|".join(signs), _CHMOD_OF_FOLDER), data):
+        around = data[max(0, sign.start() - _STEP_SIZE) : sign.end() + _STEP_SIZE]
+        if not data[sign.start() - 1 : sign.start()].isalnum() and may_have_steps(around):
+            return True
+    return False
 
 
 def _candidates(root_by_path: Mapping[str, str | None]) -> Iterator[Source]:
@@ -57,19 +73,20 @@ def _candidates(root_by_path: Mapping[str, str | None]) -> Iterator[Source]:
 
 
 def setup_content(path: str, root: str | None) -> bytes | None:
-    """Returns the whole file, or None if it is too large or unreadable. A file that was found below `root`
-    also needs a usual suffix."""
-    if root is not None and os.path.splitext(path)[1] not in _SUFFIXES:
+    """Returns the file, or None if it is unreadable. Beyond `MAX_SIZE`, its end may be missing. A file that
+    was found below `root` also needs a usual suffix."""
+    # This runs for every file of a search, and `os.path.splitext` takes three times as long.
+    _, dot, ending = path.rpartition(os.sep)[2].lstrip(".").rpartition(".")
+    if root is not None and dot and dot + ending not in _SUFFIXES:
         return None
     try:
-        data = head_of(path, MAX_SIZE + 1)
+        return searched_part(path, MAX_SIZE + 1)
     except (OSError, ValueError):  # ValueError: a NUL in the name
         return None
-    return data if len(data) <= MAX_SIZE else None
 
 
 def may_have_steps(data: bytes) -> bool:
-    if len(data) > MAX_SIZE or b"\0" in data or data.startswith((b'{"', b"{\n", b"<cib")):
+    if b"\0" in data or data.startswith((b'{"', b"{\n", b"<cib")):
         return False
     names_key = b"authkey" in data or b"/etc/corosync" in data
     signs = _FIREWALL_SIGNS + _MODE_SIGNS if names_key else _FIREWALL_SIGNS

@@ -1,0 +1,145 @@
+"""Finds the commands that configure a cluster in any text, so that a report can name those that no reader
+has followed.
+
+The search knows no language, so it never leads to a finding."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Container, Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
+from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
+from hadoctor.source import Source
+
+_SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[)}\"', \t\\]"
+_GAP = r"(?:[\"']?,\s{0,80}[\"']|[\"']?(?:[ \t]|\\\r?\n){1,80}[\"']?)"
+"""What separates two words, in a shell or in a list such as `["pcs", "resource"]`."""
+_OPTIONS = r"(?:(?:-[fc]~[^\s,]{1,200}|-[\w=-]{1,40}|\$\S{1,40})~){0,5}"
+_PCS_CHANGE = (
+    r"(?:resource|stonith)~(?:create|update|clone|promotable|master|meta|(?:group|level|op)~add"
+    r"|(?:op~)?defaults~(?:update|set~create|[\w-]{1,80}=))"
+    r"|constraint~(?:location|order|colocation|ticket)~(?!show|config|list)[\w${%]"
+    r"|property~set|cluster~(?:setup|cib-push|node~add)|quorum~(?:update|device~add)"
+    r"|(?:alert|tag)~create"
+)
+_CRM_CHANGE = (
+    r"configure(?:~(?:primitive|group|clone|ms|master|location|colocation|order|property|load"
+    r"|rsc_\w+|op_defaults|fencing_topology)\b|[ \t]*<)|cluster~(?:init|join)\b"
+)
+_COMMAND = (
+    rf"(?:(?P<pcs>pcs|PCS)(?:_\w{{1,20}})?[)}}]?~{_OPTIONS}(?:{_PCS_CHANGE})"
+    rf"|(?P<crm>crm|CRM)(?:_\w{{1,20}})?[)}}]?~{_OPTIONS}(?:{_CRM_CHANGE})"
+    r"|(?P<tool>cibadmin(?=[^\n|;&]{0,200}?[ \"'](?:-[CMRP]|--(?:create|modify|replace|patch))\b)"
+    r"|crm_attribute(?=[^\n|;&]{0,200}?[ \"'](?:-v|--update)\b)"
+    r"(?![^\n|;&]{0,200}?(?:reboot|status|node|--promotion| -[NUz]\b))"
+    r"|crm_resource(?=[^\n|;&]{0,200}?[ \"'](?:-p|--set-parameter)\b)))(?! failed)"
+).replace("~", _GAP)
+"""A command that changes the configuration. The attributes of a node do not count, as agents set them while
+they run. In the patterns above, `~` is a `_GAP`."""
+_PRINTS = (
+    r"(?i:(?:[a-z]{1,20}[_.]){0,2}(?:echo|f?print(?:f|ln)?|puts|say|die|fail|fatal|abort|raise|throw"
+    r"|assert[a-z]*|e?grep|sed|log(?:ger|ging)?|info|notice|warn(?:ing)?|err(?:or)?|debug|msg|message"
+    r"|usage|help|hint)(?:[_.](?!run|exec|cmd|and)[a-z]{1,20})?)"
+)
+_NOT_RUN = (
+    r"(?m)(?<!\S)(?:#|//|/\*).*"
+    r"|^[ \t]*(?:- )?(?:name|description|summary|Description)[:=].*"
+    r'|^[ \t]*r?"""[\s\S]{0,5000}?"""'
+    r"|\bcat(?: >&2)? <<-? ?[\"']?(\w+)[\"']?(?: >&2)?\n(?:.*\n){0,200}?[ \t]*\1$"
+    rf"|(?<![\w/$.-]){_PRINTS}(?:\(\s*|:? )"
+    r"""(?:"(?:[^"\\]|\\[\s\S]){0,2000}"|'[^'\n]{0,2000}'|\\[\s\S]|[^\n;|&]){0,2000}"""
+)
+"""Text that may quote a command: a comment, a title, a docstring, a help text or a message."""
+_PROSE_NAME = r"(?i)(?:\.(?:txt|html?|xml|org|wiki|\d)|readme|news|changes|changelog|todo)$"
+_SENTENCE = r"[\s*-]*[A-Z][a-z]* [\w ,'\"]*$|.*[^=]`$"
+"""The text before a command that is only mentioned."""
+_FIRST_WORD = (
+    r"(?:.*(?:[;&|]|\$\()|\s*(?:- )?[\w.]+:(?= ))?\s*"
+    r"(?:(?:if|then|else|do|sudo|[!{$]|\w+=\S*)\s+)*(?:\S*/)?([A-Za-z_][\w.-]{0,39})\s"
+)
+"""Finds the program in the text before a command."""
+_WORDS = r"\S+ +(?:-f \S+ +|-\S+ +)*(?:configure +)?([\w-]+(?: +[\w.=-]+){0,2})"
+_CONTEXT_SIZE = 300
+
+
+class UnreadCommand(NamedTuple):
+    """A command that configures a cluster."""
+
+    line: int
+    why: str
+    """The reason to give if it was not read."""
+    indirect_words: str = ""
+    """The first words after the program, if a variable, a loop or a function of the same file may run it. A
+    reader has the command in that other place."""
+
+
+def unread_commands(source: Source, read_lines: Container[int] = ()) -> Iterator[UnreadCommand]:
+    """Yields the commands of a file that configure a cluster, except those in `read_lines`."""
+    # Most files end here, which saves compiling the long patterns.
+    lines = (source.line_number(sign.start()) for sign in re.finditer(_SIGN, source.text))
+    if all(line in read_lines for line in lines) or re.search(_PROSE_NAME, source.name):
+        return
+    code = _code_of(source) if re.search(_COMMAND, source.text) else ""
+    for command in re.finditer(_COMMAND, code):
+        start = command.start()
+        before = code[max(0, start - _CONTEXT_SIZE) : start].rpartition("\n")[2]
+        is_mentioned = before[-1:].isalnum() or re.match(_SENTENCE, before)
+        if not is_mentioned and source.line_number(start) not in read_lines:
+            yield _unread_command(source, command, before)
+
+
+def describe_commands(source: Source) -> str:
+    """Returns why a file that configures a cluster was not read; empty if it configures none."""
+    return next((command.why for command in unread_commands(source)), "")
+
+
+def _code_of(source: Source) -> str:
+    """Returns the text with blanks instead of everything that is not run."""
+
+    def blank(match: re.Match[str]) -> str:
+        return re.sub(r".+", lambda line: " " * len(line[0]), match[0])
+
+    text = source.text
+    if source.name.lower().endswith(DOCUMENTS):
+        # Every second part is between two fences.
+        parts = re.split(r"(?m)(?<=^```)", text)
+        text = "".join(
+            part if number % 2 else re.sub(r"(?s).+", blank, part)
+            for number, part in enumerate(parts)
+        )
+    return re.sub(_NOT_RUN, blank, text)
+
+
+def _unread_command(source: Source, command: re.Match[str], before: str) -> UnreadCommand:
+    start = command.start()
+    line = source.line_number(start)
+    if command["tool"]:
+        return UnreadCommand(line, f"{command['tool']} commands are not supported")
+    commands = f"{(command['pcs'] or command['crm']).lower()} commands"
+    named = re.match(r"((?:pcs|crm)_\w+)", command[0]) or re.match(_FIRST_WORD, before)
+    helper = named[1] if named else ""
+    if not _may_be_shell(source):
+        why, helper = f"{commands} in this kind of file are not supported", ""
+    elif helper:
+        why = f"{commands} behind the unknown helper '{helper}'"
+    elif command[0].endswith(("load", "cib-push")):
+        why = f"{commands} that load a configuration from another file"
+    else:
+        why = f"{commands} in a string, a list or another place that hadoctor does not follow"
+    if helper and not any(
+        form in source.text for form in (f"{helper}()", f"{helper} ()", f"function {helper}")
+    ):
+        return UnreadCommand(line, why)
+    words = re.match(_WORDS, command.string[start : start + _CONTEXT_SIZE])
+    return UnreadCommand(line, why, " ".join(words[1].split()) if words else "")
+
+
+def _may_be_shell(source: Source) -> bool:
+    name = source.name.lower().removesuffix(".j2")
+    if name.endswith(PROGRAM_SUFFIXES) or re.match(r"#!(?!.*sh\b)", source.text):
+        return False
+    if name.endswith(YAML):
+        return re.search(r"[\s.](?:shell|command|raw): ", source.text) is not None
+    return is_script(source) or name.endswith((".sh", ".ksh", ".zsh", *DOCUMENTS))

@@ -1,0 +1,111 @@
+"""A file that configures a cluster is read, or listed with the real reason. The list stops no commit."""
+
+import json
+
+import pytest
+
+from hadoctor.collect.inputs import classify
+
+SH = "#!/bin/bash\n"
+PCS = "pcs resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.9 cidr_netmsk=24"
+CRM = "crm configure primitive vip ocf:heartbeat:IPaddr2 params ip=192.0.2.9"
+SOUND = "pcs property set maintenance-mode=false\n"
+PLAY = "- hosts: all\n  tasks:\n"
+KIB = "# " + "x" * 1021 + "\n"
+OTHER_KIND = "commands in this kind of file"
+
+READ = {
+    "run.sh": f"{SH}. ./common.sh\nrun {PCS}\n",
+    "runas.sh": f"{SH}runas root {PCS}\n",
+    "try.sh": f"{SH}try {PCS}\n",
+    "sudo.sh": f"{SH}$SUDO {PCS}\n",
+    "variable.sh": f'{SH}command="{PCS}"\n$command\n',
+    "function.sh": f'{SH}pcs_f() {{ pcs -f cib "$@"; }}\npcs_f {PCS[4:]}\n',
+    "loop.yml": f'{PLAY}  - command: "{{{{ item }}}}"\n    loop:\n    - {PCS}\n',
+    "long": f"{SH}{KIB * 70}{PCS}\n",
+    "op.j2": "primitive a_{{ site }} systemd:shop\n" + "    op start timeout=9s\n" * 3,
+    "short.j2": "primitive {{ a }} IPaddr2\n  params ip={{ b }}\n  meta a=b\n  op monitor interval=9\n",
+    "pairs.erb": "primitive a IPaddr2 params\n  ip=<%= @a %>\n  cidr_netmask=24\n  nic=eth0\n",
+}
+LISTED = {
+    "must.sh": (f"{SH}must {PCS}\n", "pcs commands behind the unknown helper 'must'"),
+    "logged.sh": (f"{SH}if log_and_run {PCS}; then :; fi\n", "'log_and_run'"),
+    "quoted.sh": (f'{SH}remote n1 "{PCS}"\n', "'remote'"),
+    "variable.sh": (f"{SH}must $PCS {PCS[4:]}\n", "'must'"),
+    "crm.sh": (f"{SH}on_node a {CRM}\n", "crm commands behind the unknown helper 'on_node'"),
+    "template.sh.j2": (f"{SH}must {PCS} nic={{{{ nic }}}}\n", "'must'"),
+    "tasks.yml": (f"{PLAY}  - shell: must {PCS}\n", "'must'"),
+    "guide.md": (f"```sh\nmust {PCS}\n```\n", "'must'"),
+    "replace.sh": (f"{SH}cibadmin --replace --xml-file new.xml\n", "cibadmin commands"),
+    "load.sh": (f"{SH}crm configure load update /tmp/web\n", "from another file"),
+    "Makefile": (f"cluster:\n\t@{PCS}\n", OTHER_KIND),
+    "Dockerfile": (f"FROM debian\nRUN {PCS}\n", OTHER_KIND),
+    "user-data.yml": (f"#cloud-config\nruncmd:\n  - {PCS}\n", OTHER_KIND),
+    "tool.py": ('subprocess.run(["pcs", "property", "set", "a=b"])\n', OTHER_KIND),
+    "main.tf": (f'inline = [\n  "sudo {PCS}",\n]\n', OTHER_KIND),
+    "ports.sh": (f"{SH}{KIB * 257}ufw allow 5404, 5405\n", "256 KiB"),
+    "both.sh": (f"{SH}ufw allow 5404, 5405\n{SOUND}{KIB * 257}", "256 KiB"),
+    "corosync.conf.j2": ("totem {\n  cluster_name: {{ a }}\n}\n" + KIB * 513, "512 KiB"),
+}
+UNRELATED = {
+    "status.sh": f"{SH}must pcs status\nmust pcs constraint location show\ncibadmin -Q\n",
+    "echo.sh": f'{SH}echo "run:\n  {PCS}"\n# {PCS}\nlog_info {PCS}\ncat <<EOF\n{PCS}\nEOF\n',
+    "hint.sh": f'{SH}echo "next: {CRM}"\n',
+    "dry.sh": f'{SH}run() {{ echo "$@"; }}\nrun pcs status\n',
+    "status.py": f'# {PCS}\nsubprocess.run(["pcs", "status"])\nprint("run {PCS}")\n',
+    "tests/test_tool.py": f'run("{PCS}")\n',
+    "prose.md": f"Use `{PCS}`, or\ntry {PCS}\n",
+    "notes.txt": f"run {PCS}\n",
+    "web.sh": f"{SH}ufw allow 80/tcp\n{KIB * 257}# build 5405\n",
+}
+
+
+@pytest.mark.parametrize("name", READ)
+def test_a_file_that_is_read(cli, write, name):
+    write({name: READ[name]})
+    done = cli(f"check --pre-commit {name}")
+    assert done.code == 1
+    assert "not read" not in done.out
+    assert "not checked: line" not in done.out
+
+
+@pytest.mark.parametrize("name", LISTED)
+def test_a_file_that_is_listed(cli, write, name):
+    text, reason = LISTED[name]
+    write({name: text})
+    done = cli(f"check --pre-commit --format json {name}")
+    (unread,) = json.loads(done.out)["unread"]
+    assert (done.code, unread["path"]) == (0, name)
+    assert reason in unread["why"]
+
+
+@pytest.mark.parametrize("name", UNRELATED)
+def test_a_file_that_configures_nothing_is_not_listed(cli, write, name):
+    write({name: UNRELATED[name]})
+    done = cli(f"check --pre-commit {name}")
+    assert (done.code, done.out.strip()) == (0, "nothing was checked")
+
+
+@pytest.mark.parametrize("name", ["must.sh", "tool.py", "ports.sh"])
+def test_a_named_file_is_refused_with_the_same_reason(cli, write, name):
+    text, reason = LISTED[name]
+    write({name: text})
+    done = cli(f"check {name}")
+    assert done.code == 3
+    assert reason in done.out
+
+
+def test_a_script_that_is_read_in_part_names_the_other_lines(cli, write):
+    write({"setup.sh": f"{SH}{SOUND}must {PCS}\n"})
+    done = cli("check --pre-commit setup.sh")
+    assert done.code == 0
+    assert "not checked: line 3 (pcs commands behind the unknown helper 'must')" in done.out
+    assert "no problems found" not in done.out
+
+
+def test_of_much_source_code_only_the_likely_files_are_opened(cli, write, monkeypatch):
+    monkeypatch.setattr(classify, "_MAX_PROGRAMS", 1)
+    write(dict.fromkeys(("app/view.py", "deploy/nodes.py"), LISTED["tool.py"][0]))
+    out = cli("check .").out
+    assert "deploy/nodes.py" in out
+    assert "view.py" not in out
