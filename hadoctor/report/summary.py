@@ -13,7 +13,7 @@ from hadoctor.engine.hook import is_mistake
 from hadoctor.facts.subject import SETUP
 from hadoctor.finding import Applicability, Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import fix_applicability, is_blocking
+from hadoctor.report.entry import fix_applicability, is_blocking, is_ignored_value
 from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import Target, dotted
@@ -67,7 +67,7 @@ def summary(
         if targets:
             yield [HANG, ("dim", f"target: {targets}")]
     else:
-        yield _counts(report, shown, hidden, targets, has_uncounted=bool(uncounted))
+        yield _counts(report, shown, hidden, targets, uncounted, omits_old_advice=omits_old_advice)
     if has_commit_line and uncounted:
         yield [HANG, ("dim", "to fail on all advice: --count all")]
     elif report.uncounted:
@@ -94,7 +94,7 @@ def summary(
     for gap in truncated_rule_gaps(report):
         yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
     if report.coverage:
-        yield from _health_lines(report)
+        yield from _health_lines(report, has_uncounted=bool(uncounted))
     if report.unseen:
         from hadoctor.report.gaps import unchecked_by_node
 
@@ -102,14 +102,17 @@ def summary(
             yield [HANG, ("warning", line)]
 
 
-def _health_lines(report: Report) -> Iterator[list[Piece]]:
+def _health_lines(report: Report, *, has_uncounted: bool) -> Iterator[list[Piece]]:
     """Yields what the counts do not say about the health of saved nodes."""
-    from hadoctor.diagnosis.health import HealthStatus, judge_health
+    from hadoctor.diagnosis.health import PARTLY_CHECKED, HealthStatus, judge_health
     from hadoctor.report.health import verdict_line
 
     verdict = judge_health(report)
     is_plain = verdict.status is HealthStatus.HEALTHY or report.only_some_rules
     if not verdict.has_findings and (verdict.unexamined or not is_plain):
+        if has_uncounted:
+            # The verdict leaves out the findings above it, so it must not deny all problems.
+            verdict = verdict._replace(limits=(*verdict.limits, PARTLY_CHECKED))
         yield verdict_line(verdict)
 
 
@@ -195,8 +198,9 @@ def _counts(
     shown: Sequence[ShownFinding],
     hidden: int,
     targets: str,
+    uncounted: Sequence[ShownFinding],
     *,
-    has_uncounted: bool = False,
+    omits_old_advice: bool,
 ) -> list[Piece]:
     words = []
     worst = max((entry.reported.severity for entry in shown), default=None)
@@ -211,13 +215,15 @@ def _counts(
     checked = _describe_inputs(report)
     if not checked and not words:
         return [("plain", "nothing was checked")]
-    if report.host.is_examined:
-        if words or not has_uncounted:
-            checked += " and on this node"
-    elif has_uncounted and not words:
-        # Findings are shown above this line, so it has to say which files it is about.
-        checked = f"the other {checked.removeprefix('1 ')}"
     no = "no new" if report.baseline and report.baseline.hidden else "no"
+    if uncounted and not words:
+        # Findings are shown above this line, so it has to say what it is about.
+        if report.host.is_examined or fixable_files(report) & {entry.file for entry in uncounted}:
+            no = no.replace("no", "no other")
+        else:
+            checked = f"the other {checked.removeprefix('1 ')}"
+    elif report.host.is_examined:
+        checked += " and on this node"
     # The verdict below lists these, also if they are intended or their findings are ignored.
     has_outage = any(
         verdict.always_down
@@ -225,7 +231,8 @@ def _counts(
         or any(loss.has_outage or not loss.settles for loss in verdict.losses)
         for verdict in report.verdicts or ()
     )
-    absent = "errors or warnings" if hidden or has_outage or report.unread else "problems found"
+    says_more = hidden or has_outage or omits_old_advice or _has_remarks(report)
+    absent = "errors or warnings" if says_more or uncounted else "problems found"
     totals = ", ".join(words) or f"{no} {absent}"
     if report.cut_off and not words:
         return [HANG, ("warning", f"the check of {checked} is incomplete")]
@@ -242,6 +249,13 @@ def _counts(
         ("plain", f" in {checked}{clusters}"),
         ("dim", targets and f" (target: {targets})"),
     ]
+
+
+def _has_remarks(report: Report) -> bool:
+    """Returns whether the report shows a problem that is not among the counted findings."""
+    gaps = report.unread, report.unreadable, report.broken, report.unseen
+    ignored_values = filter(is_ignored_value, report.uncounted_findings)
+    return any((*gaps, report.unused, report.failed_actions, *ignored_values))
 
 
 def _describe_inputs(report: Report) -> str:
