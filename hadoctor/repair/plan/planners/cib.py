@@ -161,17 +161,16 @@ def plan_fix(
             )
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
-        error = find_error(context, reported, prediction.touched)
-        yield _despite_error(repair, error, prediction.start_nodes) if error else repair
+        yield _despite_error(repair, find_error(context, reported, prediction.touched), prediction)
 
 
-def _despite_error(repair: Repair, error: Reported, start_nodes: frozenset[str]) -> Repair:
+def _despite_error(repair: Repair, error: Reported | None, prediction: CibPrediction) -> Repair:
     """Leaves it to a person to start a resource that is down, and has an error."""
-    resources, node = (
-        listed(sorted(_resource_names(error))),
-        either(sorted(start_nodes) or ["a node"]),
-    )
-    fenced = node if len(start_nodes) == 1 else "that node"
+    if error is None:
+        return repair
+    resources, nodes = listed(sorted(_resource_names(error))), sorted(prediction.start_nodes)
+    node = either(nodes or ["a node"])
+    fenced = node if len(nodes) == 1 else "that node"
     return repair._replace(
         is_proposed=True,
         later_effect=f"the start may fail, and a failed stop after it can get the node fenced: {error}",
@@ -377,7 +376,9 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
             )
         else:
             repair = _repair(context, cure, steps, prediction, least_disruption(cure), INTENTIONAL)
-            repair = _despite_error(repair, find_error(context, cure, prediction.touched))
+            repair = _despite_error(
+                repair, find_error(context, cure, prediction.touched), prediction
+            )
             yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
 
 
