@@ -55,7 +55,7 @@ def test_the_service_of_firewalld_does_not_open_another_port(cli, write):
 
 def test_a_place_in_a_loop_is_named_once(write):
     folder = write({"a.sh": "#!/bin/sh\npcs property set stonith-enable=true\n"})
-    (reported,) = check(str(folder), select=["PCM002"]).findings
+    (reported,) = (one for one in check(str(folder)).findings if one.code == "PCM002")
     rounds = [ShownFinding(reported, repeats=(reported,))] * 3
     assert format_repeats(rounds, 5) == f"{folder}/a.sh:2"
 
