@@ -19,7 +19,9 @@ def with_trials(plan: Plan, diagnosis: Diagnosis) -> Plan:
     snapshots = diagnosis.snapshots
     repairs: list[Repair] = []
     trials: list[Repair] = []
-    for repair in plan.repairs:
+    # Many corrections leave no trace in the settings, such as a new folder or a server that answers again.
+    failed_before = (item.failed_cleanup for item in plan.procedures if has_outage(snapshots))
+    for repair in (*plan.repairs, *filter(None, failed_before)):
         cleanups = cleanups_of(repair)
         hopeful = [item for item in cleanups if not cause_in_view(*item, snapshots)]
         if not cleanups or (len(hopeful) == len(cleanups) and not has_outage(snapshots)):

@@ -16,6 +16,7 @@ from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
+from hadoctor.repair.plan.failed_before import _retry_procedure
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.trials import with_trials
@@ -233,3 +234,13 @@ def test_how_long_a_failure_is_waited_for(options, reacts_for, seconds, clock):
         RETRY.cures, report, lambda: report, 25, lambda: clock.elapsed < reacts_for, **options
     )
     assert (why.partition(":")[0], clock.elapsed) == ("still found", seconds)
+
+
+@pytest.mark.parametrize(("now", "is_offered"), [(DOWN, True), (BACK, False)])
+def test_a_retry_that_has_failed_is_offered_again_during_the_outage(now, is_offered):
+    entry = SimpleNamespace(why="it failed again")
+    procedures = tuple(_retry_procedure(job.work, entry) for job in (cleanup("n2"), CURE))
+    plan = with_trials(Plan((), procedures), now)
+    assert [repair.title for repair in plan.repairs] == [
+        "clear the failures of 'app' on n2"
+    ] * is_offered
