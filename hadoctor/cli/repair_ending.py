@@ -183,9 +183,10 @@ def _still_wrong(
     is_unchanged = bool(retries) and all(item.failures and item.is_same_error for item in retries)
     is_down = bool(service_overview(diagnosis.snapshots).outages)
     kept = [] if is_down else [cause for cause in diagnosis.report.causes if failed_nodes(cause)]
+    unfinished = {item.resource for item in retries if item.unfinished}
     for cause in kept:
         failures = failed_nodes(cause)
-        if not dialogue.has_explained(failures):
+        if not (dialogue.has_explained(failures) and unfinished.isdisjoint(failures)):
             yield f"still wrong: {cause.finding.finding.message}"
             continue
         for resource, nodes in failures.items():

@@ -40,6 +40,8 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
         if result.can_start_without:
             nodes = listed(result.awaited)
             yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
+    elif result.succeeded and result.retry and (action := result.retry.unfinished):
+        yield f"done, but the {action.task} of {result.retry.resource} has not finished yet"
     elif result.succeeded and result.retry and result.retry.open_monitor:
         resource, seconds = result.retry.resource, result.retry.open_monitor
         yield f"done; {resource} has started, but its next monitor is up to {seconds:g} s away"

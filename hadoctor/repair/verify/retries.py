@@ -9,7 +9,7 @@ from typing import NamedTuple
 from hadoctor import thing
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view
-from hadoctor.facts.node.cluster import ClusterState, Failure
+from hadoctor.facts.node.cluster import ClusterState, Failure, Operation, without_instance_number
 from hadoctor.finding import Reported
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.failures import instances_in, instances_of
@@ -31,6 +31,8 @@ class RetryResult(NamedTuple):
     """The nodes whose failures are gone, although the resource has not run there since."""
     open_monitor: float = 0.0
     """If the monitor that had failed has not run again: its interval in seconds."""
+    unfinished: Operation | None = None
+    """An action of the resource that is still running, and may yet fail."""
 
 
 class Retry:
@@ -75,6 +77,12 @@ class Retry:
         # A node that is not needed now gets no start.
         return has_recovered and bool(instances.nodes) and not instances.unpromoted
 
+    def _unfinished(self, now: Snapshots) -> Operation | None:
+        view = best_member_view(now)
+        pending = view.state.pending_operations if view else ()
+        own = (item for item in pending if without_instance_number(item.resource) == self.resource)
+        return next(own, None)
+
     def result(self, now: Snapshots, *, is_watched: bool) -> RetryResult:
         failures = self.new_failures(now)
         tried = {*self._ran_on, *self._started_on(now), *(failure.node for failure in failures)}
@@ -84,6 +92,7 @@ class Retry:
             is_same_error=set(map(_error, failures)) <= set(map(_error, self._old)),
             untried_nodes=tuple(node for node in self._nodes if node not in tried),
             open_monitor=0.0 if is_watched or failures else self.monitor_interval(now),
+            unfinished=self._unfinished(now),
         )
 
 

@@ -7,6 +7,7 @@ import re
 from pathlib import Path
 
 from hadoctor.cli import repair as repair_command
+from hadoctor.facts.node.cluster import Operation
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.work.step import Stake
@@ -86,6 +87,13 @@ DOWN = state(failed=["n1"], standby=True)
 DOWN_AGAIN = state(failed=["n1"], standby=True, minute=1)
 ON_N2 = state(on="n2", failed=["n1"], minute=1)
 CURED = state(on="n1", standby=True)
+HANGS = CURED._replace(
+    resources=tuple(
+        item._replace(role="Starting") if item.id == "nginx" else item for item in CURED.resources
+    ),
+    pending_operations=(Operation("nginx", "start", "n1", 40, awaited='"curl http://vault/"'),),
+    in_transition=True,
+)
 TRIAL_AND_STANDBY = (Stage(DOWN, (RETRY, STANDBY)), Stage(DOWN_AGAIN, (STANDBY,)), Stage(ON_N2))
 WRITES = Risk(
     "n2 may hold newer data of nginx than n1, which a start on n1 would lose",
@@ -115,6 +123,7 @@ FAILED_RESOURCES = {
         sites(Stage(DOWN, (RETRY, STANDBY)), Stage(CURED, (STANDBY,))), "--fix", "y y",
     ),
     "a retry fails": (FAILS_AGAIN, "--fix", "y y"),
+    "a retry hangs": (sites(Stage(DOWN, (RETRY,)), Stage(HANGS)), "--fix", "y y"),
     "a retry fails in a script": (FAILS_AGAIN, "--fix --yes", None),
     "a retry and a standby": (sites(*TRIAL_AND_STANDBY), "--fix --all", "y y"),
     "the retry is declined": (sites(Stage(DOWN, (RETRY, STANDBY)), Stage(ON_N2)), "--fix --all", "n y"),
