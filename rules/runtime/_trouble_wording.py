@@ -176,7 +176,7 @@ def _correction(trouble: ResourceTrouble) -> str:
         by_agent = lead and headline_of(lead._replace(logged=(), by_service=False, ending=""))
         if by_agent and by_agent.advice:
             return f"correct what was logged; if that is not the cause, {by_agent.advice}"
-        return "correct the cause"
+        return f"on {lead.node}, correct what was logged" if lead else "correct the cause"
     if nodes_without_agent := [
         failure.node for failure in trouble.failures if lacks_agent(failure)
     ]:

@@ -115,4 +115,4 @@ def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_re
     logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
     advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
     assert advice.startswith("correct what was logged; if that is not the cause, on node2, read")
-    assert advice_for_failed_start(**logged).startswith("correct the cause")
+    assert advice_for_failed_start(**logged).startswith("on node2, correct what was logged")
