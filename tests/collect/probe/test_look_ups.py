@@ -111,6 +111,13 @@ SEEN = [
         "its unit has ExecStartPre=test -d /a",
         False,
     ),
+    (
+        UNIT,
+        logged("app.service: start-pre operation timed out. Terminating.", False),
+        {"ExecStartPre": "ExecStartPre=sleep 99", "ExecStart": "ExecStart=app"},
+        "its unit has ExecStartPre=sleep 99",
+        False,
+    ),
     (UNIT, START, {"ExecStart": "ExecStart=app"}, "its unit has ExecStart=app", False),
     (f"{OWN} binary=/opt/app", START, GONE, "its program /opt/app is missing", True),
     (REDIS, START, WITH_LOG | {"paths": {LOG: READ_ONLY}}, "redis cannot write its log", True),

@@ -61,7 +61,7 @@ _VOLATILE = ("/run", "/var/run")
 """An agent or a unit may create a folder there right before the start."""
 _OUTPUT_PARAMETERS = ("errlogfile", "logfile")
 _SETTINGS_BY_LINE = {
-    r"Control process exited": "ExecStartPre ExecStartPost",
+    r"Control process exited|start-p\w+ operation timed out": "ExecStartPre ExecStartPost",
     r"CHDIR": "WorkingDirectory",
     r"(?:step |/)(?:USER|GROUP)\b": "User Group",
     r"NAMESPACE": "ReadWritePaths ReadOnlyPaths InaccessiblePaths BindPaths",
