@@ -60,7 +60,10 @@ _ACTS_LATER = (
     "the prediction assumes that every action succeeds, but with this setting a later monitor or failover"
     " may stop a service"
 )
-_ACTS_LATER_SENTENCE = "a later monitor or failover will use the new setting, and may stop a service that it does not suit"
+_ACTS_LATER_SENTENCE = (
+    "a later monitor or failover will use the new setting, and may stop a service"
+    " that the setting does not suit"
+)
 _FENCING_CODES = ("FEN",)
 """hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
 
