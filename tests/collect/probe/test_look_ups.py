@@ -147,6 +147,13 @@ def test_what_the_node_shows(observed, primitive, failure, answers, words, is_la
     [
         (OWN, logged("cannot parse the tariffs"), {}),
         (OWN, logged("cannot open /opt/app: No such file"), GONE),
+        (
+            OWN,
+            logged(
+                "Can't open PID file /run/app.pid (yet?) after start: No such file or directory"
+            ),
+            {},
+        ),
         (OWN, START._replace(node="n2"), {}),
         (OWN, START._replace(task="monitor", code=7), {}),
         (UNIT, logged("cannot parse the tariffs"), {"ExecStart": "ExecStart=app"}),

@@ -277,7 +277,9 @@ class _Inspector:
         """Yields the present state of the file or port in a line. A file never counts as a lasting cause, as
         the service may have been given another one since."""
         need = logged_need([line])
-        if (path := missing_path(line)) and self._path(path).kind not in (MISSING, HIDDEN):
+        path = missing_path(line)
+        # /run itself was never missing.
+        if path and path not in _VOLATILE and self._path(path).kind not in (MISSING, HIDDEN):
             advice = f"unless that was the cause, {self._advice_without_reason(failure)}"
             yield Observation(f"{path} exists now", advice)
         elif (path := denied_path(line)) and (user := next(iter(self.service.user), "")):
