@@ -33,6 +33,7 @@ from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.remainder import has_problem
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step_events import starts_corosync
 
@@ -147,6 +148,9 @@ class RepairCourse:
         outcome = self._repair_this_node(plan)
         if not outcome.results or outcome.failed or outcome.is_declined:
             return
+        has_retried = any(result.job.is_trial for result in outcome.results)
+        if has_retried and not (self._consent.select or has_problem(self.planner.diagnosis)):
+            return  # The service is back, and all else can wait.
         # A repair may show that this node's fault was not the only one.
         if need := self._need(outcome.last_plan):
             self._widen(outcome.last_plan, need)

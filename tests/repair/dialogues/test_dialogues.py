@@ -8,9 +8,11 @@ from pathlib import Path
 
 from hadoctor.cli import repair as repair_command
 from hadoctor.facts.node.cluster import Operation
+from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.actions import Reload, Rollout
+from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.scheduler import simulate
 from tests.docs.pages import shows, tokens
 from tests.repair.decisions.fakes import FakePlanner, run_command
@@ -145,6 +147,16 @@ def test_a_failed_resource(monkeypatch, request, make_site, options, answers):
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, options, answers
     )
     assert_recorded(request, shown)
+
+
+def test_no_login_is_offered_once_a_retry_has_ended_the_outage(monkeypatch):
+    later = Job("raise the token", Rollout(("n1", "n2"), (Reload("n1"),), Disruption.RELOAD))
+    site = Site(Stage(state(failed=["n1"]), (RETRY,)), Stage(state(on="n1"), (later,)))
+    shown = screen(
+        monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix", "y n"
+    )
+    assert "nginx is back" in shown
+    assert "Connect to" not in shown
 
 
 def test_each_record_has_its_dialogue():
