@@ -41,6 +41,8 @@ _BARE_FAILURE = re.compile(
     r"|connection error \(connection to the server went bad"
 )
 """Matches a message that names the action and the service, but nothing else."""
+_WITHOUT_REASON = re.compile(r"(?i)(?:failed|unable) to [\w. ]{1,60}")
+"""Matches a message that says which step has failed, but not why."""
 
 
 class Headline(NamedTuple):
@@ -81,7 +83,8 @@ def choose_headline(
         line = reason
     else:
         fallbacks = (*logged, reason) if is_general(reason) else (reason, *logged)
-        line = next(filter(None, (*specific, *fallbacks)), "")
+        telling = sorted(specific, key=lambda line: bool(_WITHOUT_REASON.fullmatch(line)))
+        line = next(filter(None, (*telling, *fallbacks)), "")
     if not line:
         return None
     meaning = explain_message(line, resource, node)

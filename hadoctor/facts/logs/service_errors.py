@@ -25,7 +25,7 @@ HARMLESS = re.compile(
     r"|^tput: |^Error performing operation: No such device or address"
     r"|^ls: cannot access '[^']*\*|could not change directory to|AH00558|AH00557|io_uring|[Oo]vercommit"
     r"|the database system is (?:starting up|shutting down|not yet accepting)"
-    r"|database system is ready to accept"
+    r"|database system is ready to accept|aborting any active transactions"
     r"|terminating \w+ (?:process )?due to administrator command|invalid record length at"
     r"|is write-protected, mounting read-only|: Called drbd\w+ |: Exit code \d+$|: Command output:$"
     r"|^(?:raise |File \"|Traceback |at |\^+$)|\b(?:STATEMENT|QUERY|CONTEXT|statement): "

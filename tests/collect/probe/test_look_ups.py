@@ -154,6 +154,7 @@ def test_what_the_node_shows(observed, primitive, failure, answers, words, is_la
             ),
             {},
         ),
+        ("ocf:heartbeat:pgsql", logged("psql: error: no password supplied", False), {}),
         (OWN, START._replace(node="n2"), {}),
         (OWN, START._replace(task="monitor", code=7), {}),
         (UNIT, logged("cannot parse the tariffs"), {"ExecStart": "ExecStart=app"}),

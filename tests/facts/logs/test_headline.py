@@ -22,6 +22,8 @@ EXPIRED = "the licence has expired"
         (["iscsi login failed", DEVICE], "", "iscsi login failed", True),
         (["the disk is slow", DEVICE], "", DEVICE, True),
         (["blkid: no such file"], DEVICE, DEVICE, True),
+        (["Failed to select from app.orders", EXPIRED], "", EXPIRED, True),
+        (["Failed to select from app.orders"], MYSQL, "Failed to select from app.orders", True),
         ([], MYSQL, MYSQL, False),
     ],
 )

@@ -171,6 +171,9 @@ class _Inspector:
             seen += self._left_processes(failure)
         if seen or failure.ending or failure.by_service or (headline and headline.advice):
             return tuple(seen)
+        # hadoctor has read the log of a service that it knows, so the agent's line is all there is.
+        if line and self._is_known:
+            return ()
         if self._output_advice and failure.task != "stop":
             text = "no log has an error of its program"
         elif self.script and not line and failure.task != "monitor":
@@ -178,6 +181,11 @@ class _Inspector:
         else:
             return ()
         return (Observation(text, self._advice_without_reason(failure), is_silence=True),)
+
+    @property
+    def _is_known(self) -> bool:
+        """Returns whether the catalogue of services has the resource's agent or unit."""
+        return bool(self.service.agents or self.service.units)
 
     @property
     def _working(self) -> set[str]:
@@ -270,7 +278,7 @@ class _Inspector:
                     f"{user} cannot write its log: {state.detail}",
                     f"{self.here} let {user} write {path}",
                     # An unknown agent may open the log before it changes the user.
-                    is_lasting=bool(service.agents or service.units),
+                    is_lasting=self._is_known,
                 )
 
     def _subject_of(self, line: str, failure: Failure) -> Iterator[Observation]:
