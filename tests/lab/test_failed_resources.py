@@ -231,3 +231,23 @@ def test_no_quorum_section_while_pacemaker_answers_without_a_coordinator(lab: La
         obey(cluster, cluster["n1"], lambda: serves(cluster), first=FIX)
         assert boots(cluster) == first_boots
         everywhere(cluster, "corosync-quorumtool -s | grep -q 2Node")
+
+
+@pytest.mark.exhaustive
+def test_a_lost_node_for_which_the_fencer_has_no_device(lab: Lab) -> None:
+    with lab.cluster(**KNET) as cluster:
+        lost = cluster[with_address(cluster)[0]]
+        (survivor,) = (node for node in cluster.nodes if node is not lost)
+        sh(survivor, f"crm -F configure set fence-{lost.name}.pcmk_host_list old-name", WAIT)
+        lost.power("off")
+        status = until(
+            lambda: survivor.sh("crm_mon -1").out, lambda out: "Failed Fencing" in out, 60
+        )
+        assert "Failed Fencing" in status, status
+
+        def has_no_device() -> bool:
+            return "fence-" not in survivor.sh(f"stonith_admin --list {lost.name}").out
+
+        confirm = InWords(r"stonith_admin --confirm[ =]n\d", lambda advice: sh(survivor, advice[0]))
+        cause = Cause(f"no (?:fence )?device.{{0,20}}{lost.name}", has_no_device)
+        obey(cluster, survivor, lambda: reaches(cluster, FLOATING), confirm, cause=cause, first=FIX)

@@ -1,141 +1,34 @@
-"""`diagnose` shows on its first screen what the node knows about a failure, also over ssh."""
+"""`diagnose` shows on its first screen what the node knows about a failure, also over ssh.
+
+A user who corrects that, and otherwise only does what hadoctor says, ends the outage."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
-from typing import NamedTuple
 
 import pytest
 
-from tests.tiers import by_tier, typical
+from tests.tiers import by_tier
 
 from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
+from .obedient import Cause, InWords, obey
 from .polling import until
 from .service_faults import failed
-from .services import LIMIT, REDIS, options, settle
-from .silent_failures import DUMMY, configured
+from .services import LIMIT, NGINX, REDIS, options, settle
+from .start_faults import FAULTS, PASSWORD, SERVICE_FAULTS, Fault, agent
+from .test_dead_ends import FIX
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-UNITS = "/run/systemd/system"
-PASSWORD = "Tr0ub4dor"
 ROWS = 24
-RUN = "start-stop-daemon --start --make-pidfile --pidfile /run/shop.pid --startas"
-END = "kill $(cat /run/shop.pid); rm /run/shop.pid"
-
-
-class Fault(NamedTuple):
-    """`script` runs on n1, and lets the resource `shop` fail or hang there."""
-
-    name: str
-    script: str
-    words: tuple[str, ...]
-    undo: str = ""
-    typical: bool = False
-
-
-def only_on_n1(primitive: str) -> str:
-    return configured(
-        f"primitive shop {primitive}", "location here shop resource-discovery=exclusive 100: n1"
-    )
-
-
-def agent(start: str, options: str = "") -> str:
-    return (
-        f"sed 's|^dummy_start() {{|& {start}; return 1;|' {DUMMY} > {DUMMY}2; chmod 755 {DUMMY}2; "
-        + only_on_n1(f"ocf:heartbeat:Dummy2 {options}")
-    )
-
-
-def unit(text: str, others: str = "") -> str:
-    return (
-        f"{others}printf '{text}\\n' > {UNITS}/shop.service; systemctl daemon-reload; "
-        + only_on_n1("systemd:shop op start timeout=200s")
-    )
-
-
-SLEEPS = "[Service]\\nExecStart=/bin/sleep infinity"
-MOUNT = (
-    "printf '[Mount]\\nWhat=tmpfs\\nWhere=/srv/shop\\nType=tmpfs\\nOptions=uid=maps\\n'"
-    f" > {UNITS}/srv-shop.mount; "
-)
-FAULTS = (
-    typical(
-        Fault(
-            "unit-requires-a-failed-mount",
-            unit(f"[Unit]\\nRequires=srv-shop.mount\\nAfter=srv-shop.mount\\n{SLEEPS}", MOUNT),
-            ("requires srv-shop.mount, which has failed", "get srv-shop.mount to start"),
-        )
-    ),
-    Fault(
-        "command-before-the-unit",
-        unit(f"{SLEEPS}\\nExecStartPre=/usr/bin/test -d /srv/spool"),
-        ("ExecStartPre=/usr/bin/test -d /srv/spool",),
-    ),
-    Fault(
-        "unit-without-its-folder",
-        unit(f"{SLEEPS}\\nWorkingDirectory=/srv/gone"),
-        ("/srv/gone is missing, but WorkingDirectory of shop.service names it",),
-    ),
-    Fault(
-        "unit-hangs",
-        unit(f"{SLEEPS}\\nExecStartPre=/bin/sleep 611") + "; sleep 20",
-        ('it waits for "/bin/sleep 611"',),
-        "systemctl kill shop",
-    ),
-    Fault(
-        "program-logs-to-the-journal",
-        agent("logger -t ledgerd -p err cannot parse the tariffs"),
-        ("cannot parse the tariffs",),
-    ),
-    Fault(
-        "agent-hangs",
-        agent(
-            f"flock /run/shop.lock {RUN} /usr/bin/tail -- -f /dev/null -- --password={PASSWORD}",
-            "op start timeout=200s",
-        )
-        + "; sleep 20",
-        ('it waits for "/usr/bin/tail -f /dev/null',),
-        END,
-    ),
-    Fault(
-        "start-leaves-a-process",
-        agent(f"{RUN} /bin/sleep --background 612; sleep 60", "op start timeout=3s"),
-        ("it has left sleep (PID", "raise the start timeout"),
-        END,
-    ),
-    Fault(
-        "silent-agent",
-        agent(":"),
-        ("neither its agent nor the logs give a reason", f"{DUMMY}2"),
-    ),
-    Fault(
-        "silent-program",
-        only_on_n1(
-            "anything params binfile=/bin/false meta migration-threshold=1 op monitor interval=2s"
-        ),
-        ("its parameter logfile",),
-    ),
-    Fault(
-        "busy-mount",
-        # The agent insists on modprobe.
-        "mkdir -p /srv/shop; command -v modprobe || ln -s /bin/true /usr/sbin/modprobe; "
-        + only_on_n1(
-            "Filesystem params device=tmpfs fstype=tmpfs directory=/srv/shop force_unmount=false"
-            " op stop timeout=6s"
-        )
-        + "; until mountpoint -q /srv/shop; do sleep 0.2; done; crm_resource --wait;"
-        f" {RUN} /bin/sleep --background --chdir /srv/shop 613;"
-        " crm_resource -r shop --meta -p target-role -v Stopped",
-        ("/srv/shop is in use by sleep (PID",),
-        f"{END}; sleep 1; umount /srv/shop",
-    ),
-)
 REMOVE = """crm_resource -r shop --meta -p target-role -v Stopped; crm_resource --cleanup -r shop
-crm_resource --wait; crm -F configure delete shop; crm_resource --wait; systemctl reset-failed"""
+crm_resource --wait; crm -F configure delete shop; crm_resource --wait; systemctl reset-failed
+rm -f /run/shop.pid"""
+ENDED = re.compile(r"\* shop\s.*(Started n1|Stopped \(disabled\))$", re.MULTILINE)
 
 
 def first_screen(node: Node, *arguments: str) -> str:
@@ -158,14 +51,39 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
         yield made
 
 
-@pytest.mark.parametrize("fault", by_tier(FAULTS), ids=lambda fault: fault.name)
-def test_the_first_screen_has_the_answer(cluster: Cluster, fault: Fault) -> None:
-    node = cluster["n1"]
+@pytest.fixture(scope="module")
+def with_servers(lab: Lab) -> Iterator[Cluster]:
+    with lab.cluster(**options(NGINX) | {"links": 1}, fencing=False) as made:
+        yield made
+
+
+def show_and_end(cluster: Cluster, fault: Fault) -> None:
+    node, cured = cluster["n1"], []
+
+    def cure(_: object) -> None:
+        cured.append(node.sh(fault.cure, timeout=LIMIT, check=True))
+
+    def works() -> bool:
+        return bool(cured and ENDED.search(node.sh("crm_mon -1 --inactive").out))
+
     try:
         node.sh(fault.script, timeout=LIMIT, check=True)
         assert_shown(cluster, node, fault.words)
+        name = re.escape(fault.words[0])
+        cause = Cause(name, lambda: not cured)
+        obey(cluster, node, works, InWords(name, cure), cause=cause, first=FIX, patience=5)
     finally:
-        node.sh(f"{fault.undo}\n{REMOVE}", timeout=LIMIT)
+        node.sh(f"{'' if cured else fault.cure}\n{REMOVE}", timeout=LIMIT)
+
+
+@pytest.mark.parametrize("fault", by_tier(FAULTS), ids=lambda fault: fault.name)
+def test_the_first_screen_has_the_answer(cluster: Cluster, fault: Fault) -> None:
+    show_and_end(cluster, fault)
+
+
+@pytest.mark.parametrize("fault", by_tier(SERVICE_FAULTS), ids=lambda fault: fault.name)
+def test_so_it_has_for_a_real_server(with_servers: Cluster, fault: Fault) -> None:
+    show_and_end(with_servers, fault)
 
 
 @pytest.mark.exhaustive
