@@ -118,6 +118,7 @@ SEEN = [
         "its unit has ExecStartPre=sleep 99",
         False,
     ),
+    (UNIT, TIMEOUT, {"ExecStartPre": "ExecStartPre=sync"}, "its unit has ExecStartPre=sync", False),
     (UNIT, START, {"ExecStart": "ExecStart=app"}, "its unit has ExecStart=app", False),
     (f"{OWN} binary=/opt/app", START, GONE, "its program /opt/app is missing", True),
     (REDIS, START, WITH_LOG | {"paths": {LOG: READ_ONLY}}, "redis cannot write its log", True),

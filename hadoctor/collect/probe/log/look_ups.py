@@ -243,7 +243,8 @@ class _Inspector:
         """Yields the settings that systemd's lines refer to, or else the command of a silent unit."""
         logged = "\n".join(failure.logged)
         meant = [names for words, names in _SETTINGS_BY_LINE.items() if re.search(words, logged)]
-        for names in (*meant, *(() if failure.by_service else ["Type ExecStart"])):
+        commands = "ExecStartPre Type ExecStart" if timed_out(failure) else "Type ExecStart"
+        for names in (*meant, *(() if failure.by_service else [commands])):
             if self.unit and (settings := self._ask(unit_settings, self.unit, names.split())):
                 keys = listed(dict.fromkeys(setting.partition("=")[0] for setting in settings))
                 advice = f"{self.here} find out why {self.unit} fails with this {keys}"
