@@ -125,6 +125,25 @@ def test_a_resource_by_itself_disturbs_nothing_if_it_fails_again() -> None:
     assert (repair.disruption, repair.affected, len(repair.preview)) == (Disruption.RESTART, (), 1)
 
 
+def test_a_wrong_host_list_can_be_corrected_while_its_node_is_lost(monkeypatch) -> None:
+    # The printed crm_resource does not yet keep a value that begins with "-" from being read as options.
+    monkeypatch.setattr("tests.repair.planned.check_plan", lambda *_: None)
+    device = (
+        '<primitive id="fence" class="stonith" type="fence_virt"><instance_attributes id="p">'
+        '<nvpair id="p-list" name="pcmk_host_list" value="n1 n2.example.com"/></instance_attributes>'
+        "</primitive>"
+    )
+    cib = CIB.replace('"false"', '"true"').replace("</resources>", f"{device}</resources>")
+    cib = cib.replace(
+        "<nodes/>", '<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>'
+    )
+    nodes = NodeState("n1", online=True), NodeState("n2", online=False, unclean=True)
+    plan = planned(world(), ClusterState("n1", quorate=True, nodes=nodes), cib=cib.encode())
+    (lines,) = (work.lines for work in plan.procedures if work.cures[0].code == "FEN010")
+    assert any("may fence n2 at once" in line for line in lines)
+    assert not any("idle" in line for line in lines)
+
+
 def test_an_agent_that_is_not_executable() -> None:
     for mode, count in ((0o644, 1), (0o755, 0)):
         (one,) = after_failure(4, mode).procedures

@@ -139,9 +139,7 @@ def plan_fix(
     source = reported.finding.at.source
     prediction = why_busy(context.world, state) or predict_cib(source.data, after, context.world)
     if isinstance(prediction, str):
-        # A cluster that waits for a fence device is not idle before that has started.
-        lost = [node.name for node in state.nodes if node.unclean and reported.code == "FEN008"]
-        condition = _IF_FENCING_IS_WANTED.format(listed(lost)) if lost else ""
+        condition = _fencing_condition(reported, state)
         yield _manual_procedure(context, reported, cluster, prediction, condition=condition)
         return
     # These findings name the resources that the fix lets start, so their errors count too.
@@ -165,6 +163,14 @@ def plan_fix(
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
         yield _despite_error(repair, find_error(context, reported, prediction.touched), prediction)
+
+
+def _fencing_condition(cure: Reported, state: ClusterState) -> str:
+    """A cluster that waits for a fence device is not idle before that works."""
+    lost = [node.name for node in state.nodes if node.unclean]
+    return (
+        _IF_FENCING_IS_WANTED.format(listed(lost)) if lost and cure.within(_FENCING_CODES) else ""
+    )
 
 
 def _despite_error(repair: Repair, error: Reported | None, prediction: CibPrediction) -> Repair:
@@ -277,13 +283,18 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
             count += 1
             before = cure.finding.at.source.data
             prediction = predict_cib(before, after, context.world) if len(before) < MAX_CIB else ""
+            condition = _fencing_condition(cure, state)
             if isinstance(prediction, str):
-                yield _manual_procedure(
-                    context, cure, cluster, CHANGES_BEHAVIOUR, (prediction,) if prediction else ()
-                )
+                lines = (prediction,) if prediction else ()
+                yield _manual_procedure(context, cure, cluster, CHANGES_BEHAVIOUR, lines, condition)
                 continue
             procedure = _manual_procedure(
-                context, cure, cluster, CHANGES_BEHAVIOUR, prediction.lines or (NO_EFFECT,)
+                context,
+                cure,
+                cluster,
+                CHANGES_BEHAVIOUR,
+                prediction.lines or (NO_EFFECT,),
+                condition,
             )
             # A service must not stop just to follow advice about the configuration.
             risky = prediction.disruption > Disruption.RESTART or cure.within(_FENCING_CODES)
