@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.sudo_user import as_typed
@@ -65,7 +65,7 @@ def _way_on(
     needs_advice = extent in (FinalReport.ADVICE, FinalReport.ONLY_ADVICE)
     cause = dialogue.untold_cause(diagnosis) if needs_advice else None
     untold = cause.finding.fix.title if cause and cause.finding.fix else ""
-    place = f", on {listed(cause.on)}" if cause and cause.on else ""
+    place = _place(cause.on if cause else ())
     restorable = [loss for result in outcome.results for loss in result.restorable]
     if restorable:
         for loss in restorable:
@@ -82,7 +82,7 @@ def _way_on(
     elif outcome.is_worse:
         yield NextStep(commands=(dialogue.diagnose_command(),))
     elif cure := cure_by_hand(outcome, diagnosis, remainder):
-        yield NextStep(BY_HAND, cure)
+        yield NextStep(BY_HAND + _place(cure.nodes), cure.advice)
     elif remainder.referral:
         if untold and not remainder.referral.manual_fix:
             yield NextStep(f"to repair it by hand{place}", untold)
@@ -106,6 +106,10 @@ def _way_on(
                 yield from _steps_with_pcs(outcome, diagnosis)
         elif outcome.results or outcome.failed:
             yield NextStep(commands=(dialogue.diagnose_command(),))
+
+
+def _place(nodes: Sequence[str]) -> str:
+    return f", on {listed(nodes)}" if nodes else ""
 
 
 def _command_step(step: NextCommand) -> NextStep:

@@ -149,19 +149,31 @@ def needs_cure_first(outcome: RepairOutcome, remainder: Remainder) -> bool:
     return any(work.procedure.is_cleanup for work in remainder.to_follow)
 
 
-def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> str:
-    """Returns what a person must do about a resource that has failed, if no job or refusal comes first."""
+class Cure(NamedTuple):
+    """What a person must do about a resource that has failed."""
+
+    advice: str
+    nodes: tuple[str, ...] = ()
+    """Where, unless the advice says so."""
+
+
+def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> Cure | None:
+    """Returns the cure of a failure, if no job or refusal comes first."""
     if any(work.procedure.unmet for work in remainder.to_follow):
-        return ""
+        return None
     if outcome.open_jobs and not (outcome.refusals or outcome.is_declined):
-        return ""
-    fixes = [item.finding.fix for item in remaining_failures(diagnosis)]
+        return None
+    causes = remaining_failures(diagnosis)
     if needs_cure_first(outcome, remainder):
-        fixes += (cause.finding.finding.fix for cause in diagnosis.report.causes)
-    fix = next(filter(None, fixes), None)
-    if fix and fix.before_cleanup and _will_offer_cleanup(outcome, diagnosis):
-        return f"{fix.before_cleanup}; then run this again"
-    return fix.title if fix else ""
+        causes += (cause.finding for cause in diagnosis.report.causes)
+    for cause in causes:
+        if (fix := cause.finding.fix) is None:
+            continue
+        if fix.before_cleanup and _will_offer_cleanup(outcome, diagnosis):
+            return Cure(f"{fix.before_cleanup}; then run this again")
+        # The findings about failed actions name their nodes themselves.
+        return Cure(fix.title, () if isinstance(cause.finding.data, FailedOn) else cause.on)
+    return None
 
 
 def _will_offer_cleanup(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
