@@ -166,9 +166,13 @@ def _what_was_changed(
 
 
 def _state(outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | None) -> list[Piece]:
-    if outcome.is_worse or remaining_outages(outcome, diagnosis):
-        # A cluster that has lost its resources would pass for a working one.
-        return [("error", "The cluster is not as before.")]
+    # A cluster that has lost its resources would pass for a working one.
+    is_changed: Piece = "error", "The cluster is not as before."
+    if remaining_outages(outcome, diagnosis):
+        return [is_changed]
+    if outcome.is_worse:
+        is_down = bool(service_overview(diagnosis.snapshots).outages)
+        return [*(state_sentences(diagnosis, before) if is_down else ()), is_changed]
     return state_sentences(diagnosis, before)
 
 

@@ -8,7 +8,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import Failure
+from hadoctor.facts.node.cluster import Failure, without_instance_number
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.shell import shell_of
@@ -417,12 +417,20 @@ class JobRun:
             # Nothing rolls a cleanup back, so its plan has said what moves if the start fails again.
             moves = (LiveLoss(LossKind.MOVE, name, "") for name in stops.affected)
             stops = stops._replace(losses=frozenset(moves))
-        regressions = describe_losses(self._measure_losses(stops))
+        losses = (loss for loss in self._measure_losses(stops) if not self._is_failed_trial(loss))
+        regressions = describe_losses([*losses])
         try:
             regressions += added_errors(self._before, self._fresh_report())
         except RefusedError as error:
             regressions.append(str(error))
         return result._replace(worse=tuple(regressions))
+
+    def _is_failed_trial(self, loss: LiveLoss) -> bool:
+        """A start that fails is the answer of a trial and no harm, even if a monitor had failed before."""
+        is_about_it = without_instance_number(loss.subject) == self._retry.resource
+        if not (self._job.is_trial and loss.kind is LossKind.FAILURE and is_about_it):
+            return False
+        return {failure.task for failure in self._new_failures()} == {"start"}
 
 
 def _may_disconnect(work: Transfer | Repair | Rollout) -> bool:

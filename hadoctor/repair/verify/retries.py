@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable
 from typing import NamedTuple
@@ -101,7 +102,7 @@ def _event(failure: Failure) -> tuple[str, str, str]:
 
 
 def _error(failure: Failure) -> tuple[str, int, str]:
-    return failure.task, failure.code, failure.reason
+    return failure.task, failure.code, re.sub(r"(?i)\bpid\W*\d+", "", failure.reason)
 
 
 def happens_soon(has_failed: Callable[[], bool], interval: float) -> bool:

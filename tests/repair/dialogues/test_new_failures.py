@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
 from tests.repair.decisions.fakes import FakePlanner
@@ -86,3 +87,29 @@ def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n"
     )
     assert step in " ".join(shown.partition("next, by hand")[2].split())
+
+
+def with_reason(seen, reason):
+    return seen._replace(failures=tuple(item._replace(reason=reason) for item in seen.failures))
+
+
+@pytest.mark.parametrize(("reason", "error"), [("gone (pid=8)", "the same"), ("full", "another")])
+def test_a_new_pid_is_no_other_error(monkeypatch, reason, error):
+    down = with_reason(state(failed=["n1"]), "gone (pid=7)")
+    site = Site(Stage(down, (RETRY,)), Stage(with_reason(state(failed=["n1"], minute=1), reason)))
+    assert f"with {error} error" in run(monkeypatch, site)
+
+
+@pytest.mark.parametrize(("task", "is_worse"), [("start", False), ("stop", True)])
+def test_a_failed_start_is_the_answer_of_a_trial(monkeypatch, task, is_worse):
+    again = state(failed=["n1"], minute=1)
+    again = again._replace(failures=tuple(item._replace(task=task) for item in again.failures))
+    trial = cleanup("n1", starts("n1"), is_trial=True)
+    site = Site(Stage(after_monitor(state(failed=["n1"]), 10), (trial,)), Stage(again))
+    loss = LiveLoss(LossKind.FAILURE, "nginx", f"the {task} of nginx on n1 has failed")
+    site.faults[0] = site.faults[0]._replace(losses=(loss,), scars=(loss,))
+    shown = screen(
+        monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "y"
+    )
+    assert ("not as before" in shown) is is_worse
+    assert "nginx is still down" in shown
