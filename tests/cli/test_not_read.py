@@ -13,8 +13,19 @@ SOUND = "pcs property set maintenance-mode=false\n"
 PLAY = "- hosts: all\n  tasks:\n"
 KIB = "# " + "x" * 1021 + "\n"
 OTHER_KIND = "commands in this kind of file"
+CONF = (
+    "totem {\n  version: 2\n  cluster_name: web\n}\nquorum {\n  provider: corosync_votequorum\n}\n"
+    "nodelist {\n  node {\n    name: n1\n    nodeid: 1\n    ring0_addr: 10.0.0.1\n  }\n}\n"
+)
+WRITE_CONF = f"cat > /etc/corosync/corosync.conf <<EOF\n{CONF}EOF\n"
+COPY_CONF = f"FROM debian\nCOPY <<EOF /etc/corosync/corosync.conf\n{CONF}EOF\n"
+CONF_INSIDE = "a corosync.conf inside a file of another language"
 
 READ = {
+    "node.ks": f"lang en_US\n%post\n{WRITE_CONF.replace('version: 2', 'version: 9')}%end\n",
+    "corosync.conf": COPY_CONF,
+    "node1.conf": COPY_CONF,
+    "node1": f"<<<<<<< HEAD\n{CONF}",
     "run.sh": f"{SH}. ./common.sh\nrun {PCS}\n",
     "runas.sh": f"{SH}runas root {PCS}\n",
     "try.sh": f"{SH}try {PCS}\n",
@@ -42,6 +53,17 @@ LISTED = {
     "Dockerfile": (f"FROM debian\nRUN {PCS}\n", OTHER_KIND),
     "user-data.yml": (f"#cloud-config\nruncmd:\n  - {PCS}\n", OTHER_KIND),
     "tool.py": ('subprocess.run(["pcs", "property", "set", "a=b"])\n', OTHER_KIND),
+    "helper.py": ('pcs(\n    "resource", "create", "db", "systemd:db")\n', OTHER_KIND),
+    "string.py": (f'run_pcs(node, f"{PCS[4:]}")\n', OTHER_KIND),
+    "list.py": ('self.crm(["configure", "primitive", "db", "systemd:db"])\n', OTHER_KIND),
+    "conf.py": (f'CONF = """{CONF}"""\n', CONF_INSIDE),
+    "web/Dockerfile": (COPY_CONF, CONF_INSIDE),
+    "Dockerfile.j2": (COPY_CONF.replace("debian", "{{ base }}"), CONF_INSIDE),
+    "Containerfile": (f"FROM debian\nRUN {WRITE_CONF}", CONF_INSIDE),
+    "corosync.conf.mk": (f"define CONF\n{CONF}endef\n", CONF_INSIDE),
+    "user-data": (f"write_files:\n- path: /etc/a\n  content: |\n{CONF}", CONF_INSIDE),
+    "Vagrantfile": (f"$text = <<-EOF\n{CRM[14:]}\nEOF\n", "crm text inside a file"),
+    "crm.Dockerfile": (f"FROM debian\nRUN {CRM}\n", OTHER_KIND),
     "main.tf": (f'inline = [\n  "sudo {PCS}",\n]\n', OTHER_KIND),
     "ports.sh": (f"{SH}{KIB * 257}ufw allow 5404, 5405\n", "256 KiB"),
     "both.sh": (f"{SH}ufw allow 5404, 5405\n{SOUND}{KIB * 257}", "256 KiB"),
@@ -53,6 +75,7 @@ UNRELATED = {
     "hint.sh": f'{SH}echo "next: {CRM}"\n',
     "dry.sh": f'{SH}run() {{ echo "$@"; }}\nrun pcs status\n',
     "status.py": f'# {PCS}\nsubprocess.run(["pcs", "status"])\nprint("run {PCS}")\n',
+    "query.py": 'pcs("status")\nrun_pcs("constraint location show")\n',
     "tests/test_tool.py": f'run("{PCS}")\n',
     "prose.md": f"Use `{PCS}`, or\ntry {PCS}\n",
     "notes.txt": f"run {PCS}\n",

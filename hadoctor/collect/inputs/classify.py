@@ -22,6 +22,7 @@ from hadoctor.collect.inputs.counting import (
 from hadoctor.collect.inputs.file_content import head_of, os_error_text
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES
+from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.unread_commands import describe_commands
 from hadoctor.source import Source
@@ -173,7 +174,7 @@ def _is_searched_to_the_end(file: str, head: bytes) -> bool:
 
 
 def unread_programs(files: Sequence[str], root: str) -> Iterator[Unread]:
-    """Yields the files of source code, such as Python, that run commands to configure a cluster."""
+    """Yields the files of source code, such as Python, that configure a cluster."""
     if len(files) > _MAX_PROGRAMS:
         # Opening them all would take longer than the rest of the check.
         start = 0 if root == "." else len(root)
@@ -237,6 +238,8 @@ def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread:
     except OSError as error:
         return Unread(file, os_error_text(error))
     if name.endswith(TEMPLATE_SUFFIXES):
+        if has_language_name(name) and (why := describe_contained(Source(file, head))):
+            return Unread(file, why)
         kind = notations.notation_by_name(os.path.splitext(name)[0])
         is_foreign = kind and notations.is_misnamed(kind, head)
         return Unread(file, _MISNAMED_REASON) if is_foreign else ChosenFile(file, TEMPLATE_FILES)
@@ -280,7 +283,12 @@ def _classify_by_content(
     if unsupported.is_packed(head) or (b"\0" in head and not has_usual_name):
         return None
     kind = notations.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
-    if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
+    is_plain = was_read_by_0_1(name, kind, head[:_HEAD_SIZE])
+    # In a file such as node1.conf, the lines of another language are damage.
+    may_contain = not is_plain or has_language_name(name)
+    if may_contain and (why := describe_contained(Source(name, head))):
+        return Unread(file, why)
+    if is_plain:
         return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
     container = embedded.container_kind(Source(name, head))
     if container != "document" and unsupported.describe_structured(
@@ -330,7 +338,8 @@ def configures_cluster(file: str) -> bool:
 
 
 def _unread_if_configuring(file: str, head: bytes) -> Unread | None:
-    why = describe_commands(Source(file, head))
+    source = Source(file, head)
+    why = describe_commands(source) or describe_contained(source)
     return Unread(file, why) if why else None
 
 

@@ -13,9 +13,11 @@ from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
 from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
 from hadoctor.source import Source
 
-_SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[)}\"', \t\\]"
+_SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[()}\"', \t\\]"
 _GAP = r"(?:[\"']?,\s{0,80}[\"']|[\"']?(?:[ \t]|\\\r?\n){1,80}[\"']?)"
 """What separates two words, in a shell or in a list such as `["pcs", "resource"]`."""
+_CALL = r"\(\s{0,80}(?:[\w.]{1,40},\s{0,80}){0,2}(?:\[\s{0,80})?[fr]?[\"'`]"
+"""What follows the name of a helper function, as in `pcs("resource", …)` or `run_pcs(node, "resource …")`."""
 _OPTIONS = r"(?:(?:-[fc]~[^\s,]{1,200}|-[\w=-]{1,40}|\$\S{1,40})~){0,5}"
 _PCS_CHANGE = (
     r"(?:resource|stonith)~(?:create|update|clone|promotable|master|meta|(?:group|level|op)~add"
@@ -29,8 +31,8 @@ _CRM_CHANGE = (
     r"|rsc_\w+|op_defaults|fencing_topology)\b|[ \t]*<)|cluster~(?:init|join)\b"
 )
 _COMMAND = (
-    rf"(?:(?P<pcs>pcs|PCS)(?:_\w{{1,20}})?[)}}]?~{_OPTIONS}(?:{_PCS_CHANGE})"
-    rf"|(?P<crm>crm|CRM)(?:_\w{{1,20}})?[)}}]?~{_OPTIONS}(?:{_CRM_CHANGE})"
+    rf"(?:(?P<pcs>pcs|PCS)(?:_\w{{1,20}})?(?:[)}}]?~|{_CALL}){_OPTIONS}(?:{_PCS_CHANGE})"
+    rf"|(?P<crm>crm|CRM)(?:_\w{{1,20}})?(?:[)}}]?~|{_CALL}){_OPTIONS}(?:{_CRM_CHANGE})"
     r"|(?P<tool>cibadmin(?=[^\n|;&]{0,200}?[ \"'](?:-[CMRP]|--(?:create|modify|replace|patch))\b)"
     r"|crm_attribute(?=[^\n|;&]{0,200}?[ \"'](?:-v|--update)\b)"
     r"(?![^\n|;&]{0,200}?(?:reboot|status|node|--promotion| -[NUz]\b))"
