@@ -92,9 +92,9 @@ def _commands_left_out(scripts: Iterable[Subject]) -> Iterator[Dropped]:
         own = (at for at in places if at.source.name == file.name)
         read = {line for at in own for line in range(at.line, at.last.line + 1)}
         words = "".join(f"\n{command.words}" for command in commands)
-        for line, why, indirect_words in islice(unread_commands(file, read), _MAX_UNREAD_COMMANDS):
-            if not (indirect_words and f"\n{indirect_words}" in words):
-                yield Dropped(file.name, why, (line,))
+        for unread in islice(unread_commands(file, read), _MAX_UNREAD_COMMANDS):
+            if not (unread.indirect_words and f"\n{unread.indirect_words}" in words):
+                yield Dropped(file.name, unread.why, (unread.line,))
 
 
 def _undefined_names(report: Report, paths: set[str], subjects: list[Subject]) -> Iterator[Dropped]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Container, Iterator
+from itertools import islice
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
@@ -75,6 +76,8 @@ class UnreadCommand(NamedTuple):
     indirect_words: str = ""
     """The first words after the program, if a variable, a loop or a function of the same file may run it. A
     reader has the command in that other place."""
+    is_load: bool = False
+    """Whether it only loads a file, which the other commands of a script may have written."""
 
 
 def unread_commands(source: Source, read_lines: Container[int] = ()) -> Iterator[UnreadCommand]:
@@ -94,7 +97,8 @@ def unread_commands(source: Source, read_lines: Container[int] = ()) -> Iterator
 
 def describe_commands(source: Source) -> str:
     """Returns why a file that configures a cluster was not read; empty if it configures none."""
-    return next((command.why for command in unread_commands(source)), "")
+    commands = sorted(islice(unread_commands(source), 2), key=lambda command: command.is_load)
+    return commands[0].why if commands else ""
 
 
 def _code_of(source: Source) -> str:
@@ -121,13 +125,15 @@ def _unread_command(source: Source, command: re.Match[str], before: str) -> Unre
         return UnreadCommand(line, f"{command['tool']} commands are not supported")
     commands = f"{(command['pcs'] or command['crm']).lower()} commands"
     named = re.match(r"((?:pcs|crm)_\w+)", command[0]) or re.match(_FIRST_WORD, before)
-    helper = named[1] if named else ""
+    helper, is_load = named[1] if named else "", False
     if not _may_be_shell(source):
         why, helper = f"{commands} in this kind of file are not supported", ""
     elif helper:
         why = f"{commands} behind the unknown helper '{helper}'"
+    elif re.match(r"\w+ \"?\$", command[0]):
+        why = f"{commands} whose options come from a variable"
     elif command[0].endswith(("load", "cib-push")):
-        why = f"{commands} that load a configuration from another file"
+        why, is_load = f"{commands} that load a configuration from another file", True
     else:
         why = f"{commands} in a string, a list or another place that hadoctor does not follow"
     if helper and not any(
@@ -135,7 +141,7 @@ def _unread_command(source: Source, command: re.Match[str], before: str) -> Unre
     ):
         return UnreadCommand(line, why)
     words = re.match(_WORDS, command.string[start : start + _CONTEXT_SIZE])
-    return UnreadCommand(line, why, " ".join(words[1].split()) if words else "")
+    return UnreadCommand(line, why, " ".join(words[1].split()) if words else "", is_load)
 
 
 def _may_be_shell(source: Source) -> bool:
