@@ -52,6 +52,7 @@ DATA = {
     "slot.message not in CLEAN_STOP_MESSAGES": "the same",
     "NOT_EXECUTED in failure.reason": "Pacemaker's words, not ours",
     "loss.reason.split()": "the same",
+    "_PID.sub('', failure.reason)": "an agent's words",
 }
 """Expressions that look like reading words for people but are not."""
 FILES = sorted(PACKAGE.rglob("*.py"))

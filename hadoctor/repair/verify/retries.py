@@ -21,6 +21,7 @@ MAX_WATCH = 30.0
 _MONITOR_TIME = 2.0
 """Seconds for a monitor to run, and for its result to reach the status."""
 _PAUSE = 1.0
+_PID = re.compile(r"\bpid\W*\d+", re.IGNORECASE)
 
 
 class RetryResult(NamedTuple):
@@ -102,7 +103,7 @@ def _event(failure: Failure) -> tuple[str, str, str]:
 
 
 def _error(failure: Failure) -> tuple[str, int, str]:
-    return failure.task, failure.code, re.sub(r"(?i)\bpid\W*\d+", "", failure.reason)
+    return failure.task, failure.code, _PID.sub("", failure.reason)
 
 
 def happens_soon(has_failed: Callable[[], bool], interval: float) -> bool:
