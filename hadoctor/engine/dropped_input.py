@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.notations import CRM
-from hadoctor.collect.inputs.unread_commands import unread_commands
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped, merge_dropped
 from hadoctor.engine.registry import rule_of
 from hadoctor.engine.results import Report
@@ -88,6 +87,8 @@ def _commands_left_out(scripts: Iterable[Subject]) -> Iterator[Dropped]:
         if script.source and script.commands:
             commands_by_file.setdefault(script.source.file, set()).update(script.commands)
     for file, commands in commands_by_file.items():
+        from hadoctor.collect.inputs.unread_commands import unread_commands
+
         places = {command.call or command.at for command in commands}
         own = (at for at in places if at.source.name == file.name)
         read = {line for at in own for line in range(at.line, at.last.line + 1)}

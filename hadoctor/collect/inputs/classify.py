@@ -22,9 +22,7 @@ from hadoctor.collect.inputs.counting import (
 from hadoctor.collect.inputs.file_content import head_of, os_error_text
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES
-from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
-from hadoctor.collect.inputs.unread_commands import describe_commands
 from hadoctor.source import Source
 
 _HEAD_SIZE = 65536
@@ -238,6 +236,8 @@ def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread:
     except OSError as error:
         return Unread(file, os_error_text(error))
     if name.endswith(TEMPLATE_SUFFIXES):
+        from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
+
         if has_language_name(name) and (why := describe_contained(Source(file, head))):
             return Unread(file, why)
         kind = notations.notation_by_name(os.path.splitext(name)[0])
@@ -280,6 +280,8 @@ def _classify_by_content(
     file: str, name: str, head: bytes, *, has_usual_name: bool
 ) -> ChosenFile | Unread | None:
     """Classifies a file by its first bytes, `head`."""
+    from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
+
     if unsupported.is_packed(head) or (b"\0" in head and not has_usual_name):
         return None
     kind = notations.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
@@ -338,6 +340,9 @@ def configures_cluster(file: str) -> bool:
 
 
 def _unread_if_configuring(file: str, head: bytes) -> Unread | None:
+    from hadoctor.collect.inputs.other_languages import describe_contained
+    from hadoctor.collect.inputs.unread_commands import describe_commands
+
     source = Source(file, head)
     why = describe_commands(source) or describe_contained(source)
     return Unread(file, why) if why else None

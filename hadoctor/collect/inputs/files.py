@@ -27,7 +27,6 @@ from hadoctor.collect.inputs.notations import (
     recognise,
 )
 from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
-from hadoctor.collect.inputs.unread_commands import describe_commands
 from hadoctor.collect.inputs.unsupported import (
     COMPANIONS,
     NOTHING_TO_READ,
@@ -129,9 +128,13 @@ def _read_file(path: str, search_root: str | None, targets: Targets) -> Iterator
         yield data
         return
     for item in subjects_at_path(path, data, targets, search_root):
-        is_vague = isinstance(item, Input) and item.error in NOTHING_TO_READ
-        why = describe_commands(Source(path, data)) if is_vague else ""
-        yield Input(path, "unknown", why) if why else item
+        if isinstance(item, Input) and item.error in NOTHING_TO_READ:
+            from hadoctor.collect.inputs.unread_commands import describe_commands
+
+            why = describe_commands(Source(path, data))
+            yield Input(path, "unknown", why) if why else item
+        else:
+            yield item
 
 
 def subjects_at_path(
