@@ -5,13 +5,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from difflib import Match, SequenceMatcher
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.quotations import has_commands, quote_line
 from hadoctor.model.redaction import NearbySecrets, shown_bytes
 from hadoctor.source import Source, Span, decode_for_display
+from hadoctor.util.edit_distance import count_equal_at_start
 
 WINDOW_LINES = 150
 """The number of lines that are compared at once, if the text can be cut there."""
@@ -97,13 +98,6 @@ def _changed_part(source: Source, number: int, other: bytes) -> Span:
     same_start = count_equal_at_start(line, other)
     same_end = count_equal_at_start(line[same_start:][::-1], other[same_start:][::-1])
     return source.span(start + same_start, start + len(line) - same_end)
-
-
-def count_equal_at_start(before: Sequence[object], after: Sequence[object]) -> int:
-    pairs = zip(before, after, strict=False)
-    return next(
-        (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
-    )
 
 
 def _new_lines(before: bytes, after: bytes) -> list[int]:

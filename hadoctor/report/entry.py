@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.inputs.quotations import ELLIPSIS, Quotation, quote_line
 from hadoctor.defect import MisplacedMeta
 from hadoctor.edit import apply
-from hadoctor.engine.diff import count_equal_at_start
 from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Applicability, FindingKind, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
@@ -18,6 +17,7 @@ from hadoctor.report.frame import FrameMark, frame, gutter, line_text
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.rule import Trait
 from hadoctor.source import Evidence
+from hadoctor.util.edit_distance import count_equal_at_start
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding, Fix, Reported

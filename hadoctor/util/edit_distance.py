@@ -1,7 +1,9 @@
-"""Counts the typos between two words. This module also runs under Python 3.6."""
+"""Compares two words or sequences: counts their typos, or their common start. This module also runs under
+Python 3.6."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import AnyStr
 
 
@@ -21,3 +23,10 @@ def edit_distance(left: AnyStr, right: AnyStr) -> int:
                 cost = min(cost, older_row[j - 2] + 1)
             row.append(cost)
     return row[-1]
+
+
+def count_equal_at_start(before: Sequence[object], after: Sequence[object]) -> int:
+    pairs = zip(before, after, strict=False)
+    return next(
+        (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
+    )
