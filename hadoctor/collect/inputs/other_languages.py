@@ -22,7 +22,7 @@ _OPENS_TEXT = (
 )
 """The beginning of a here-document, a string of several lines, or a section with a script."""
 _CONFIGURATION = (
-    r"(?m)(?:^|[\"'])[ \t]*(?:(?P<conf>(?:totem|nodelist|quorum)[ \t]*\{(?:\s|\\n?)*[\w.]+ ?[:{])"
+    r"(?m)(?:^|[\"'])[ \t]*(?:(?P<conf>(?:totem|nodelist|quorum)[ \t]*\{(?:\s|\\n?)*[\w.]+[ \t]*[:{])"
     r"|primitive[ \t]+\S+[ \t]+(?:[\w-]+:\w|\w+ (?:params|op|meta) )"
     r"|(?:property|rsc_defaults|op_defaults) (?:[\w-]+: )?\w+-[\w-]+=|colocation \S+ -?\w+: )"
 )
@@ -44,9 +44,10 @@ def describe_contained(source: Source) -> str:
     if embedded.is_script(source) or embedded.has_markup(source):
         return ""
     is_named = has_language_name(os.path.basename(source.name))
-    code = without_comments(source.text)
+    code = without_comments(_without_docstrings(source.text))
     start = re.search(_CONFIGURATION, code)
-    if start and (is_named or re.search(_OPENS_TEXT, code[: start.start()])):
+    before = code[: start.start()] if start else ""
+    if start and before.strip() and (is_named or re.search(_OPENS_TEXT, before)):
         what = "a corosync.conf" if start["conf"] else "crm text"
         why = f"{what} inside a file of another language; check the file that is generated from it"
     else:
@@ -55,3 +56,9 @@ def describe_contained(source: Source) -> str:
         return "" if not why or embedded.parts(source) else why
     except TooLargeError:
         return why
+
+
+def _without_docstrings(text: str) -> str:
+    """A docstring only has examples, as on the page of a site rule."""
+    strings = r'(?ms)(?P<docstring>^[ \t]*r?)?""".*?"""'
+    return re.sub(strings, lambda match: "" if match["docstring"] is not None else match[0], text)
