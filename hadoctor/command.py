@@ -9,6 +9,8 @@ from collections.abc import Iterable, Sequence
 HOST_PATTERN = r"[\w:][\w.:%-]{0,252}"
 """A host name or IP address: it cannot begin with `-`, has no character that a shell interprets, and has at
 most the 253 characters of a DNS name."""
+_PACEMAKER_OPTION = r"\b(?:crm_\w+|cibadmin|stonith_admin) (?:[^;&|]* )?--[\w-]+ $"
+"""The text before a value that one of Pacemaker's tools gets for an option."""
 
 
 class Command(str):
@@ -26,26 +28,29 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
         sh("$ systemctl stop -- {}    # {}", units, reason)
 
     A value becomes one word, and a list one word for each item. A Command is inserted unchanged. Write `--`
-    where a name could be read as an option: it is only printed if a value begins with `-`. Four spaces and
-    `#` begin a comment, in which values are kept on one line but are not quoted."""
+    where a name could be read as an option: it is only printed if a value begins with `-`. Pacemaker's tools
+    read such a value as options even after an option that needs a value, so they get `--option=-value`.
+    Four spaces and `#` begin a comment, in which values are kept on one line but are not quoted."""
     word_lists = [
         [str(value)] if isinstance(value, int) else _as_sequence(value) for value in values
     ]
     # `--` is only needed if a value could be read as an option.
-    if not any(
-        word[:1] == "-" and not isinstance(word, Command) for words in word_lists for word in words
-    ):
+    if not any(_looks_like_option(word) for words in word_lists for word in words):
         form = form.replace(" -- ", " ")
     comment_start = len(form.partition("    # ")[0])
     remaining = iter(word_lists)
 
     def fill(placeholder: re.Match[str]) -> str:
-        words = word_lists[int(placeholder[1])] if placeholder[1] else next(remaining)
-        return " ".join(
-            map(_quote_word if placeholder.start() < comment_start else _escape_unprintable, words)
-        )
+        gap, number = placeholder.groups()
+        words = word_lists[int(number)] if number else next(remaining)
+        start = placeholder.end(1)
+        if start >= comment_start:
+            return gap + " ".join(map(_escape_unprintable, words))
+        if words and _looks_like_option(words[0]) and re.search(_PACEMAKER_OPTION, form[:start]):
+            gap = "="
+        return gap + " ".join(map(_quote_word, words))
 
-    return Command(re.sub(r"\{(\d?)\}", fill, form))
+    return Command(re.sub(r"( ?)\{(\d?)\}", fill, form))
 
 
 def joined(separator: str, commands: Iterable[Command]) -> Command:
@@ -66,6 +71,10 @@ def is_host(text: str) -> bool:
 def is_plain(name: str) -> bool:
     """Returns whether a name needs no quotes, and cannot be read as an option."""
     return _quote_word(name) == name and not name.startswith("-")
+
+
+def _looks_like_option(word: str) -> bool:
+    return word.startswith("-") and not isinstance(word, Command)
 
 
 def _as_sequence(value: str | Sequence[str]) -> Sequence[str]:

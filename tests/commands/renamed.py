@@ -13,9 +13,9 @@ _HOSTILE = ("{}zq $(hit);hit `hit` *", "{}zq'$(hit)", "-zq{}", '{}zq"\\\nhit\n')
 """The first three are valid in a corosync.conf and in XML."""
 _QUOTED = r"""\$'[^']*'|'[^']*'|"[^"]*"|\$\([^)]*\)"""
 _IN_A_SENTENCE = re.compile(rf"(?<!'){PROGRAM}(?: (?:{_QUOTED}|[^\s(),;'\"]|[,;](?=\S))+)+")
-_TAKES_A_VALUE = re.compile(
-    r"-[CdeIiklotu]|--(?:list|query|reboot|confirm|history|node|name|resource|target|xml-file|remove)"
-)
+_TAKES_A_VALUE = re.compile(r"-[CdeIiklotu]|--(?:query|target)")
+_SPLITS_VALUES = ("crm_", "cibadmin", "stonith_admin")
+"""Pacemaker's tools turn `--node -zq` into `--node -z -q`."""
 _LISTS = ("tc", "nft")
 _NO_LATE_OPTIONS = ("ip", "test", *_LISTS)
 
@@ -57,4 +57,5 @@ def _check(command, name):
             # A parser may have cut the name off before its hostile part.
             assert MARK not in word or changed or name in word or "hit" not in command, command
             if word.startswith("-" + MARK) and program not in _NO_LATE_OPTIONS:
+                assert not program.startswith(_SPLITS_VALUES), command
                 assert "--" in words[:at] or _TAKES_A_VALUE.fullmatch(words[at - 1]), command

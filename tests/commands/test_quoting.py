@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import os
+import shutil
+import subprocess
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -13,6 +17,7 @@ from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.remote_shell import fetch, on_each, remote, send
 from hadoctor.report.repairs import plan_object
 from tests.commands.bash import started
+from tests.required import require
 
 NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit)", "$f"])).map(
     "".join
@@ -49,6 +54,25 @@ def test_ordinary_names_stay_plain():
 
 def test_a_name_is_not_an_option():
     assert sh("systemctl stop -- {}", "-.mount") == "systemctl stop -- -.mount"
+
+
+def test_a_value_stays_with_its_option_of_pacemaker():
+    assert Shell.CRM.standby("-n1") == "crm_standby --node=-n1 --update on"
+    assert sh("crm_mon --one-shot; ifup --force {}", "-a") == "crm_mon --one-shot; ifup --force -a"
+
+
+@pytest.mark.real
+def test_pacemaker_stores_a_value_that_begins_with_a_dash(tmp_path):
+    require(None if shutil.which("crm_resource") else "crm_resource is not installed")
+    cib = tmp_path / "cib.xml"
+    cib.write_text(
+        '<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0"><configuration>'
+        '<crm_config/><nodes/><resources><primitive id="fence" class="stonith" type="fence_virt"/>'
+        "</resources><constraints/></configuration><status/></cib>"
+    )
+    command = Shell.NONE.set_fence_parameter("fence", "pcmk_host_list", "-zq n2")
+    subprocess.run(command, shell=True, check=True, env={**os.environ, "CIB_file": str(cib)})
+    assert 'value="-zq n2"' in cib.read_text()
 
 
 @pytest.mark.real

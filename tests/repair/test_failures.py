@@ -125,9 +125,7 @@ def test_a_resource_by_itself_disturbs_nothing_if_it_fails_again() -> None:
     assert (repair.disruption, repair.affected, len(repair.preview)) == (Disruption.RESTART, (), 1)
 
 
-def test_a_wrong_host_list_can_be_corrected_while_its_node_is_lost(monkeypatch) -> None:
-    # The printed crm_resource does not yet keep a value that begins with "-" from being read as options.
-    monkeypatch.setattr("tests.repair.planned.check_plan", lambda *_: None)
+def test_a_wrong_host_list_can_be_corrected_while_its_node_is_lost() -> None:
     device = (
         '<primitive id="fence" class="stonith" type="fence_virt"><instance_attributes id="p">'
         '<nvpair id="p-list" name="pcmk_host_list" value="n1 n2.example.com"/></instance_attributes>'

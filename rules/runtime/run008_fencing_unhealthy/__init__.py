@@ -8,6 +8,7 @@ fencing does not work, those resources stay down until somebody helps.
 
 from collections.abc import Iterable
 
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line, strip_log_prefix
@@ -66,3 +67,11 @@ def history_evidence(event: FenceEvent) -> Span:
     """Returns what stonith_admin prints for an event, as evidence."""
     line = f'action="{event.action}" target="{event.target}" status="{event.status}"'
     return evidence("stonith_admin --history '*' --verbose", line)
+
+
+def list_devices(target: str) -> Command:
+    """Returns the command that lists the fence devices for a node."""
+    # Only the long option can take a name that begins with `-`.
+    if target.startswith("-"):
+        return sh("stonith_admin --list {}", target)
+    return sh("stonith_admin -l {}", target)

@@ -57,6 +57,7 @@ from hadoctor.thing import links, node
 
 from . import (
     history_evidence,
+    list_devices,
     with_agent_message,
 )
 
@@ -166,7 +167,7 @@ def _with_missing_device(finding: Finding, target: str, *, lost: bool) -> Findin
     return finding._replace(
         message=f"{finding.message}; the fencer still has no device for {target}",
         common=finding.message,
-        notes=(Note(evidence(sh("stonith_admin -l {}", target), "0 fence devices found"), "now"),),
+        notes=(Note(evidence(list_devices(target), "0 fence devices found"), "now"),),
         why=finding.why if lost else "its next fencing will fail too",
         fix=guided(
             f"give {target} a fence device that is enabled, may run on the other nodes,"

@@ -45,7 +45,6 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * the fencer of 2.1.5
 """
 
-from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -55,6 +54,8 @@ from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
+
+from . import list_devices
 
 
 @rule(
@@ -82,7 +83,7 @@ def node_without_fence_device(
             yield Finding(
                 f"no fence device can fence '{coverage.node}'",
                 at=evidence(
-                    sh("stonith_admin -l {}", coverage.node),
+                    list_devices(coverage.node),
                     '<list name="registered fence devices" count="0"/>',
                 ),
                 why="if it fails, its resources are not started elsewhere",
