@@ -120,7 +120,7 @@ class Prediction(NamedTuple):
     programs: frozenset[str] = frozenset()
     """See `Approval.programs`."""
     other_effects: tuple[str, ...] = ()
-    """The lines that describe something else than the `reactions` and the `losses`."""
+    """The lines that describe neither the `reactions` nor the `losses`."""
 
     @property
     def risk(self) -> str:
