@@ -19,6 +19,8 @@ CONF = (
 )
 WRITE_CONF = f"cat > /etc/corosync/corosync.conf <<EOF\n{CONF}EOF\n"
 COPY_CONF = f"FROM debian\nCOPY <<EOF /etc/corosync/corosync.conf\n{CONF}EOF\n"
+CONF_PATH = "/etc/corosync/corosync.conf"
+EDITS = "edits of corosync.conf"
 CONF_INSIDE = "a corosync.conf inside a file of another language"
 
 READ = {
@@ -65,6 +67,18 @@ LISTED = {
     "Vagrantfile": (f"$text = <<-EOF\n{CRM[14:]}\nEOF\n", "crm text inside a file"),
     "crm.Dockerfile": (f"FROM debian\nRUN {CRM}\n", OTHER_KIND),
     "main.tf": (f'inline = [\n  "sudo {PCS}",\n]\n', OTHER_KIND),
+    "token.sh": (f"{SH}sed -i 's/token: 3000/token: 9000/' {CONF_PATH}\n", EDITS),
+    "perl.sh": (f'{SH}sudo perl -pi -e "s/a/b/" \\\n  "{CONF_PATH}"\n', EDITS),
+    "append.sh": (f'{SH}echo "quorum {{ two_node: 1 }}" >> {CONF_PATH}\n', EDITS),
+    "corosync-token.yml": (
+        f"{PLAY}  - ansible.builtin.lineinfile:\n      line: 'token: 1'\n      path: {CONF_PATH}\n",
+        EDITS,
+    ),
+    "replace.yml": (f"{PLAY}  - replace: dest={CONF_PATH} regexp=a replace=b\n", EDITS),
+    "key.yml": (f"{PLAY}  - command: corosync-keygen\n", "corosync-keygen commands"),
+    "init.sh": (f"{SH}/usr/sbin/ha-cluster-init -y -i eth1\n", "ha-cluster-init commands"),
+    "key/Dockerfile": ("FROM debian\nRUN corosync-keygen\n", "corosync-keygen commands"),
+    "proxmox.sh": (f"{SH}pvecm create web\n", "pvecm commands"),
     "ports.sh": (f"{SH}{KIB * 257}ufw allow 5404, 5405\n", "256 KiB"),
     "both.sh": (f"{SH}ufw allow 5404, 5405\n{SOUND}{KIB * 257}", "256 KiB"),
     "corosync.conf.j2": ("totem {\n  cluster_name: {{ a }}\n}\n" + KIB * 513, "512 KiB"),
@@ -79,6 +93,12 @@ UNRELATED = {
     "tests/test_tool.py": f'run("{PCS}")\n',
     "prose.md": f"Use `{PCS}`, or\ntry {PCS}\n",
     "notes.txt": f"run {PCS}\n",
+    "look.sh": f"{SH}sed -n /token/p {CONF_PATH} >> out\npvecm status\n# sed -i s/a/b/ {CONF_PATH}\n",
+    "backup.sh": f"{SH}sed -i /key/d {CONF_PATH}.bak\necho 'now run corosync-keygen'\n",
+    "hosts.yml": f"{PLAY}  - lineinfile:\n      path: /etc/hosts\n  - stat:\n      path: {CONF_PATH}\n",
+    "packages.yml": f"{PLAY}  - package:\n      name: [corosync, ha-cluster-bootstrap]\n",
+    "corosync.spec": "%files\n%{_sbindir}/corosync-keygen\n",
+    "key.md": "```sh\ncorosync-keygen\n```\n",
     "web.sh": f"{SH}ufw allow 80/tcp\n{KIB * 257}# build 5405\n",
 }
 
@@ -132,3 +152,19 @@ def test_of_much_source_code_only_the_likely_files_are_opened(cli, write, monkey
     out = cli("check .").out
     assert "deploy/nodes.py" in out
     assert "view.py" not in out
+
+
+def test_a_script_that_creates_the_key_and_sets_its_mode_is_read(cli, write):
+    write({"key.sh": f"{SH}corosync-keygen\nchmod 644 /etc/corosync/authkey\n"})
+    done = cli("check --pre-commit key.sh")
+    assert done.code == 1
+    assert "not read" not in done.out
+
+
+@pytest.mark.parametrize("name", ["web/Dockerfile", "Containerfile", "Vagrantfile"])
+def test_the_lines_of_another_language_are_no_errors_in_a_named_file(cli, write, name):
+    text, reason = LISTED[name]
+    write({name: text})
+    done = cli(f"check {name}")
+    assert done.code == 3
+    assert reason in done.out + done.err

@@ -48,6 +48,9 @@ _SIGNS_IF_USUAL = (
 )
 """The signs that are searched for in the lower-cased text of a file with one of `_USUAL_SUFFIXES`: `_SIGNS`,
 and those of fragments, saved facts, UTF-16 and the output of tools."""
+_SIGNS_OF_UNREAD = (b"corosync", b"ha-cluster-", b"pvecm")
+"""The signs of steps that no reader follows, such as an edit of corosync.conf with sed."""
+_WITHOUT_STEPS = (*embedded.DOCUMENTS, ".txt", ".json", ".xml", ".conf")
 _CLUSTER_FILE_NAME = re.compile(
     r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt"
 )
@@ -154,8 +157,9 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
         _SIGNS_IF_USUAL if has_usual_name else _SIGNS
     ):  # faster than a regex, and than any()
         if text.find(sign) >= 0:
-            return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
-    return None
+            choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+            return choice or _unread_corosync_steps(file, head)
+    return _unread_corosync_steps(file, head)
 
 
 def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:
@@ -260,7 +264,8 @@ def _classify_other_name(file: str, name: str) -> ChosenFile | Unread | None:
         return Unread(file, os_error_text(error)) if has_usual_name else None
     except OSError:
         return None
-    return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+    choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+    return choice or _unread_corosync_steps(file, head)
 
 
 def _read_head(file: str, name: str) -> bytes:
@@ -346,6 +351,19 @@ def _unread_if_configuring(file: str, head: bytes) -> Unread | None:
     source = Source(file, head)
     why = describe_commands(source) or describe_contained(source)
     return Unread(file, why) if why else None
+
+
+def _unread_corosync_steps(file: str, head: bytes) -> Unread | None:
+    # Each further search of every file would slow down the check of a large repository.
+    if file.endswith(_WITHOUT_STEPS):
+        return None
+    for sign in _SIGNS_OF_UNREAD:
+        if head.find(sign) >= 0 and b"\0" not in head:
+            from hadoctor.collect.inputs.unread_commands import describe_corosync_steps
+
+            why = describe_corosync_steps(Source(file, head))
+            return Unread(file, why) if why else None
+    return None
 
 
 def has_template_tags(file: str, kind: str, head: bytes) -> bool:

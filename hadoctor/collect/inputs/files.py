@@ -127,6 +127,14 @@ def _read_file(path: str, search_root: str | None, targets: Targets) -> Iterator
     if isinstance(data, Input):
         yield data
         return
+    name = os.path.basename(path)
+    # Only a file that is given by name gets here without having been classified.
+    if search_root is None and not notation_by_name(name):
+        from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
+
+        if has_language_name(name) and (why := describe_contained(Source(path, data))):
+            yield Input(path, "unknown", why)
+            return
     for item in subjects_at_path(path, data, targets, search_root):
         if isinstance(item, Input) and item.error in NOTHING_TO_READ:
             from hadoctor.collect.inputs.unread_commands import describe_commands

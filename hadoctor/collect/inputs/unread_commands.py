@@ -1,7 +1,7 @@
 """Finds the commands that configure a cluster in any text, so that a report can name those that no reader
 has followed.
 
-The search knows no language, so it never leads to a finding."""
+The search only matches patterns and parses nothing, so it never leads to a finding."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
-from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
+from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES, without_comments
 from hadoctor.source import Source
 
 _SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[()}\"', \t\\]"
@@ -65,6 +65,20 @@ _FIRST_WORD = (
 """Finds the program in the text before a command."""
 _WORDS = r"\S+ +(?:-f \S+ +|-\S+ +)*(?:configure +)?([\w-]+(?: +[\w.=-]+){0,2})"
 _CONTEXT_SIZE = 300
+_SETUP_TOOL = (
+    r"(?<![\w.-])(?:ha-cluster-(?:init|join)(?![\w.-])"
+    r"|pvecm(?= (?:create|add|qdevice setup)\b)|corosync-keygen(?![\w.-]))"
+)
+"""A program that sets up a cluster or its key."""
+_CONF_PATH = r"[\"']?\S{0,200}corosync\.conf(?![\w.-])"
+_CONF_EDIT = (
+    r"(?m)^[^#\n]{0,200}?\b(?:sed|perl) (?:-\w{1,9} ){0,3}(?:-[A-Za-z]{0,3}i|--in-place)"
+    rf"(?:.|\\\n){{0,1000}}? {_CONF_PATH}"
+    rf"|(?:>>|\btee -a) ?{_CONF_PATH}"
+    rf"|\b(?:lineinfile|blockinfile|replace):(?:.{{0,200}}\n(?![ \t]*- )){{0,6}}?"
+    rf".{{0,200}}?\b(?:path|dest)[:=] ?{_CONF_PATH}"
+)
+"""A command or an Ansible task that changes lines of an existing corosync.conf."""
 
 
 class UnreadCommand(NamedTuple):
@@ -89,16 +103,50 @@ def unread_commands(source: Source, read_lines: Container[int] = ()) -> Iterator
     code = _code_of(source) if re.search(_COMMAND, source.text) else ""
     for command in re.finditer(_COMMAND, code):
         start = command.start()
-        before = code[max(0, start - _CONTEXT_SIZE) : start].rpartition("\n")[2]
-        is_mentioned = before[-1:].isalnum() or re.match(_SENTENCE, before)
-        if not is_mentioned and source.line_number(start) not in read_lines:
+        before = _line_before(code, start)
+        if not _is_mentioned(before) and source.line_number(start) not in read_lines:
             yield _unread_command(source, command, before)
 
 
 def describe_commands(source: Source) -> str:
     """Returns why a file that configures a cluster was not read; empty if it configures none."""
     commands = sorted(islice(unread_commands(source), 2), key=lambda command: command.is_load)
-    return commands[0].why if commands else ""
+    return commands[0].why if commands else describe_corosync_steps(source)
+
+
+def describe_corosync_steps(source: Source) -> str:
+    """Returns why a file that sets up corosync without pcs or crm was not read; empty if it does not."""
+    if not _runs_steps(source):
+        return ""
+    if "corosync.conf" in source.text and re.search(_CONF_EDIT, without_comments(source.text)):
+        return "edits of corosync.conf are not supported; check the file that results"
+    if not re.search(_SETUP_TOOL, source.text):
+        return ""
+    # `host_setup` reads a file that also sets the mode of the new key.
+    sets_mode = re.search(r"\bchmod |\bmode[:=]", source.text)
+    code = _code_of(source)
+    for tool in re.finditer(_SETUP_TOOL, code):
+        is_read = sets_mode and tool[0] == "corosync-keygen"
+        if not is_read and not _is_mentioned(_line_before(code, tool.start())):
+            return f"{tool[0]} commands are not supported"
+    return ""
+
+
+def _runs_steps(source: Source) -> bool:
+    """Other files only name such a program, as a report or the file list of a package does."""
+    name = source.name.lower().removesuffix(".j2")
+    if name.endswith(DOCUMENTS):
+        return False
+    is_build_file = re.search(r"(?:docker|container|make)file", name) is not None
+    return is_build_file or name.endswith(YAML) or _may_be_shell(source)
+
+
+def _line_before(code: str, start: int) -> str:
+    return code[max(0, start - _CONTEXT_SIZE) : start].rpartition("\n")[2]
+
+
+def _is_mentioned(before: str) -> bool:
+    return before[-1:].isalnum() or re.match(_SENTENCE, before) is not None
 
 
 def _code_of(source: Source) -> str:
