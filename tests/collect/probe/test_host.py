@@ -6,9 +6,11 @@ from hadoctor.collect.probe.identity.host import identity, read_packages
 from hadoctor.collect.probe.network.udp import read_ss, sockets
 from hadoctor.collect.probe.routes.ip_route import routes
 from hadoctor.collect.probe.routes.names import resolve_names
+from hadoctor.collect.probe.takeover import bound_ports
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.readiness import BoundPort
 from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
@@ -101,6 +103,17 @@ def test_routes_answers_that_make_no_sense() -> None:
     for said in ("", "[]", "[1]", "{}", "[" * 10000):
         found = routes(world(HOST, {"ip -j addr": ADDRESSES, asked: said}))
         assert found == Unknown("unexpected output of ip")
+
+
+def test_a_listening_port_has_its_first_process() -> None:
+    said = (
+        'LISTEN 0 511 0.0.0.0:80 0.0.0.0:* users:(("apache2",pid=812,fd=4),("apache2",pid=7,fd=4))\n'
+        "LISTEN 0 128 [::1]%lo:22 [::]:*\n"
+    )
+    assert bound_ports(world(commands={"ss -H -l -t -n -p": said})) == (
+        BoundPort("0.0.0.0", 80, "apache2", 812),
+        BoundPort("::1", 22),
+    )
 
 
 def test_sockets_by_ss_and_by_the_kernel() -> None:
