@@ -251,3 +251,21 @@ def test_a_lost_node_for_which_the_fencer_has_no_device(lab: Lab) -> None:
         confirm = InWords(r"stonith_admin --confirm[ =]n\d", lambda advice: sh(survivor, advice[0]))
         cause = Cause(f"no (?:fence )?device.{{0,20}}{lost.name}", has_no_device)
         obey(cluster, survivor, lambda: reaches(cluster, FLOATING), confirm, cause=cause, first=FIX)
+
+
+@pytest.mark.exhaustive
+def test_a_host_list_is_corrected_while_its_node_is_lost(lab: Lab) -> None:
+    with lab.cluster(**KNET) as cluster:
+        lost = cluster[with_address(cluster)[0]]
+        (survivor,) = (node for node in cluster.nodes if node is not lost)
+        setting = f"fence-{lost.name}.pcmk_host_list {lost.name}.example.com"
+        sh(survivor, f"crm -F configure set {setting}", WAIT)
+        lost.power("off")
+        status = until(
+            lambda: survivor.sh("crm_mon -1").out, lambda out: "Failed Fencing" in out, 60
+        )
+        assert "Failed Fencing" in status, status
+        pattern = r"may fence n\d at once: (crm .*? pcmk_host_list n\d)"
+        correct = InWords(pattern, lambda advice: sh(survivor, advice[1]))
+        obey(cluster, survivor, lambda: reaches(cluster, FLOATING), correct, first=FIX, patience=60)
+        assert "fence-" in survivor.sh(f"stonith_admin --list {lost.name}").out
