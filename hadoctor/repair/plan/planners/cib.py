@@ -49,7 +49,7 @@ MAX_CIB = 512 * 1024
 """With a CIB of more bytes, simulating the change is too slow for a suggestion."""
 IF_HEALTHY = "Only if the cluster is healthy and idle:"
 _CHECK_IDLE = "$ crm_simulate --live-check --simulate    # must show no pending actions"
-_IF_FENCING_IS_WANTED = "Only if the device works again, and the cluster may fence {} at once:"
+_IF_FENCING_IS_WANTED = "Only if the device itself works, and the cluster may fence {} at once:"
 _IF_RESTART_IS_ACCEPTED = "Only if you accept that restart, or a move to where it was started:"
 PAUSE_CODES = ("PCM004", "PCM005", "RES022", "FEN008")  # maintenance, standby and stops
 CIB_CODES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
