@@ -29,7 +29,8 @@ CANNOT_START = (
     '<operations><op id="shop-monitor" name="monitor" interval="30s" timeout="100s"/></operations>'
     "</primitive></group>"
 )
-FAILING_UNIT = "[Service]\nType=exec\nExecStart=/nonexistent\n"
+FAILING_UNIT = "[Service]\nExecStartPre=/bin/false\nExecStart=/bin/sleep infinity\n"
+"""Nothing shows that its next start would fail too. With a missing program, no retry is offered."""
 
 
 def repair(cluster: Cluster, allow: str, *options: str) -> Observed:
