@@ -314,7 +314,7 @@ class RepairDialogue(Dialogue):
             if has_advice or cause.reported.code not in known_codes:
                 # A person is offered the cleanup, with its prediction.
                 fix = cause.fix_lines(with_cleanup=not self.asks) if has_advice else ()
-                self.show(iter([cause.line, *fix]))
+                self.show(iter([cause.line, *fix, *cause.elsewhere_lines()]))
                 self._causes.add(identity)
             if has_advice:
                 self._advised.add(identity)

@@ -10,7 +10,7 @@ from hadoctor.diagnosis.next_command import with_users_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
-from hadoctor.report.causes import fold_causes, merge_repeats
+from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.entry import has_lines, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
@@ -20,6 +20,7 @@ from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
 from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
@@ -69,16 +70,22 @@ def render_diagnosis(
 class ShortCause(NamedTuple):
     reported: Reported
     line: list[Piece]
+    elsewhere: tuple[Reported, ...] = ()
+    """The findings of its rule about the same resource on other nodes. Each needs a fix of its own."""
+
+    def elsewhere_lines(self) -> Lines:
+        return (_detail_line("likewise", other.finding.message) for other in self.elsewhere)
 
     def fix_lines(self, *, with_cleanup: bool = True) -> Lines:
         fix = self.reported.finding.fix
         alternatives = labelled_alternatives(fix) if fix else []
         if fix and fix.before_cleanup and not with_cleanup:
             alternatives = [("fix", fix.before_cleanup)]
-        return (
-            [("plain", f"  {word}: "), HANG, ("plain", printable(text))]
-            for word, text in alternatives
-        )
+        return (_detail_line(word, text) for word, text in alternatives)
+
+
+def _detail_line(label: str, text: str) -> list[Piece]:
+    return [("plain", f"  {label}: "), HANG, ("plain", printable(text))]
 
 
 def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Lines:
@@ -88,18 +95,19 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
         yield cause.line
         if with_advice:
             yield from cause.fix_lines()
+        yield from cause.elsewhere_lines()
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
     """Returns the message of each current problem, and of its suspects. If there is none, one finding stands
     in: the first with a code in `to_repair`, or else the first cause."""
     merged = merge_repeats(fold_causes(causes_with_nodes(diagnosis, repeats=False)))
-    current = [cause.shown.reported for cause in merged if is_current_problem(cause.findings)]
+    current = [cause for cause in merged if is_current_problem(cause.findings)]
     if current:
-        current += (cause.shown.reported for cause in merged if cause.is_suspect)
+        current += (cause for cause in merged if cause.is_suspect)
         return [
-            short_cause("also" if number else "cause", reported)
-            for number, reported in enumerate(current)
+            short_cause("also" if number else "cause", cause.shown.reported, _elsewhere(cause))
+            for number, cause in enumerate(current)
         ]
     roots = [cause.shown.reported for cause in merged]
     wanted = [
@@ -111,11 +119,19 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
     return [short_cause("found", reported) for reported in (wanted or roots)[:1]]
 
 
-def short_cause(label: str, reported: Reported) -> ShortCause:
+def _elsewhere(cause: FoldedCause) -> tuple[Reported, ...]:
+    """A resource fails on each node by itself. A broken link is one defect, which both ends report."""
+    about = set(cause.shown.reported.finding.about)
+    if not any(thing.kind is ThingKind.RESOURCE for thing in about):
+        return ()
+    return tuple(other for other in cause.similar if set(other.finding.about) != about)
+
+
+def short_cause(label: str, reported: Reported, elsewhere: tuple[Reported, ...] = ()) -> ShortCause:
     message = "plain", printable(reported.finding.message)
     line = [HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]
     at = reported.finding.at
     if compares_nodes(reported.code) and has_lines(at) and not is_in_live_cib(at):
         # The message may name only the other of the two files.
         line.append(("dim", file_and_line(at)))
-    return ShortCause(reported, line)
+    return ShortCause(reported, line, elsewhere)

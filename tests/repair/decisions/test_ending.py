@@ -44,7 +44,7 @@ from hadoctor.repair.work.step import JOINS, NO_EVENT, Run
 from hadoctor.report.change import change_lines
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.job_change import change_of
-from hadoctor.thing import node
+from hadoctor.thing import node, resources
 from tests.diagnosis.test_without_ssh import facts as facts_with_pcsd
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.states.runs import Person
@@ -299,6 +299,25 @@ def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps
 def test_the_introduction_names_the_file_that_differs(code, is_named):
     (cause,) = short_causes(diagnosed(CLUSTER, code))
     assert ("x:1" in "".join(text for _, text in cause.line)) == is_named
+
+
+def on_node(name, code, message, about):
+    reported = finding(code)
+    described = reported.finding._replace(message=message, about=(*about, node(name)))
+    return Cause(reported._replace(finding=described, on=(name,)))
+
+
+@table(
+    "code, about, is_named",
+    {"a resource": ("RUN444", resources("shop"), True), "a link": ("FW001", (), False)},
+)
+def test_a_resource_has_a_cause_on_each_node(diagnose, monkeypatch, code, about, is_named):
+    causes = (on_node(name, code, f"it fails on {name}", about) for name in NODES)
+    diagnosis = diagnosed(CLUSTER, *causes)
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    said = diagnose(FakeCluster([Fault(repair())]), "--all --fix", "n\n").stdout
+    assert said.count("it fails on n1") == 1
+    assert said.count("  likewise: it fails on n2\n") == is_named
 
 
 def test_a_refusal_has_a_way_forward_for_a_workstation():
