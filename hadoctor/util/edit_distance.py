@@ -26,7 +26,7 @@ def edit_distance(left: AnyStr, right: AnyStr) -> int:
 
 
 def count_equal_at_start(before: Sequence[object], after: Sequence[object]) -> int:
-    pairs = zip(before, after, strict=False)
+    pairs = zip(before, after)  # noqa: B905 - Python 3.6
     return next(
         (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
     )

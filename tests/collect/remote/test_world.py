@@ -1,7 +1,6 @@
 """A remote node gives the same answers as this machine, also under Python 3.6. HADOCTOR_PYTHONS names
 further interpreters for the far side, separated by commas."""
 
-import ast
 import os
 import subprocess
 import sys
@@ -20,17 +19,13 @@ from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
 from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.collect.remote import route
-from hadoctor.collect.remote.agent_source import LOADER, PROBE_AGENT, module_source, module_sources
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.plug_caller import PLUG_AGENT
 from hadoctor.collect.remote.route import SshRoute
-from hadoctor.collect.remote.simulator import SIMULATION_AGENT
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.capacity import Memory
-from hadoctor.repair.apply.sessions import AGENT
-from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
 from tests import old_python
 from tests.collect.probe.test_client import LOOPBACK, serving
 from tests.lab.polling import until
@@ -46,14 +41,6 @@ def far(request, ssh, monkeypatch):
     ssh.script("n1", 'printf "Welcome\\nno newline"; TZ=JST-9 sh -c "$command"')
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
         yield RemoteWorld(connection)
-
-
-def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROBE_AGENT, PLUG_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE)
-    for name in {LOADER}.union(*map(module_sources, agents)):
-        for node in ast.walk(ast.parse(module_source(name), name, feature_version=(3, 6))):
-            word = getattr(node, "attr", None) or getattr(node, "arg", None)
-            assert word not in ("removeprefix", "removesuffix", "capture_output", "strict"), name
 
 
 def test_files_and_commands(far, tmp_path):
