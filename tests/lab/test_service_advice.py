@@ -227,6 +227,6 @@ def test_a_former_primary_that_its_lock_file_keeps_out(lab: Lab) -> None:
             PGSQL.prepare_return(cluster, old)
             run(old, advice[1])
 
-        words = InWords(f"fix: .*{PGSQL.lock}.*pg_basebackup.*?{CLEANUP}", rebuild)
+        words = InWords(f"fix: .*pg_basebackup.*{PGSQL.lock}.*?{CLEANUP}", rebuild)
         obey(cluster, new, lambda: PGSQL.replicas(cluster), words, patience=LIMIT)
         assert PGSQL.read(cluster, old) == {"kept"}
