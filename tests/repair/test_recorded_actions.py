@@ -94,6 +94,19 @@ def test_a_restart_that_bypasses_pacemaker(monkeypatch, later, expected):
     assert texts(baseline) == expected
 
 
+@table("ran_on, failures, is_interrupted", {
+    "a failed start on a node without it": ("1", (("db", "start", "n2"),), False),
+    "a failed start after a stop": ("12", (("db", "start", "n2"),), True),
+    "a start that has worked": ("1", (), True),
+})  # fmt: skip
+def test_the_stop_after_a_failed_start_only_cleans_up(ran_on, failures, is_interrupted):
+    cluster = Cluster().running(DATABASE._replace(on=ran_on))
+    log(cluster)
+    baseline = Baseline(cluster.access, [].append)
+    log(cluster.having(failures=failures), result("start", "db", "n2"), result("stop", "db", "n2"))
+    assert bool(re.search("db was (stopped|restarted) on n2", texts(baseline))) == is_interrupted
+
+
 def test_a_renewed_history_without_a_log_is_not_checked():
     cluster = Cluster().running(APP)
     baseline = Baseline(cluster.access, [].append)

@@ -100,7 +100,10 @@ class ActionRecord:
         failed = {key for key, op in unexpected.items() if not op.found_running}
         read = {polled.uname(name) for name in self._since} | before.online_names
         self.ran_unseen = strays | ({stop[:2] for stop in stops if stop.node not in read} - failed)
-        yield from interruptions(stops, before, after.cluster, strays, "was")
+        failed_starts = {key for key in failed if unexpected[key].task == "start"}
+        never_ran = {key for key in failed_starts - running.keys() if key[1] in before.online_names}
+        noticeable = (stop for stop in stops if stop[:2] not in never_ran)
+        yield from interruptions(noticeable, before, after.cluster, strays, "was")
         fenced = self._fenced(
             polled, [record.line for source in sources for record in source], stops
         )
