@@ -48,10 +48,8 @@ class CibMeeting(NamedTuple):
             else:
                 why = "the nodes keep only the latest copy of the cluster's configuration"
                 way_forward = ("On a terminal, hadoctor asks:", "  hadoctor diagnose --fix")
-                risk = f"hadoctor cannot rule out that {danger.why}"
-                yield Unmet(
-                    why, way_forward, danger.needs_ssh, risk=risk, stake=Stake.CONFIGURATION
-                )
+                # The danger's own reason would call Pacemaker's writes an edit.
+                yield Unmet(why, way_forward, danger.needs_ssh, risk=why, stake=Stake.CONFIGURATION)
 
     def _dangers(self) -> Iterator[Unmet | Risk]:
         wrong = list(wrong_cibs(self.cibs))

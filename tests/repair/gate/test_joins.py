@@ -313,4 +313,5 @@ def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_s
     (job,) = planned_alone(cluster, can_ask=True).jobs
     assert sets_cib_aside(job.work) is is_edited
     assert ("edited" in job.intent) is is_edited
+    assert is_edited or not any("edited" in risk.sentence for risk in job.prediction.risks)
     assert bool(for_scripts(planned_alone(cluster, can_ask=False)).jobs) is is_for_scripts
