@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from .cluster import CHECKOUT
 
 BEFORE_ONE_PLANNER = "c16e403a"
-LAST_RELEASE = "7c66c5de"
-"""This is 0.7.0."""
+LAST_RELEASE = "a99013fd"
+"""This is 0.8.0."""
 
 
 @contextmanager

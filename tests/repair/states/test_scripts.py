@@ -21,6 +21,7 @@ RECORDS = [
         "v0.5.0/permitted-changes.json",
         "v0.6.0/permitted-changes.json",
         "v0.7.0/permitted-changes.json",
+        "v0.8.0/permitted-changes.json",
     )
 ]
 
