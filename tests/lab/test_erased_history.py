@@ -50,8 +50,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.harm]
 FIX = ("diagnose", "--fix")
 FIX_CLUSTER = ("diagnose", "--fix-cluster")
 FAILOVER = ("--yes", "--allow", "failover")
-UNTHROTTLED_CIB = unthrottled(cluster_files.cib(Plan(services=(REDIS.name,))))
-REDIS_PAIR = options(REDIS) | {"links": 1, "files": {CIB: UNTHROTTLED_CIB}}
 DISK_PAIR = options(MARIADB)
 """With its two links, the nodes can restart one after the other."""
 NO_CONSTRAINTS = (
@@ -90,7 +88,8 @@ class TestRedis:
 
     @pytest.fixture
     def cluster(self, lab: Lab) -> Cluster:
-        return lab.shared(**REDIS_PAIR)
+        cib = unthrottled(cluster_files.cib(Plan(services=(REDIS.name,))))
+        return lab.shared(**options(REDIS) | {"links": 1, "files": {CIB: cib}})
 
     def test_the_end_of_unmanaged_mode_stops_no_address(self, cluster: Cluster) -> None:
         primary = REDIS.active(cluster)
