@@ -14,6 +14,7 @@ from hadoctor.util.known_passwords import ENTITIES, any_of, known_passwords
 from hadoctor.util.secret_arguments import (
     likely_password_places,
     quoted_argument_places,
+    unknown_argument_places,
     with_plain_arguments,
 )
 from hadoctor.util.secret_names import CERTAIN_SECRET_NAME, is_secret_name
@@ -258,6 +259,17 @@ def mask_secrets(text: bytes) -> bytes:
 def mask_line(line: str) -> str:
     """Applies `mask_secrets` to a line that is already decoded."""
     return mask_secrets(line.encode("utf-8", "replace")).decode("utf-8", "replace")
+
+
+def mask_command(command: str) -> str:
+    """Masks a text that is known to be a command line, and so has no sentence around its arguments."""
+    text = command.encode("utf-8", "replace")
+    places = _line_places(text)
+    # A shell may run several programs, but a password may also contain their separators.
+    for part in (*re.finditer(rb"(?s).+", text), *re.finditer(rb"[^;&|]+", text)):
+        words = [word.span() for word in re.compile(rb"\S+").finditer(text, *part.span())]
+        places += unknown_argument_places(text, words)
+    return starred(text, places).decode("utf-8", "replace")
 
 
 def _line_places(text: bytes) -> list[tuple[int, int]]:

@@ -7,8 +7,11 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Callable, Iterator
+from functools import cached_property
 from typing import TypeVar
 
+from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
+from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
@@ -20,6 +23,8 @@ from hadoctor.collect.probe.tasks.failure_traces import (
     awaited_command,
     folder_users,
     left_processes,
+    masked_commands,
+    masked_settings,
     unit_settings,
 )
 from hadoctor.collect.probe.tasks.paths import (
@@ -52,6 +57,7 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
+from hadoctor.util.masks import Masks
 
 T = TypeVar("T")
 Action = TypeVar("Action", Failure, Operation)
@@ -122,6 +128,11 @@ class _Inspector:
         answer = self.world.on_node(task, *arguments)
         return () if isinstance(answer, Unknown) else answer
 
+    @cached_property
+    def _masks(self) -> Masks:
+        cib = read_cib(self.world)
+        return configuration_masks([] if isinstance(cib, Unknown) else [cib.data])
+
     def _path(self, path: str, user: str = "") -> PathState:
         return (*self._ask(inspect_paths, [(path, user)], self.hidden_folders), PathState(HIDDEN))[
             0
@@ -147,7 +158,7 @@ class _Inspector:
         if unit and unit.queued:
             return action._replace(awaited=unit.blockers[-1].unit)
         question = self.resource.id, self.script, self.unit, action.seconds
-        for command in self._ask(awaited_command, *question):
+        for command in masked_commands(self._ask(awaited_command, *question), self._masks):
             return action._replace(awaited=f'"{command}"')
         is_silent = action.task == "start" and not action.logged
         return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
@@ -246,6 +257,7 @@ class _Inspector:
         commands = "ExecStartPre Type ExecStart" if timed_out(failure) else "Type ExecStart"
         for names in (*meant, *(() if failure.by_service else [commands])):
             if self.unit and (settings := self._ask(unit_settings, self.unit, names.split())):
+                settings = masked_settings(settings, self._masks)
                 keys = listed(dict.fromkeys(setting.partition("=")[0] for setting in settings))
                 advice = f"{self.here} find out why {self.unit} fails with this {keys}"
                 yield Observation(f"its unit has {listed(settings, NAMED_MAX)}", advice)

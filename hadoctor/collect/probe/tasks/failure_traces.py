@@ -1,5 +1,5 @@
 """Finds on the node what a failed or hanging action has to do with its processes and its unit. Command lines
-can have secrets, so they are redacted here. This module also runs under Python 3.6."""
+can have secrets, so whoever asks for one must apply `masked_commands`. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, Servic
 from hadoctor.collect.probe.tasks.unit_arguments import EXEC_COMMAND
 from hadoctor.collect.probe.tasks.units import show_properties
 from hadoctor.collect.probe.world import World
-from hadoctor.util.secrets import mask_line
+from hadoctor.util.masks import Masks
+from hadoctor.util.secrets import mask_command
 
 
 def awaited_command(
@@ -49,7 +50,7 @@ def awaited_command(
     # A subshell has the command line of its agent.
     if not chain or (not unit and arguments_of(chain[-1]) == arguments_of(chain[0])):
         return ()
-    return (_redacted(" ".join(arguments_of(chain[-1]))),)
+    return (" ".join(arguments_of(chain[-1])),)
 
 
 def left_processes(world: World, resource: str, names: list[str]) -> tuple[str, ...]:
@@ -75,7 +76,7 @@ def unit_settings(world: World, unit: str, names: list[str]) -> tuple[str, ...]:
         for name, value in sorted(properties, key=lambda pair: names.index(pair[0])):
             command = EXEC_COMMAND.match(value)
             if command:
-                yield f"{name}={_redacted(command.group(1) + command.group(2))}"
+                yield f"{name}={command.group(1)}{command.group(2)}"
             elif value not in ("", "infinity") and not name.startswith("Exec"):
                 yield name + "=" + re.sub(r" \(ignore_errors=\w+\)", "", value)
 
@@ -87,5 +88,16 @@ def _described(processes: Sequence[Process]) -> tuple[str, ...]:
     return tuple(f"{item.name} (PID {item.pid})" for item in processes)
 
 
-def _redacted(command: str) -> str:
-    return redact_line(mask_line(" ".join(command.split())))
+def masked_commands(commands: Sequence[str], masks: Masks) -> tuple[str, ...]:
+    """Masks command lines, and only then shortens them, as a part of a password is not recognised."""
+    whole = (mask_command(" ".join(masks.passwords(command).split())) for command in commands)
+    return tuple(map(redact_line, whole))
+
+
+def masked_settings(settings: Sequence[str], masks: Masks) -> tuple[str, ...]:
+    """Masks the result of `unit_settings`."""
+    pairs = (setting.split("=", 1) for setting in settings)
+    return tuple(
+        f"{name}={masked_commands([value], masks)[0] if 'Exec' in name else masks.line(value)}"
+        for name, value in pairs
+    )

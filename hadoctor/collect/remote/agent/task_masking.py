@@ -16,6 +16,8 @@ from hadoctor.collect.probe.tasks.failure_traces import (
     awaited_command,
     folder_users,
     left_processes,
+    masked_commands,
+    masked_settings,
     unit_settings,
 )
 from hadoctor.collect.probe.tasks.mysql import MysqlAnswer, mysql_replica_status
@@ -99,7 +101,7 @@ def _mysql_answer(answer: MysqlAnswer, masks: Masks) -> MysqlAnswer:
 
 MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     account_ids: _ONLY_NAMES,
-    awaited_command: _lines,
+    awaited_command: masked_commands,
     changed_since: _NO_TEXT,
     check_footprints: _ONLY_NAMES,
     diff_with_copy: _lines,
@@ -135,7 +137,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     service_processes: _ONLY_NAMES,
     stored_cibs: _stored_cibs,
     timed_resolve: _ONLY_NAMES,
-    unit_settings: _lines,
+    unit_settings: masked_settings,
     web_ports: _MASKS_ITSELF,
 }
 """A masking gets every result but an `Unknown`."""
