@@ -25,7 +25,8 @@ from hadoctor.target import PACEMAKER_TARGETS
 
 FAILED_PROBE_CODES = (2, 5)
 """The return codes "invalid parameter" and "not installed". After a probe with one of them, the resource
-silently stays off that node."""
+silently stays off that node. After any other error it may be active there, and the status lists the probe
+among the failures."""
 PARENT_TAGS = ("group", "clone", "bundle", "replica")
 _OPERATION_KEY = re.compile(r"(.+)_[a-z-]+_\d+")
 
