@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.engine.registry import rule_files, rule_of
+from hadoctor.facts.node.votequorum import KeptVote
 from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Reported, Severity
 from hadoctor.rule import Selector, When
@@ -145,7 +146,8 @@ def causal_role(reported: Reported) -> CausalRole:
     # A past event causes nothing in the present.
     if rule.when is When.PAST:
         return CausalRole(LOGGED, rule.shows, explains=rule.explains)
-    certain_causes = rule.causes | finding.causes
+    has_no_effect = isinstance(finding.data, KeptVote)
+    certain_causes = Condition.NONE if has_no_effect else rule.causes | finding.causes
     causes = certain_causes | rule.may_cause
     # If the rule lowered the severity of this finding, none of its effects counts as certain.
     downgraded = (finding.severity or rule.severity) < rule.severity

@@ -96,6 +96,11 @@ class QuorumState(NamedTuple):
         has_device = any({"A", "V"} <= set(own) for own in flags)
         return sum(voter.votes for voter in self.voters if not voter.nodeid and has_device)
 
+    @property
+    def has_device_vote(self) -> bool:
+        """Returns whether the quorum device votes for this node. It may do so without its server."""
+        return self.device_votes_for(self.nodeid) > 0
+
     def lacks_only_device_vote(self, running: RunningMap) -> bool:
         """Returns whether this partition has no quorum, but would with the votes of the quorum device."""
         votes = parse_unsigned(running.keys.get("quorum.device.votes"))
@@ -103,7 +108,8 @@ class QuorumState(NamedTuple):
         votes = votes or (
             self.expected - sum(n.votes for n in running.nodes) if running.nodes else 0
         )
-        return not self.quorate and self.total < self.quorum <= self.total + votes
+        is_decisive = self.total < self.quorum <= self.total + votes
+        return is_decisive and not (self.quorate or self.has_device_vote)
 
     @property
     def missing_node_votes(self) -> int:
@@ -199,6 +205,10 @@ class QdeviceState(NamedTuple):
 
 class DecisiveVote(NamedTuple):
     """The data of a finding about a quorum device whose missing vote would give quorum."""
+
+
+class KeptVote(NamedTuple):
+    """The data of a finding about a quorum device that still votes, and so explains no lack of quorum."""
 
 
 class QdeviceHealth(NamedTuple):

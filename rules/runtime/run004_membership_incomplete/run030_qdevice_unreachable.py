@@ -1,6 +1,6 @@
 """# RUN030 qdevice-unreachable
 
-The quorum device gives a node no vote, because it cannot be reached from there, or refuses the node.
+The quorum device cannot be reached from a node, or refuses the node. It then usually gives no vote.
 
 ## Why
 
@@ -9,7 +9,10 @@ one node fails.
 
 The state of corosync-qdevice tells a server that does not answer ("Connecting") from one that refuses the
 connection ("Connect failed"). If the missing vote would give quorum, this is an error and the first cause. Restart
-corosync-qdevice then: it reads its certificates only at its start, and a restart loses no vote.
+corosync-qdevice then: it reads its certificates only at its start.
+
+With some settings, corosync-qdevice keeps its last vote without its server. `corosync-quorumtool -s` then shows `A,V` for
+the node. Do not restart it in that state: the vote ends with the daemon, and the node may lose quorum.
 
 ## When to ignore it
 
@@ -49,6 +52,7 @@ from hadoctor.facts.node.services import Service, Services, unit_of
 from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.votequorum import (
     DecisiveVote,
+    KeptVote,
     QdeviceHealth,
     QdeviceState,
     QuorumState,
@@ -163,7 +167,10 @@ def _unconnected_finding(
     server_port, reason = parse_unsigned(port_text), device.state.lower()
     why = "the cluster survives fewer failures than planned"
     step = meaning.next_step if meaning else ""
-    if isinstance(quorum, QuorumState) and quorum.provider and not quorum.quorate:
+    has_vote = isinstance(quorum, QuorumState) and quorum.has_device_vote
+    if has_vote:
+        why = "that vote may end when the membership changes, or corosync-qdevice restarts"
+    elif isinstance(quorum, QuorumState) and quorum.provider and not quorum.quorate:
         why = "this node has no quorum, and this vote is missing"
     if meaning and meaning.name != "qnetd-unreachable":
         reason = meaning.sentence
@@ -172,12 +179,14 @@ def _unconnected_finding(
         why = f"{possibilities}; {why}"
         test = sh("nc -vz -w 5 -- {} {}", server.strip("[]"), str(server_port))
         step = step.format(port=server_port, test=test)
+    state = "is not connected, but its last vote still counts" if has_vote else "gives no vote"
     finding = Finding(
-        f"the quorum device {device.host} gives no vote: {reason}",
+        f"the quorum device {device.host} {state}: {reason}",
         at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
         notes=tuple(note._replace(text="from the log of corosync-qdevice") for note in notes),
         why=why,
         fix=guided(step) if step else None,
         about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
+        data=KeptVote() if has_vote else None,
     )
     return finding if meaning else finding.quoting("it", quote_best_line(error_lines(lines)))
