@@ -1,4 +1,5 @@
-"""Asks corosync whether it accepts its configuration, without leaving a line in its logs."""
+"""Asks corosync whether it accepts its configuration, with its logging turned off. A syntax error still
+leaves a line in the system log, as corosync reports it before it has read the section `logging`."""
 
 from __future__ import annotations
 
