@@ -3,7 +3,7 @@ lines."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
@@ -100,6 +100,17 @@ def observations(failures: Iterable[Failure]) -> tuple[Observation, ...]:
     known = [failure for failure in failures if failure.observed]
     own = (failure for failure in known if failure.node == known[0].node)
     return tuple(dict.fromkeys(seen for failure in own for seen in failure.observed))
+
+
+def is_corrected(failures: Sequence[Failure]) -> bool:
+    """Returns whether the node that was asked shows the cause of each of its failures to be gone, and
+    nothing else."""
+    asked = {failure.node for failure in failures if failure.observed}
+    return bool(asked) and all(
+        failure.observed and all(seen.is_gone for seen in failure.observed)
+        for failure in failures
+        if failure.node in asked
+    )
 
 
 def advice_for(failure: Failure, instances: Instances, agent: str) -> str:

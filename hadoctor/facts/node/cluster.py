@@ -109,6 +109,8 @@ class Observation(NamedTuple):
     """Whether it is so now, and would let the action fail again."""
     is_silence: bool = False
     """Whether it only says that nothing was found."""
+    is_gone: bool = False
+    """Whether what the error names was checked again, and is in order now."""
 
 
 class Failure(NamedTuple):
