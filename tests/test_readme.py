@@ -43,7 +43,7 @@ CHECK, HOOK, *QUESTIONS = SHOWN
 INSTALL, *_USES = (
     [one.text for one in block.commands]
     for block in sorted(blocks("README.md"))
-    if block.line <= 25
+    if block.line <= 27
 )
 FIRST_SCREEN = [line for lines in _USES for line in lines]
 (HOOK_SETTINGS,) = (token.content for token in tokens("README.md") if token.info == "yaml")
@@ -55,19 +55,24 @@ cp /etc/hosts /etc/resolv.conf .
 cp --remove-destination hosts resolv.conf /etc
 mount -t tmpfs -o mode=755 none /run
 mount -t tmpfs none /dev/shm
-rm -rf /usr/bin/hadoctor /usr/local/bin/hadoctor /etc/corosync /var/lib/pacemaker
+rm -rf /opt/hadoctor /usr/bin/hadoctor /usr/local/bin/hadoctor /etc/corosync /var/lib/pacemaker
 useradd --user-group --create-home --home-dir {HOME} reader
+useradd --user-group --create-home --home-dir /var/colleague colleague
 echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
+echo 'Defaults env_keep += "PIP_* *_proxy *_PROXY"' >>/etc/sudoers.d/reader
 git clone --quiet {{origin}} {HOME}/hadoctor
 cp -r clusters {HOME}
 chown -R reader: {HOME}
+chmod 700 {HOME}
+# The link of 0.8's README, which the install must replace.
+ln -s {HOME}/hadoctor/.venv/bin/hadoctor /usr/bin/
 """
-"""Gives a machine without hadoctor or a cluster an account that has sudo, a clone and cluster files."""
+"""Gives a machine without hadoctor or a cluster two accounts. One has sudo, a clone and cluster files."""
 
 
 def test_the_first_screen_has_the_main_uses() -> None:
     assert FIRST_SCREEN == [
-        "hadoctor check corosync.conf cluster.crm",
+        "hadoctor check fixtures/demo/corosync.conf fixtures/demo/cluster.crm",
         "hadoctor check --pre-commit",
         "sudo hadoctor diagnose --fix",
         "hadoctor diagnose --on admin@n1,admin@n2",
@@ -77,13 +82,12 @@ def test_the_first_screen_has_the_main_uses() -> None:
     ]
 
 
-def in_a_new_shell(*lines: str) -> str:
-    """Returns the command by which root lets the new user type these lines, with no environment active."""
+def in_a_new_shell(*lines: str, account: str = "reader") -> str:
+    """Returns the command by which root lets an account type these lines, with no environment active."""
     # The rest of the environment stays, as it may say where pip finds packages.
-    environment = (
-        f"env -u VIRTUAL_ENV -u PYTHONPATH -u PIP_COMPILE -u PYTHONDONTWRITEBYTECODE HOME={HOME}"
-    )
-    user = "setpriv --reuid reader --regid reader --init-groups"
+    unset = "-u VIRTUAL_ENV -u PYTHONPATH -u PIP_COMPILE -u PYTHONDONTWRITEBYTECODE"
+    environment = f"env {unset} HOME=/var/{account}"
+    user = f"setpriv --reuid {account} --regid {account} --init-groups"
     script = shlex.quote("\n".join(("cd", *lines)))
     return f"{user} {environment} PATH=/usr/local/bin:/usr/bin:/bin bash -exc {script} 2>&1"
 
@@ -99,19 +103,26 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     (files / ".pre-commit-config.yaml").write_text(HOOK_SETTINGS)
     commit = "git -c user.name=x -c user.email=x@example.org commit --message x"
     steps = {
-        "install": in_a_new_shell(
+        "install": in_a_new_shell("cd hadoctor", *INSTALL),
+        "check": in_a_new_shell("cd hadoctor", check),
+        "upgrade": in_a_new_shell(
             "cd hadoctor",
+            """sed -i 's/^__version__ = .*/__version__ = "99.0"/' hadoctor/__init__.py""",
             *INSTALL,
-            "pip install pre-commit",
-            "cd ../clusters && git init && pre-commit install",
         ),
+        "removal": in_a_new_shell("find . -user root >roots", "rm -rf hadoctor"),
+        "pre-commit": in_a_new_shell(
+            "python3 -m venv tools && tools/bin/pip install pre-commit",
+            "cd clusters && git init && ../tools/bin/pre-commit install",
+        ),
+        "colleague": in_a_new_shell("hadoctor --version", account="colleague"),
         "sound": in_a_new_shell("cd clusters", "git add .pre-commit-config.yaml", commit),
         "faulty": in_a_new_shell("cd clusters", "git add --all", commit),
-        "check": in_a_new_shell("cd clusters", check),
         "hook": in_a_new_shell("cd clusters", hook),
         # It must not see the processes or the network of a cluster on this machine.
         "repair": f"unshare --net --pid --fork --mount-proc {in_a_new_shell(repair)}",
-        "root": f"find {HOME} -user root",
+        "root": f"cat {HOME}/roots; find {HOME} -user root",
+        "writable": "find -L /usr/bin/hadoctor /opt/hadoctor ! -user root -o -perm /022",
     }
     typed = (
         f'({line}) </dev/null >{name} || echo "exit code $?" >>{name}'
@@ -120,7 +131,10 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     isolated("\n".join((NEW_USER.format(origin=origin), *typed)), tmp_path, has_network=True)
     printed = {name: (tmp_path / name).read_text() for name in steps}
 
-    assert "exit code" not in printed["install"], printed["install"]
+    for name in ("install", "upgrade", "removal", "pre-commit"):
+        assert "exit code" not in printed[name], printed[name]
+    assert printed["colleague"].endswith("hadoctor 99.0\n"), printed["colleague"]
+    assert printed["writable"] == ""
     assert shows("…hadoctor…Passed…1 file changed…", printed["sound"]), printed["sound"]
     assert shows("…the commit…exit code 1", printed["faulty"]), printed["faulty"]
     for name in ("faulty", "check", "hook"):
@@ -128,6 +142,16 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     assert "there is no corosync.conf" in printed["repair"], printed["repair"]
     # Root's bytecode in the clone would make `make test` fail, and the user could not delete it.
     assert printed["root"] == ""
+
+
+def test_the_first_command_works_in_the_clone() -> None:
+    done = hadoctor(*FIRST_SCREEN[0].split()[1:], cwd=ROOT)
+    assert done.returncode == 1, done.stdout
+    assert "in 2 files" in done.stdout
+
+
+def test_the_changelog_has_the_same_install() -> None:
+    assert "\n".join(INSTALL) in (ROOT / "CHANGELOG.md").read_text()
 
 
 def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:

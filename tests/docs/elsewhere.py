@@ -7,7 +7,7 @@ import re
 TESTED = {
     r"make demo|\. \.venv/": "test_readme.py::test_the_demo",
     r"\./hadoctor\.pyz ": "lab/test_packages.py::test_from_installation_to_removal",
-    r"python3 -m venv |sudo ln -s ": "test_readme.py::test_a_new_user_types_the_first_screen",
+    r"sudo python3 -m venv |sudo ln -sf ": "test_readme.py::test_a_new_user_types_the_first_screen",
     r"make portable": "packages/test_portable.py::test_it_answers_through_a_link",
     r"(tar -xf |ln -sf /opt/)hadoctor-": "lab/test_portable.py::test_it_diagnoses_repairs_and_undoes",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",

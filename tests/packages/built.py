@@ -13,9 +13,9 @@ from tests.stacks.stack import CHECKOUT
 
 INSTALLED = (
     "hadoctor rules grammars packaging/wheel_hook.py pyproject.toml README.md LICENSE"
-    " .pre-commit-hooks.yaml"
+    " .pre-commit-hooks.yaml fixtures/demo/corosync.conf fixtures/demo/cluster.crm"
 )
-"""What pip and pre-commit need of the repository."""
+"""What pip, pre-commit and the README's first command need of the repository."""
 
 
 def _once(name, make, factory):

@@ -7,7 +7,7 @@ from tests.required import require
 
 OVERLAYS = """
 mkdir layers; mount -t tmpfs none layers
-for top in usr var etc; do
+for top in usr var etc opt; do
     mkdir layers/$top layers/work-$top
     mount -t overlay none -o lowerdir=/$top,upperdir=layers/$top,workdir=layers/work-$top /$top
 done
