@@ -43,6 +43,7 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_wheel_has_data_files_grammars_and_rules(wheel: Path) -> None:
     names = set(zipfile.ZipFile(wheel).namelist())
     assert {"hadoctor/grammars/corosync.lark", "hadoctor/grammars/crm.tables"} <= names
+    assert "hadoctor/py.typed" in names
     assert set(run("git", "ls-files", "hadoctor", cwd=ROOT).splitlines()) <= names
     rules = {str(p.relative_to(ROOT)) for p in (ROOT / "rules").rglob("*.py")}
     assert {f"hadoctor/{name}" for name in rules} <= names

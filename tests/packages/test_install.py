@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import sys
 import sysconfig
+import zipfile
 
 import pytest
 
@@ -64,6 +65,7 @@ def test_install_upgrade_remove(kind, dist, tmp_path):
         test -z "$(find /usr/lib/hadoctor ! -user root -o -perm /022 -o ! -perm -004)"
         echo 'raise SystemExit(9)' > json.py
         PYTHONPATH=. /usr/bin/hadoctor check --exit-zero --format sarif {EXAMPLE} > sarif
+        test -f /usr/lib/hadoctor/hadoctor/py.typed
         test -s /usr/share/hadoctor/rules/TOT001.html
         {script("/usr/bin/hadoctor", tmp_path)}
         {remove} hadoctor
@@ -112,6 +114,10 @@ def test_the_zip_answers_like_the_checkout_without_a_writable_disk(arguments, di
     )
     expected = here.hadoctor(*arguments.split(), cwd=dist)
     assert (0, zipped) == (expected.returncode, expected.stdout)
+
+
+def test_the_zip_says_that_it_is_typed(dist):
+    assert "hadoctor/py.typed" in zipfile.ZipFile(dist / "hadoctor.pyz").namelist()
 
 
 def test_the_zip_answers_the_questions(dist, tmp_path):

@@ -106,6 +106,10 @@ def test_it_answers_through_a_link(folder, tmp_path):
     assert __version__ in run("sh", "hadoctor", "--version", cwd=folder)
 
 
+def test_it_says_that_it_is_typed(folder):
+    assert list(folder.glob("**/hadoctor/py.typed"))
+
+
 def test_the_command_alone_says_what_it_lacks(folder, tmp_path):
     assert "Unpack the whole archive" in run(shutil.copy(folder / "hadoctor", tmp_path), code=2)
 
