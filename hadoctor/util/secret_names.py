@@ -22,6 +22,7 @@ _TYPO_CHECKED_NAMES = (
 """The names of secrets that are also recognised if they are misspelt."""
 _TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _TYPO_CHECKED_NAMES.split()]
 """Each of these names, with the number of typos that is tolerated."""
+_FIRST_LETTERS = re.compile(b"|".join(word[:3] for word, _ in _TYPOS))
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
 """Ordinary words that are within that number of typos."""
 _PLACEHOLDER = r"(?s)\*+|[/$<{%@].*|lrm://.*"
@@ -38,9 +39,16 @@ the rest into blanks."""
 def is_secret_name(name: bytes) -> bool:
     """Returns whether a parameter with this name holds a secret, even if the name is misspelt."""
     name = name[-100:].lower()
-    parts = name.replace(b".", b"_").replace(b"-", b"_").split(b"_")
-    secret = re.search(_NAME, name) or any(map(_is_misspelt, {parts[-1], b"".join(parts[-2:])}))
+    secret = re.search(_NAME, name) or any(map(_is_misspelt, _ends_of(name)))
     return bool(secret) and not re.search(_HARMLESS, name)
+
+
+def _ends_of(name: bytes) -> set[bytes]:
+    """Returns the ends of a name that may be a word. `monpassword` has no separator before its last one."""
+    parts = name.replace(b".", b"_").replace(b"-", b"_").split(b"_")
+    last = parts[-1]
+    joined = (last[start.start() :] for start in _FIRST_LETTERS.finditer(last))
+    return {last, b"".join(parts[-2:]), last[-len("password") :], *joined}
 
 
 def _is_misspelt(end: bytes) -> bool:

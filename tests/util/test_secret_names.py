@@ -47,10 +47,18 @@ MISSPELT = {
     "apitkn": "aptkn",
     "acesskay": "aceskay",
     "tstpas": "tstps",
-    "xxassword": "xxxssword",
+    "xxassword": "xxxxsword",
     "pasxsworxd": "paxsxsworxd",
     "apsswrod": "apswsrod",
     "db_paswd": "paswd_db",
+    "monpasword": "monpassive",
+    "monpaswrd": "keyword",
+    "monbassword": "monword",
+    "dbpaswd": "bypassed",
+    "clientsecert": "insert",
+    "authtokn": "broken",
+    "authtokne": "fastopen",
+    "snmpcomunity": "opportunity",
 }
 
 
