@@ -9,6 +9,9 @@ unreadable interval (`10x`, `1d`) the monitor never runs, and an unreadable time
 without a unit is in seconds: `timeout=20000` waits five and a half hours. An action that the agent does not
 have fails each time.
 
+A parameter of the fence device behind `op`, such as `pcmk_delay_max`, belongs to that operation and does not
+affect fencing. The crm shell accepts it, so it is an info finding.
+
 ## When to ignore it
 
 Never, except for an action that only your release of the agent has.
@@ -36,11 +39,11 @@ from typing import NamedTuple
 
 from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
-from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker import options, values
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.option import OptionType
+from hadoctor.model.pacemaker.option import OptionType, Place
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.sampling import PacemakerResources
@@ -110,6 +113,22 @@ def _find_mistakes(
     timeout = operation.get("timeout")
     if not _has_valid_times(operation.name, operation.interval, timeout, pacemaker.target):
         yield from _check_times(pacemaker, operation)
+    if resource.is_fencing:
+        yield from _check_fence_parameters(pacemaker, operation)
+
+
+def _check_fence_parameters(
+    pacemaker: Pacemaker, operation: ConfiguredOperation
+) -> Iterator[Mistake]:
+    for setting in operation.params.all:
+        if setting.name in options.names(Place.FENCE, pacemaker.target):
+            yield Mistake(
+                f"{setting.name} is set on the operation {operation.name}, not on the fence device",
+                "fencing does not use it",
+                Severity.INFO,
+                "name",
+                kind=FindingKind.ADVICE,
+            )
 
 
 @lru_cache(maxsize=1000)
