@@ -22,10 +22,10 @@ PACKAGES := corosync pacemaker pacemaker-cli-utils crmsh pcs sbd \
 	resource-agents fence-agents python3-lxml libxml2-utils chrony nftables iptables ufw firewalld \
 	dbus openssh-server ethtool iproute2 util-linux procps iputils-ping iputils-arping sudo \
 	openssh-client systemd mmdebstrap debian-archive-keyring chromium chromium-driver rpm zsh fish mandoc neovim \
-	ansible-core redis-server prometheus openipmi ipmitool
+	ansible-core redis-server prometheus openipmi ipmitool patch
 COMMANDS := corosync crm crm_verify crm_simulate pcs sbd fence_apc \
 	xmllint chronyd nft iptables ufw firewall-cmd sshd ethtool ip nsenter pgrep ping arping sudo ssh systemctl \
-	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server promtool ipmi_sim ipmitool
+	mmdebstrap chromium chromedriver rpm zsh fish mandoc nvim ansible-playbook redis-server promtool ipmi_sim ipmitool patch
 # Only the lab needs these. QEMU boots a kernel for the exhaustive tests of watchdogs.
 ALL := $(filter all tenth,$(LAB))
 LAB_PACKAGES := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86)

@@ -14,6 +14,7 @@ from hadoctor.cli.exit import say
 from hadoctor.cli.options import Options
 from hadoctor.cli.prompts import is_yes, read_answer
 from hadoctor.collect.inputs.notations import CONF
+from hadoctor.engine.diff import is_verbatim
 from hadoctor.engine.fix_files import Fixer, FixOptions, Preview
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
@@ -58,11 +59,9 @@ class FixDialogue:
     def say_what_was_fixed(self) -> None:
         for entry in self.fixer.log:
             if isinstance(entry, Preview):
-                lines = difference(entry.before, entry.after, entry.path, entry.path)
+                _print_preview(entry)
             else:
-                lines = [printable(entry)]
-            for line in lines:
-                print(line, file=sys.stdout if self._is_preview else sys.stderr)
+                print(printable(entry), file=sys.stdout if self._is_preview else sys.stderr)
         for failure in self.fixer.failures:
             say(failure)
         if self.fixer.changed_kinds and not self._is_preview:
@@ -106,6 +105,15 @@ class FixDialogue:
         finally:
             for number, handler in handlers.items():
                 signal.signal(number, handler)
+
+
+def _print_preview(preview: Preview) -> None:
+    path, before, after = preview
+    lines = difference(before, after, path, path)
+    for line in lines:
+        print(line)
+    if not is_verbatim(lines, before, after):
+        say(f"{path}: patch cannot apply this diff, as it hides or escapes some text; --fix can")
 
 
 def _confirm_fix(reported: Reported, before: bytes, after: bytes) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from difflib import Match, SequenceMatcher
 from typing import NamedTuple
 
@@ -61,6 +61,13 @@ def masked_diff(
         hunks = list(unified_hunks(*shown, context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old_name}", f"+++ {new_name}", *lines] if lines else []
+
+
+def is_verbatim(diff: Sequence[str], before: bytes, after: bytes) -> bool:
+    """Returns whether a diff hides and escapes nothing, so that `patch` turns `before` into `after`."""
+    old, new = (set(data.split(b"\n")) for data in (before, after))
+    lines = ((line[0], line[1:].encode(errors="replace")) for line in diff[2:])
+    return all(text in (new if sign == "+" else old) for sign, text in lines if sign in " +-")
 
 
 def _quoted_hunks(

@@ -24,7 +24,14 @@ if TYPE_CHECKING:
 ELLIPSIS = "…".encode()
 
 _PUNCTUATION = rb"[\s\"'\\,;&|#$>()\[\]{}`-]"
-_SYNTAX = rb"(?:%s|\b[\w.]+:(?!\S)|\b(?:sudo|if|then|do)\b|\{\{ *item[\w.]* *\}\})*" % _PUNCTUATION
+_SHELL_WORD = (
+    rb"\b(?:sudo|time|if|then|elif|else|fi|while|until|do|done|esac|break|continue|true|false)\b"
+    rb"|\b(?:exit|return)\b(?: (?:\d{1,3}\b|\$\?))?|!(?=\s)|(?<=\s):(?![^\s;])"
+)
+_REDIRECTION = rb"\b\d(?=>)|(?<=>&)\d\b|(?:< ?)?/dev/(?:null|stdout|stderr)\b"
+"""What a redirection has besides punctuation, unless it names a file."""
+_YAML_WORD = rb"\b[\w.]+:(?!\S)|\{\{ *item[\w.]* *\}\}"
+_SYNTAX = rb"(?:%s)*" % b"|".join((_PUNCTUATION, _SHELL_WORD, _REDIRECTION, _YAML_WORD))
 """Text without any value, which need not be left out. `patch` can then still apply most diffs."""
 
 
