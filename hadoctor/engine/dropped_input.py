@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from itertools import islice
+from os.path import basename
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.embedded.command_index import CommandIndex
@@ -61,7 +62,8 @@ def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Drop
         if subject.scope == PACEMAKER and subject.certainty is not Certainty.EXAMPLE
     ]
     gaps = [gap for script in scripts for gap in _never_understood(script)]
-    gaps += _commands_left_out(scripts)
+    plain = [subject for subject in subjects if subject.scope == PACEMAKER and not subject.commands]
+    gaps += _commands_left_out((*scripts, *plain))
     gaps += _undefined_names(report, {script.input.path for script in scripts}, subjects)
     has_run = report.checked or (report.uncounted and report.uncounted.checked)
     inputs = (*report.inputs, *(report.uncounted.inputs if report.uncounted else ()))
@@ -84,8 +86,8 @@ def _commands_left_out(scripts: Iterable[Subject]) -> Iterator[Dropped]:
     """Yields the lines that configure a cluster, but are none of the commands that were read."""
     commands_by_file: dict[Source, set[ScriptCommand]] = {}
     for script in scripts:
-        if script.source and script.commands:
-            commands_by_file.setdefault(script.source.file, set()).update(script.commands)
+        if script.source and (own_commands := script.commands or _plain_commands(script.source)):
+            commands_by_file.setdefault(script.source.file, set()).update(own_commands)
     for file, commands in commands_by_file.items():
         from hadoctor.collect.inputs.unread_commands import unread_commands
 
@@ -96,6 +98,18 @@ def _commands_left_out(scripts: Iterable[Subject]) -> Iterator[Dropped]:
         for unread in islice(unread_commands(file, read), _MAX_UNREAD_COMMANDS):
             if not (unread.indirect_words and f"\n{unread.indirect_words}" in words):
                 yield Dropped(file.name, unread.why, (unread.line,))
+
+
+def _plain_commands(source: Source) -> tuple[ScriptCommand, ...]:
+    """Returns the commands that begin a line in a file of another language, such as a Vagrantfile."""
+    from hadoctor.collect.inputs.other_languages import has_language_name
+
+    if not has_language_name(basename(source.name)):
+        return ()
+    from hadoctor.collect.inputs.embedded.script_parts import statements_in
+    from hadoctor.collect.inputs.embedded.script_text import CLUSTER_COMMAND
+
+    return tuple(line for line in statements_in(source) if re.match(CLUSTER_COMMAND, line.words))
 
 
 def _undefined_names(report: Report, paths: set[str], subjects: list[Subject]) -> Iterator[Dropped]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -172,7 +172,7 @@ def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:
 def _is_searched_to_the_end(file: str, head: bytes) -> bool:
     has_commands = head.startswith(b"#!") or file.lower().endswith(_SEARCHED_TO_THE_END)
     # An installer may end with a large archive.
-    return has_commands and head.find(b"\0", 0, _HEAD_SIZE) < 0
+    return (has_commands or unsupported.is_docbook(head)) and head.find(b"\0", 0, _HEAD_SIZE) < 0
 
 
 def unread_programs(files: Sequence[str], root: str) -> Iterator[Unread]:
@@ -344,12 +344,39 @@ def configures_cluster(file: str) -> bool:
         return False
 
 
+def unread_additions(
+    unread: Iterable[Unread], root_by_path: Mapping[str, str | None]
+) -> Iterator[Source]:
+    """Yields the listed files that may add something to a cluster. Copies and test data do not, and a guide
+    usually repeats what the scripts do."""
+    for path in dict.fromkeys(file.path for file in unread):
+        root = root_by_path.get(path)
+        if re.search(COPY_NAME, path) or (root and skip_reason(path, root)):
+            continue
+        with suppress(OSError):
+            source = Source(path, searched_part(path))
+            if not path.lower().endswith(embedded.DOCUMENTS) and _may_add(source):
+                yield source
+
+
+def _may_add(source: Source) -> bool:
+    from hadoctor.collect.inputs.other_languages import contains_crm_text
+    from hadoctor.collect.inputs.unread_commands import describe_modules, unread_commands
+
+    return bool(
+        any(unread_commands(source))
+        or unsupported.describe_recipe(source.name, source.text)
+        or describe_modules(source)
+        or contains_crm_text(source)
+    )
+
+
 def _unread_if_configuring(file: str, head: bytes) -> Unread | None:
-    from hadoctor.collect.inputs.other_languages import describe_contained
+    from hadoctor.collect.inputs.other_languages import describe_contained, describe_docbook
     from hadoctor.collect.inputs.unread_commands import describe_commands
 
     source = Source(file, head)
-    why = describe_commands(source) or describe_contained(source)
+    why = describe_docbook(source) or describe_commands(source) or describe_contained(source)
     return Unread(file, why) if why else None
 
 

@@ -137,9 +137,10 @@ def _read_file(path: str, search_root: str | None, targets: Targets) -> Iterator
             return
     for item in subjects_at_path(path, data, targets, search_root):
         if isinstance(item, Input) and item.error in NOTHING_TO_READ:
-            from hadoctor.collect.inputs.unread_commands import describe_commands
+            from hadoctor.collect.inputs.unread_commands import describe_commands, describe_modules
 
-            why = describe_commands(Source(path, data))
+            source = Source(path, data)
+            why = describe_commands(source) or describe_modules(source)
             yield Input(path, "unknown", why) if why else item
         else:
             yield item

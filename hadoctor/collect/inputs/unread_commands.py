@@ -64,6 +64,8 @@ _FIRST_WORD = (
 )
 """Finds the program in the text before a command."""
 _WORDS = r"\S+ +(?:-f \S+ +|-\S+ +)*(?:configure +)?([\w-]+(?: +[\w.=-]+){0,2})"
+_MODULE = r"[\s{.]((?:pcs|pacemaker)_(?:resource|stonith|constraint|property)\w{0,20}):\s"
+"""The name of an Ansible module. A site's own module may have the same name as a public one."""
 _CONTEXT_SIZE = 300
 _SETUP_TOOL = (
     r"(?<![\w.-])(?:ha-cluster-(?:init|join)(?![\w.-])"
@@ -112,6 +114,14 @@ def describe_commands(source: Source) -> str:
     """Returns why a file that configures a cluster was not read; empty if it configures none."""
     commands = sorted(islice(unread_commands(source), 2), key=lambda command: command.is_load)
     return commands[0].why if commands else describe_corosync_steps(source)
+
+
+def describe_modules(source: Source) -> str:
+    """Returns why Ansible tasks with a module for pcs gave no command; empty if there is no such task."""
+    task = source.name.endswith(YAML) and re.search(_MODULE, without_comments(source.text))
+    if not task:
+        return ""
+    return f"{task[1]} tasks that only delete, or have unknown parameters"
 
 
 def describe_corosync_steps(source: Source) -> str:

@@ -215,6 +215,16 @@ def describe_xml(text: str) -> str:
     return f"XML with <{root[1]}>, not a CIB" if root else "XML without elements, not a CIB"
 
 
+def is_docbook(data: bytes) -> bool:
+    """Returns whether a file is XML with one of DocBook's main elements near its beginning."""
+    element = (
+        rb"<(?:book|part|chapter|appendix|article|section|sect[1-5]|refentry|topic|procedure)[\s>]"
+    )
+    head = data[:_HEAD_SIZE].removeprefix(b"\xef\xbb\xbf").lstrip()
+    is_xml = head.startswith(b"<") and b"<html" not in head
+    return is_xml and re.search(element, head) is not None
+
+
 def without_comments(text: str) -> str:
     return re.sub(r"(?m)^[ \t]*#.*", "", text)
 
