@@ -84,6 +84,7 @@ def check_inputs(
         on_final_findings=on_final_findings,
         optional=uncounted,
         hosts=hosts,
+        unread_additions=inputs.unread_additions,
     )
     if hosts:
         from hadoctor.engine.host_findings import with_host_inputs

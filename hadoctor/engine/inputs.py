@@ -8,7 +8,7 @@ from contextlib import nullcontext
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.classify import Unread
+from hadoctor.collect.inputs.classify import Unread, unread_additions
 from hadoctor.collect.inputs.counting import CONFIGURATIONS
 from hadoctor.collect.inputs.file_content import read_stdin, too_large_message
 from hadoctor.collect.inputs.files import (
@@ -45,6 +45,12 @@ class Inputs(NamedTuple):
     """The files that open corosync's ports or set the mode of its key."""
     counts_keys: bool = False
     """Whether a key beside a configuration affects the exit code in any folder."""
+    unread_additions: tuple[Source, ...] = ()
+    """The texts of the files in `unread` that may add something to a cluster."""
+
+    def with_unread_additions(self, search: SearchOptions) -> Inputs:
+        additions = unread_additions(self.unread, search.root_by_path)
+        return self._replace(unread_additions=tuple(additions))
 
     def with_setups(self, search: SearchOptions, *texts: Source) -> Inputs:
         """Adds the files and texts that set up a host. They are valid inputs without a configuration."""
@@ -104,7 +110,7 @@ def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str
             for item in subjects_at_paths(paths, targets, unread, search)
         )
     inputs = Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
-    return inputs.with_setups(search)
+    return inputs.with_unread_additions(search).with_setups(search)
 
 
 def read_arguments(
@@ -154,4 +160,4 @@ def read_arguments(
     names = tuple(stdin_name if path == "-" else path for path in paths)
     lenient = frozenset(scripts_and_notes(items, counted_kinds) if is_pre_commit_hook else ())
     inputs = Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)
-    return inputs.with_setups(search, *texts)
+    return inputs.with_unread_additions(search).with_setups(search, *texts)

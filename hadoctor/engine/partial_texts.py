@@ -3,8 +3,9 @@ part of a configuration. Other files, other branches or the existing cluster may
 
 A mistake is only advice if:
 
-* another file may provide what is missing. An unknown name is still a mistake if it misspells a name that
-  this or another script defines, or if the text sets up the cluster and no other script may create it.
+* another file may provide what is missing, even one that is listed as not read. An unknown name is still a
+  mistake if it misspells a name that this or another script defines, or if the text sets up the cluster and
+  no other script may create it.
 * the conflicting commands are alternatives: branches of one condition, plays for different hosts, or
   separate commands of a guide. So is a command whose ID another command defines too.
 * a guide shortens the command, or has a sample value.
@@ -14,7 +15,7 @@ A mistake is only advice if:
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import cached_property
 from os.path import dirname
 
@@ -28,7 +29,7 @@ from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Reach, Reported, Severity
 from hadoctor.rule import Trait
-from hadoctor.source import Span
+from hadoctor.source import Source, Span
 from hadoctor.thing import ThingKind
 
 
@@ -52,8 +53,9 @@ def _is_local(reported: Reported, certainty: Certainty, *, spans_commands: bool)
 class PartialTexts:
     """Judges the mistakes in one text by all the texts of a run."""
 
-    def __init__(self, subjects: Iterable[Subject]) -> None:
+    def __init__(self, subjects: Iterable[Subject], unread_additions: Sequence[Source]) -> None:
         self.index = CommandIndex(subjects)
+        self._unread_additions = unread_additions
 
     def holds(self, reported: Reported, certainty: Certainty, group: Group) -> bool:
         """Returns whether a mistake is one whatever the rest of the configuration may be."""
@@ -123,6 +125,8 @@ class PartialTexts:
     def _is_defined_nowhere(
         self, name: UndefinedName, subject: Subject, *, is_example: bool
     ) -> bool:
+        if name.text in self._unread_words:
+            return False
         if not is_example and _is_whole(subject) and not self._has_additions(subject):
             return True
         if not is_example and _sets_up_cluster(subject) and not self._may_be_created(name, subject):
@@ -159,11 +163,19 @@ class PartialTexts:
             return False
         if not (names := _resource_names(finding)):
             return self._has_additions(subject)
+        if not self._unread_words.isdisjoint(names):
+            return True
         paths = {path for name in names for path in self.index.paths_naming(name)}
         return not self._additions.isdisjoint(paths - _own_paths(subject))
 
     def _has_additions(self, subject: Subject) -> bool:
-        return not self._additions <= _own_paths(subject)
+        return bool(self._unread_additions) or not self._additions <= _own_paths(subject)
+
+    @cached_property
+    def _unread_words(self) -> set[str]:
+        """The words of the files that were not read. Each may be the name of a resource."""
+        texts = (file.text for file in self._unread_additions)
+        return {word for text in texts for word in re.findall(r"[\w.-]+", text)}
 
     @cached_property
     def _additions(self) -> set[str]:

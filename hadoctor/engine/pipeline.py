@@ -27,6 +27,7 @@ from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
+from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS, Targets
 
 if TYPE_CHECKING:
@@ -44,6 +45,7 @@ def run(
     per_node: bool = False,
     optional: Sequence[Subject] = (),
     hosts: Sequence[Subject] = (),
+    unread_additions: Sequence[Source] = (),
     on_final_findings: FindingsListener | None = None,
     routes: Mapping[str, SshRoute] | None = None,
     why_arguments: tuple[str, ...] | None = None,
@@ -54,7 +56,7 @@ def run(
     several nodes share is reported once for each of them. `optional` are the inputs that only count on
     request. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
     `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
-    `hosts` are the subjects of the scopes HOST, SETUP and KEY.
+    `hosts` are the subjects of the scopes HOST, SETUP and KEY. `Inputs` explains `unread_additions`.
     For `routes` and `why_arguments`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))
@@ -77,7 +79,7 @@ def run(
     everything = (*subjects, *optional)
     runner = RuleRunner(rules, settings, everything)
     suppressions = Suppressions((*everything, *hosts), runner.answer_cache)
-    weigher = Weigher(everything, rules, settings)
+    weigher = Weigher(everything, rules, settings, unread_additions)
     # The weigher reads files again, for other releases.
     with shared_reads():
         checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)

@@ -18,6 +18,7 @@ from hadoctor.facts.script_commands import CommandList
 from hadoctor.facts.subject import COROSYNC, VERDICT, Certainty, Subject
 from hadoctor.finding import Finding, FindingKind, Occurrence, Reported, Severity, guided
 from hadoctor.rule import Trait
+from hadoctor.source import Source
 from hadoctor.syntax.derived import original_span
 from hadoctor.target import Targets
 
@@ -36,9 +37,13 @@ class Weigher:
     """Weighs findings by the certainty of their inputs."""
 
     def __init__(
-        self, subjects: Sequence[Subject], rules: RuleSelection, settings: Settings
+        self,
+        subjects: Sequence[Subject],
+        rules: RuleSelection,
+        settings: Settings,
+        unread_additions: Sequence[Source],
     ) -> None:
-        self._texts = PartialTexts(subjects)
+        self._texts = PartialTexts(subjects, unread_additions)
         self._rules, self._settings = rules, settings
         self._by_release: dict[tuple[str, Targets], list[Reported] | None] = {}
         self._uncertain = {
