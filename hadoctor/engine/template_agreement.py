@@ -10,6 +10,7 @@ from itertools import accumulate
 from hadoctor.engine.registry import has_trait
 from hadoctor.engine.repeated_variables import about_repeated_line, about_repeated_variable
 from hadoctor.engine.results import Skipped
+from hadoctor.facts.pacemaker_file import MisspeltWord
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
 from hadoctor.rule import Trait
@@ -186,6 +187,9 @@ class Agreement:
                 part.overlaps(at.start, at.start)
                 for part in (self._placeholders, self._variable_names)
             )
+        if isinstance(reported.finding.data, MisspeltWord):
+            variables = (self._placeholders, self._variable_names)
+            return not any(part.overlaps(at.start, at.end) for part in variables)
         conditions = self._conditions_at(at)
         for note, place in zip(reported.finding.notes, notes, strict=True):
             # The finding is dropped if a note is under other conditions, which may exclude those of the

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked
-from hadoctor.model.refusal import ConfigRefusal, RefusalTopic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
@@ -24,6 +24,12 @@ class UndefinedName(NamedTuple):
     text: str
     is_misspelt: bool
     """Whether the text defines a name of which it is a misspelling."""
+
+
+class MisspeltWord(NamedTuple):
+    """A word that is rejected whatever the rest of its statement is: a value for `Finding.data`."""
+
+    meant: str
 
 
 class PacemakerFile(NamedTuple):
@@ -110,9 +116,11 @@ class PacemakerFile(NamedTuple):
         return overlaps
 
 
-def _data_of(refusal: ConfigRefusal) -> ForOlderRelease | UndefinedName | None:
+def _data_of(refusal: ConfigRefusal) -> ForOlderRelease | UndefinedName | MisspeltWord | None:
     if refusal.is_valid_in_pacemaker_1:
         return ForOlderRelease("pacemaker")
     if refusal.is_undefined_name:
         return UndefinedName(refusal.at.text, is_misspelt=not refusal.may_exist_in_cluster)
+    if refusal.stage is RefusalStage.SYNTAX and refusal.suggestion and not refusal.notes:
+        return MisspeltWord(refusal.suggestion)
     return None

@@ -13,6 +13,9 @@ from hadoctor.model.pacemaker.agent_history import (
 )
 from hadoctor.model.pacemaker.agents import Agent
 
+_OTHER_CLASSES = ("systemd", "lsb", "service", "stonith")
+"""The classes of agents that have no provider."""
+
 
 def correct_agent_name(
     cls: str, provider: str, type: str, parameters: Iterable[str] = ()
@@ -21,6 +24,8 @@ def correct_agent_name(
     `parameters` are the names of those that the resource sets.
 
     A name that only adds a number or a word to a known name is probably the user's own agent."""
+    if cls == "ocf" and provider in _OTHER_CLASSES:
+        return f"{provider}:{type}"
     agent = agents.agent(cls, provider, type)
     if agent is not None:
         # The type is known, but perhaps only under another provider; `copied_from` is then the full name of

@@ -24,6 +24,8 @@ class InvalidCommandError(NotUnderstoodError):
 
     is_valid_in_early_pcs = False
     """Whether early releases of pcs 0.9 ignore the word at `at`, and run the command."""
+    may_be_name = False
+    """Whether the word at `at` would be a valid name if the next word were another one."""
 
     def __init__(self, why: str, at: Span, suggestion: str = "", expected: str = "") -> None:
         super().__init__(why, at)

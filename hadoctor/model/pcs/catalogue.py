@@ -251,7 +251,9 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
         keywords = sorted(symbol for symbol in symbols if symbol.islower())
         near = suggest(words[index], keywords)
         if near and form.accepts([*words[:index], near, *words[index + 1 :]]):
-            raise unexpected_word(command.words[index], [near], "")
+            error = unexpected_word(command.words[index], [near], "")
+            error.may_be_name = index < fitting and form.fits_with_other_word(words, fitting)
+            raise error
     for until, tolerated in usage.tolerated:
         if (pcs.origin != "chosen" or pcs.series <= release(until)) and parse_form(
             tolerated

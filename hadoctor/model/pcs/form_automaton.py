@@ -65,6 +65,11 @@ class FormAutomaton:
         steps = list(self.trace(words))
         return len(steps) > len(words) and not self.final.isdisjoint(steps[-1])
 
+    def fits_with_other_word(self, words: Sequence[str], index: int) -> bool:
+        """Returns whether the words would begin a valid command if the one at `index` were replaced."""
+        attempts = ([*words[:index], symbol, *words[index + 1 :]] for symbol in self.symbols[1:])
+        return any(len(list(self.trace(attempt))) > len(attempt) for attempt in attempts)
+
 
 parse_form = cache(FormAutomaton)
 

@@ -110,7 +110,8 @@ def _run_commands(
             # it from being reported if the command has a placeholder.
             is_early = error.is_valid_in_early_pcs
             effect = "later releases reject this" if is_early else "this command has no effect"
-            notes = () if error.suggestion else (Note(command.at, effect),)
+            is_misspelt = error.suggestion and not error.may_be_name
+            notes = () if is_misspelt else (Note(command.at, effect),)
             refusal = ConfigRefusal(RefusalStage.SYNTAX, error.why, error.at, error.expected, notes)
             unreadable.append(
                 refusal._replace(suggestion=error.suggestion, is_valid_in_early_pcs=is_early)

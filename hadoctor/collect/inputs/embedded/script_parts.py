@@ -25,6 +25,7 @@ from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
 from hadoctor.facts.script_commands import DEFINES, DELETES, Guards, ScriptCommand, separate_step
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, statement_of
 from hadoctor.source import Source
+from hadoctor.spelling import suggest
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
 from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX
 
@@ -34,12 +35,15 @@ _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
 """Input that only answers questions, as in `echo y | crm …`."""
 _POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
 _PCS_VERB = (
-    r"(?:\S+ )?(?:create|set|setup|order|colocation|location|clone|meta|defaults"
+    r"(?:\S+ )?(?:create|set|setup|auth|order|colocation|location|clone|meta|defaults"
     r"|(?:group|level) add) "
 )
 """Matches a pcs command by its second word, even if the first one is misspelt or missing."""
+_PCS_TOPICS = (
+    "acl alert booth cluster constraint host node property quorum resource stonith tag".split()
+)
 _PCS_TOPIC = re.compile(
-    r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
+    rf"(?:{'|'.join(_PCS_TOPICS)})\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
 )
 """The first words of the pcs commands that concern the configuration."""
@@ -48,10 +52,10 @@ _PCS_SHOWS = re.compile(
     r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards)\b.*)?"
     r"|resource (?:cleanup|refresh|restart|failcount|debug-\w+)\b.*|stonith (?:fence|history)\b.*"
     r"|cluster (?:start|stop|enable|disable|auth|sync|reload|verify|corosync)\b.*"
-    r"|host (?!auth .* addr=).*"
+    r"|host (?:deauth|auth(?! .* addr=))\b.*"
 )
 """The pcs commands that only show something or operate the cluster. They are left out."""
-_PCS_CHANGES = re.compile(r"(?!cluster (?:cib|destroy)|host )")
+_PCS_CHANGES = re.compile(r"(?!(?:cluster (?:cib|destroy)|host auth)\b)")
 """Matches unless a command only prepares a change: it copies or pushes the CIB, destroys the old cluster or
 names hosts. Such commands alone are no configuration."""
 _DELETES = re.compile(DELETES)
@@ -238,15 +242,22 @@ class PartCollector:
             self._write(PCS, _MAIN, list(self._line(PCS, call, start)), changes=False)
         if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
             return
+        has_topic = _PCS_TOPIC.match(words) is not None
+        is_misspelt = not has_topic and self._runs_misspelt_topic(words)
         # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
-        if not _PCS_TOPIC.match(words) and not re.match(_PCS_VERB, words):
+        if not (has_topic or is_misspelt or re.match(_PCS_VERB, words)):
             return
         self.commands.append(
             self._command(call, words)._replace(words_with_options=" ".join(texts))
         )
         if (part := self.programs[PCS].place(call, words)) is not None:
-            changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
+            changes = is_misspelt or bool(has_topic and _PCS_CHANGES.match(words))
             self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
+
+    def _runs_misspelt_topic(self, words: str) -> bool:
+        """In a guide or in notes, such a line may be prose: "pcs resources are …"."""
+        is_run = bool(self.tasks) or is_script(self.source.file)
+        return is_run and suggest(words.partition(" ")[0], _PCS_TOPICS) is not None
 
     def _crm(self, call: Call) -> None:
         self.runs_crm = True

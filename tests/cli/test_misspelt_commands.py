@@ -1,0 +1,105 @@
+"""The hook stops for a command that pcs or crm rejects, whatever the values of its variables."""
+
+import json
+
+import pytest
+
+from tests.pcs.fixtures import host_pcs
+
+__all__ = ["host_pcs"]
+
+REJECTED = {
+    "pcs resource creat $A ocf:heartbeat:IPaddr2 ip=$B": "create",
+    "pcs resorce create $A ocf:heartbeat:Dummy": "resource",
+    "pcs noed standby $A": "node",
+    "pcs node stanby $A": "standby",
+    "pcs constraint location $A prefer $B=50": "prefers",
+    "pcs constraint order strat $A then $B": "start",
+    "pcs constraint colocation add $A wiht $B": "with",
+    "pcs resource create $A ocf:heartbeat:Dummy --grup $B": "--group",
+    "pcs host auht $A -u hacluster": "auth",
+    "pcs resource create $A ocf:systemd:nginx": "systemd:nginx",
+    "pcs resource create $A ocf:lsb:shop": "lsb:shop",
+    "crm configure primtive $A Dummy": "primitive",
+    "crm configure order $A Mandatroy: $B a": "Mandatory",
+}
+"""Each command, and the word that was meant."""
+MAY_BE_ACCEPTED = (
+    "pcs resource creat$A a ocf:heartbeat:Dummy",
+    "pcs resource $A a",
+    "pcs $A create a ocf:heartbeat:Dummy",
+    "pcs constraint order net $A",
+    "pcs constraint order net $A web",
+    "pcs host $A n1",
+    "pcs host auth $A -u hacluster",
+    "pcs host deauth $A",
+    "pcs resource create $A ocf:shop:nginx",
+    "crm configure primitive $A stonith:fence_xvm op monitor interval=60s pcmk_delay_max=10",
+)
+NO_FENCE_DEVICE = "property stonith-enabled=true\nprimitive a IPaddr2 params ip=<%= @address %>\n"
+ADDS_DEVICE = "crm configure primitive fence stonith:external/sbd"
+OTHER_FILES = {
+    "none": ({}, "mistake"),
+    "a program": ({"fencing.rb": f'system("{ADDS_DEVICE}")\n'}, "advice"),
+    "an unknown helper": (
+        {"fencing.sh": "#!/bin/sh\nmust pcs stonith create f fence_xvm\n"},
+        "advice",
+    ),
+    "Puppet": ({"fencing.pp": "cs_primitive { 'fence': }\n"}, "advice"),
+    "a backup": ({"cluster.crm.bak": f"{ADDS_DEVICE}\n"}, "mistake"),
+    "test data": ({"tests/fencing.sh": f"#!/bin/sh\n{ADDS_DEVICE}\n"}, "mistake"),
+    "a guide": ({"guide.xml": f"<chapter><screen>{ADDS_DEVICE}</screen></chapter>"}, "mistake"),
+    "an edit of corosync.conf": (
+        {"a.sh": "#!/bin/sh\nsed -i s/a/b/ /etc/corosync.conf\n"},
+        "mistake",
+    ),
+}
+"""The files next to a template without a fence device, and the kind of its finding."""
+
+
+def as_script(command):
+    return "setup.sh", f"#!/bin/bash\n{command}\n"
+
+
+def as_task(command):
+    command = command.replace("$A", "{{ a }}").replace("$B", "{{ b }}")
+    return "setup.yml", f"- hosts: all\n  tasks:\n  - shell: |\n      {command}\n"
+
+
+@pytest.mark.parametrize("form", [as_script, as_task])
+@pytest.mark.parametrize("command", REJECTED)
+def test_a_misspelt_command_stops_the_commit(cli, write, command, form):
+    name, text = form(command)
+    write({name: text})
+    done = cli(f"check --pre-commit {name}")
+    assert done.code == 1
+    assert f"did you mean '{REJECTED[command]}'?" in done.out
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("command", [line for line in REJECTED if line.startswith("pcs ")])
+def test_pcs_rejects_it(host_pcs, command):
+    resources = [f"resource create {name} ocf:heartbeat:Dummy" for name in "ab"]
+    literal = command.removeprefix("pcs ").replace("create $A", "create c")
+    assert not host_pcs.run([*resources, literal.replace("$A", "a").replace("$B", "b")]).accepted
+
+
+@pytest.mark.parametrize("form", [as_script, as_task])
+@pytest.mark.parametrize("command", MAY_BE_ACCEPTED)
+def test_a_command_that_may_be_right_stops_no_commit(cli, write, command, form):
+    name, text = form(command)
+    write({name: text})
+    assert cli(f"check --pre-commit {name}").code == 0
+
+
+def test_a_login_without_the_word_host_is_not_passed_in_silence(cli, write):
+    write(dict([as_script("pcs auth n1 n2\npcs cluster setup shop n1 n2")]))
+    assert "not checked: line 2" in cli("check --pre-commit setup.sh").out
+
+
+@pytest.mark.parametrize(("files", "kind"), OTHER_FILES.values(), ids=OTHER_FILES)
+def test_a_file_that_is_not_read_may_add_the_fence_device(cli, write, files, kind):
+    write({"templates/cluster.crm.erb": NO_FENCE_DEVICE} | files)
+    report = json.loads(cli("check --count all --format json .").out)
+    assert [file["path"].removeprefix("./") for file in report.get("unread", ())] == list(files)
+    assert [found["kind"] for found in report["findings"] if found["code"] == "FEN002"] == [kind]
