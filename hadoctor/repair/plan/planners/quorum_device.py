@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hadoctor.command import is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services, unit_of
-from hadoctor.facts.node.votequorum import DecisiveVote, QdeviceState
+from hadoctor.facts.node.votequorum import DecisiveVote, QdeviceState, QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle
 from hadoctor.repair.choose.copies import Certainty
@@ -26,7 +26,10 @@ CHECK_CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
 
 @repairs("RUN004", "FW007")
 def reconnect_qnetd(
-    context: Context, device: QdeviceState, services: Services | Unknown
+    context: Context,
+    device: QdeviceState,
+    quorum: QuorumState | Unknown,
+    services: Services | Unknown,
 ) -> Repairs:
     """Plans to restore the connection to qnetd, unless the firewall of this node blocks it."""
     cures = context.about(daemon("corosync-qnetd"))
@@ -37,8 +40,10 @@ def reconnect_qnetd(
         return
     unit = unit_of(services, DEVICE)
     is_wanted = context.lowest is Certainty.PROPOSED or context.with_data(DecisiveVote)
-    if is_wanted and device.out_of_reach and unit and unit.active_state == "active":
-        # The daemon reads its certificates only at its start, and has no vote that it could lose.
+    # With some settings, the daemon goes on voting without its server. A restart would end that.
+    has_no_vote = isinstance(quorum, QuorumState) and not quorum.has_device_vote
+    if is_wanted and has_no_vote and device.out_of_reach and unit and unit.active_state == "active":
+        # The daemon reads its certificates only at its start.
         yield context.repair(
             f"restart {DEVICE}",
             RESTART_DEVICE,
