@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 from hadoctor.command import sh
+from hadoctor.facts.node.instances import stopped_resources
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
 from hadoctor.repair.apply import steps
@@ -302,13 +303,31 @@ class TaskRunner:
     def release(self) -> None:
         """Starts what is still stopped, and ends standby and maintenance mode, in this order: a node may
         have resources that only maintenance mode keeps from starting a second time."""
+        tasks = reversed(list(all_tasks(tasks_of(self.run.rollout))))
+        held = [task for task in tasks if task.number in self.run.held]
         self.monitor.lenient = True
         try:
-            for task in reversed(list(all_tasks(tasks_of(self.run.rollout)))):
-                if task.number in self.run.held:
-                    self._leave(task)
+            for task in held:
+                self._leave(task)
+        except RefusedError:
+            # A daemon that does not start is no reason to leave the other nodes without monitors.
+            if not isinstance(task.action, InMaintenance) and not _lacks_node(self):
+                self._end_maintenance_if_allowed(held)
+            raise
         finally:
             self.monitor.lenient = False
+
+    def _end_maintenance_if_allowed(self, held: Iterable[Task]) -> None:
+        """A service that runs on no member may still run on a node that has stayed outside."""
+        answer = self.monitor.poll().pacemaker()
+        if answer is None or any(
+            not item.stopped for item in stopped_resources(answer[1].cluster).values()
+        ):
+            return
+        for task in held:
+            if isinstance(task.action, InMaintenance):
+                with suppress(RefusedError):
+                    self._leave(task)
 
     @property
     def _progress(self) -> RunProgress:

@@ -714,9 +714,18 @@ def test_a_rollback_starts_pacemaker_if_the_node_joins_after_all(predicting):
 def test_a_unit_that_does_not_start_leaves_the_run_unfinished():
     sessions = FakeSessions(Cluster()).failing("start corosync", ALWAYS)
     outcome = run(sessions, maintenance(restart("1")))
-    assert_ends(outcome, UNDOING, "the cluster stays in maintenance mode")
-    assert START_UNIT in outcome.why
+    assert_ends(outcome, UNDOING, START_UNIT)
     assert outcome.why.count("start corosync has failed") == 2  # on the way there, and back
+    assert sessions.cluster.properties == {}
+
+
+def test_maintenance_mode_stays_while_a_service_may_run_on_the_node_that_did_not_start():
+    sessions = FakeSessions(Cluster().running(APP._replace(on=""))).failing(
+        "start corosync", ALWAYS
+    )
+    sessions._move_resources = lambda _: None
+    outcome = run(sessions, maintenance(restart("1")))
+    assert_ends(outcome, UNDOING, "the cluster stays in maintenance mode")
     assert sessions.cluster.properties == {"maintenance-mode": "true"}
 
 
