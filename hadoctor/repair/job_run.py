@@ -183,7 +183,7 @@ class JobRun:
         if harm := self._rollback_harm(work):
             kept = session.decide(objection="")
             return kept._replace(why=f"{why}; not rolled back, as {harm}")
-        result = session.decide(objection=why if has_failed else None)
+        result = session.decide(objection=why) if has_failed else session.withdraw(why)
         if result.status is Status.UNDONE:
             return result._replace(why=why)
         # The node has its own reason if it could not obey.

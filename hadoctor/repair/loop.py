@@ -30,7 +30,7 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.job_run import JobRun
-from hadoctor.repair.observe.health import describe_losses
+from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import EntryState
@@ -273,6 +273,8 @@ class RepairLoop:
         if losses:
             self._failed = self._has_loss_without_job = True
             self._operator.tell(events.ProbesDidHarm(tuple(describe_losses(losses))))
+        # What has stopped waits for an unmanaged resource, and only the job itself can start that.
+        if any(loss.kind is not LossKind.OUTAGE for loss in losses):
             self._planner.diagnose_again()
             return False
         self._diagnose_and_plan(access)

@@ -47,6 +47,8 @@ class FakeSessions(Sessions):
         self._changing: set[str] = set()
         self._received: dict[int, bytes] = {}
         self.waiting: Repair | None = None
+        self.withdrawn: list[str] = []
+        """Why each repair was rolled back."""
         self._ignored: list[str] = []
         self._effects: list[tuple[str, Callable[[], object]]] = []
 
@@ -205,7 +207,8 @@ class _Session(NamedTuple):
         self.sessions.waiting = repair
         return Result(Status.WAITING)
 
-    def decide(self, objection: None) -> Result:
+    def withdraw(self, why: str) -> Result:
+        self.sessions.withdrawn.append(why)
         try:
             for step in reversed(self.sessions.waiting.steps):
                 self.sessions.execute([self.name], step.undo)

@@ -11,14 +11,17 @@ from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.properties import property_command, read_property
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import PACEMAKER_SILENT, why_not_idle
 from hadoctor.repair.observe.cib_choice import parse_cib, read_cibs, resource_ids, right_cib
-from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.observe.health import LiveLoss, LossKind, ResourceHealth, partition_health
+from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, in_parallel, poll
+from hadoctor.repair.observe.strays import ruled_out
 from hadoctor.repair.observe.waiting import Notify, wait
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, RESTORE
@@ -90,13 +93,44 @@ def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -
         raise RefusedError(PACEMAKER_SILENT)
     node, cluster = answer[0], answer[1].cluster
     notify("probing the unmanaged resources again")
-    refreshes = _refresh_options(cluster, affected)
-    if cluster.maintenance or not refreshes:
-        _refresh(sessions, node, refreshes, notify)
+    if cluster.maintenance:
+        # Nothing stops in this mode, whatever the probes find.
+        _refresh(sessions, node, _refreshes_in_maintenance(cluster, affected), notify)
+        return
+    state = partition_health(access, node, cluster)
+    empty: set[Instance] = set()
+    if isinstance(state, ResourceHealth):
+        for name in polled.nodes:
+            searched = ruled_out(access.world(name), state.pacemaker)
+            empty |= {(id_, polled.uname(name)) for id_ in searched}
+    places = [place for place in _unwatched(cluster, affected) if place not in empty]
+    running = active_instances(cluster)
+    elsewhere = [place for place in places if place not in running]
+    # Only a probe shows roles that were swapped by hand. A monitor would take those for a failure.
+    with_primary = {id_ for (id_, _), item in running.items() if is_promoted(item.role)}
+    replicas = [place for place in places if place in running and place[0] in with_primary]
+    if not (elsewhere or replicas):
         return
     with _in_maintenance(sessions, node, polled):
-        _refresh(sessions, node, refreshes, notify)
+        _refresh(sessions, node, map(_options, (*elsewhere, *replicas)), notify)
+        if former := _former_places(sessions, cluster, affected):
+            _refresh(sessions, node, map(_options, former), notify)
     _wait_until_idle(sessions, node, notify)
+
+
+def _former_places(
+    sessions: Sessions, before: ClusterState, affected: Collection[str]
+) -> list[Instance]:
+    """Returns where the resources were known to run that the probes have found on another node too.
+
+    Any other keeps its record. If a probe found it stopped while it is still unmanaged, all that depends on
+    it would stop and stay down. Its resumed monitor restarts it at once instead."""
+    answer = poll(sessions.access, sessions.reached(sessions)).pacemaker()
+    if answer is None:
+        raise RefusedError(PACEMAKER_SILENT)
+    known = active_instances(before)
+    found = {id_ for id_, _ in active_instances(answer[1].cluster).keys() - known.keys()}
+    return [place for place in _unwatched(before, affected) if place in known and place[0] in found]
 
 
 @contextmanager
@@ -125,7 +159,7 @@ def _in_maintenance(sessions: Sessions, node: str, polled: ClusterStatus) -> Ite
     try:
         yield
     finally:
-        result = sessions[node].decide(objection=None)
+        result = sessions[node].withdraw("it was only needed for the probes")
     if result.status is not Status.UNDONE:
         command = sh("{}", begin.undo)
         raise RefusedError(f"maintenance mode may still be on ({result.why}); to end it: {command}")
@@ -148,26 +182,37 @@ def _wait_until_idle(sessions: Sessions, node: str, notify: Notify) -> None:
         raise RefusedError(f"the resources were not probed again: {why}")
 
 
-def _refresh_options(cluster: ClusterState, affected: Collection[str]) -> list[Argv]:
+def _refreshes_in_maintenance(cluster: ClusterState, affected: Collection[str]) -> list[Argv]:
+    if not _kept(cluster, affected):
+        return [()]
+    return list(map(_options, _unwatched(cluster, affected)))
+
+
+def _kept(cluster: ClusterState, affected: Collection[str]) -> set[Instance]:
     """A refresh erases the history, by which the cluster stops a resource that was edited or deleted
     meanwhile. So such a resource is only probed where it is not known to run."""
-    instances = [(without_instance_number(item.id), item) for item in cluster.resources]
-    kept = {
+    instances = ((without_instance_number(item.id), item) for item in cluster.resources)
+    return {
         (id_, node)
         for id_, item in instances
         if item.orphaned or id_ in affected
         for node in item.nodes
     }
-    if cluster.maintenance and not kept:
-        return [()]
+
+
+def _unwatched(cluster: ClusterState, affected: Collection[str]) -> list[Instance]:
+    """Returns the places that no monitor has watched, and whose history may be erased."""
     unwatched = {
-        (id_, node.name)
-        for id_, item in instances
+        (without_instance_number(item.id), node.name)
+        for item in cluster.resources
         for node in cluster.nodes
         if node.online and not (item.orphaned or item.agent.startswith("stonith:"))
         if cluster.maintenance or node.maintenance or not item.managed
     }
     # The known place comes last: without it, the cluster could start what it has not yet found elsewhere.
-    places = {(id_, node) for id_, item in instances for node in item.nodes}
-    ordered = sorted(unwatched - kept, key=lambda place: (place in places, place))
-    return [(f"--resource={id_}", f"--node={node}", "--force") for id_, node in ordered]
+    known = active_instances(cluster)
+    return sorted(unwatched - _kept(cluster, affected), key=lambda place: (place in known, place))
+
+
+def _options(place: Instance) -> Argv:
+    return f"--resource={place[0]}", f"--node={place[1]}", "--force"

@@ -88,9 +88,13 @@ class NodeSession:
         timer = standalone_script(TIMER_MODULE) if work.may_disconnect else b""
         return self._result("begin", work, timer, within, limit=self._limit)
 
-    def decide(self, objection: str | None) -> Result:
-        """Keeps the waiting repair, or rolls it back if there is an objection or an interruption (None)."""
+    def decide(self, objection: str) -> Result:
+        """Keeps the waiting repair, or rolls it back as failed if there is an objection."""
         return self._result("decide", objection, limit=self._limit)
+
+    def withdraw(self, why: str) -> Result:
+        """Rolls the waiting repair back, although it has not failed."""
+        return self._result("withdraw", why, limit=self._limit)
 
     def undo_commands(self, identity: str) -> tuple[Argv, ...]:
         return tuple(

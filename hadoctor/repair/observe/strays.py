@@ -151,13 +151,21 @@ def known_services(world: World) -> list[str]:
     return [] if isinstance(running, Unknown) else sorted({names[program] for program in running})
 
 
+def single_services(pacemaker: Pacemaker) -> set[str]:
+    """Returns the services that must not run, or be promoted, on two nodes."""
+    return {service.id for service in pacemaker.services if service.promotable or not service.clone}
+
+
 def unsearched_services(world: World, pacemaker: Pacemaker, own: OwnPartition) -> set[str]:
     """Returns the services that must be single, and of which a copy on this host would not be found."""
-    single = {
-        service.id for service in pacemaker.services if service.promotable or not service.clone
-    }
     searched = {item.resource for item in examine(world, pacemaker) if not item.why_unknown}
-    return single - searched - set(map(without_instance_number, own.running))
+    return single_services(pacemaker) - searched - set(map(without_instance_number, own.running))
+
+
+def ruled_out(world: World, pacemaker: Pacemaker) -> set[str]:
+    """Returns the services that this host was searched for, and does not run."""
+    sightings = examine(world, pacemaker)
+    return {item.resource for item in sightings if not (item.runs or item.why_unknown)}
 
 
 def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:

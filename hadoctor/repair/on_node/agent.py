@@ -64,8 +64,8 @@ class RepairRunner:
         self.journal = journal
         self._journal_lock: ExitStack | None = None
         self._results: Queue[Result] = Queue()  # from the repair's thread
-        # For that thread: an objection rolls the repair back, "" keeps it, and None is an interruption.
-        self._decisions: Queue[str | None] = Queue()
+        # For that thread: "" keeps the repair. An objection or an error rolls it back.
+        self._decisions: Queue[str | StoppedError] = Queue()
         self._waiting = False  # whether a repair waits for `decide`
         self._busy = threading.Lock()
 
@@ -117,11 +117,18 @@ class RepairRunner:
         threading.Thread(target=self._work, args=(repair, *timer), daemon=True).start()
         return self._next()
 
-    def decide(self, objection: str | None) -> Result:
-        """Keeps the repair, or rolls it back on an objection, or on None, which means an interruption."""
+    def decide(self, objection: str) -> Result:
+        """Keeps the repair, or rolls it back as failed if there is an objection."""
+        return self._end(objection)
+
+    def withdraw(self, why: str) -> Result:
+        """Rolls back a repair that has not failed, so that it may be tried again."""
+        return self._end(StoppedError(why))
+
+    def _end(self, decision: str | StoppedError) -> Result:
         if not self._waiting:
             return Result(Status.UNCHANGED, "no repair is waiting")
-        self._decisions.put(objection)
+        self._decisions.put(decision)
         return self._next()
 
     def undo_commands(self, identity: str) -> list[Argv]:
@@ -150,7 +157,7 @@ class RepairRunner:
         self.journal.system_log.end_drill(result)
 
     def finish(self) -> None:
-        self._decisions.put(None)
+        self._decisions.put(StoppedError("hadoctor was interrupted, or its connection was lost"))
         # Waits for the rollback. Never released, so that no repair starts while the process ends.
         self._busy.acquire()
         self.end_drill(DrillResult.ABORTED.value)
@@ -173,11 +180,10 @@ class RepairRunner:
 
     def _await_decision(self) -> str:
         self._results.put(Result(Status.WAITING))
-        objection = self._decisions.get()
-        if objection is None:
-            # Raised instead of returned, so that the repair is not marked as failed and may be tried again.
-            raise StoppedError("hadoctor was interrupted, or its connection was lost")
-        return objection
+        decision = self._decisions.get()
+        if isinstance(decision, StoppedError):
+            raise decision
+        return decision
 
     def _result(self, entry: JournalEntry) -> Result:
         backups = (
@@ -325,7 +331,13 @@ _STEPS += [_rollout_log.note_change, _rollout_log.log_result]
 _STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
-_REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo, _runner.end_drill]
+_REPAIRS += [
+    _runner.decide,
+    _runner.withdraw,
+    _runner.undo_commands,
+    _runner.undo,
+    _runner.end_drill,
+]
 # The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
     **questions.QUESTIONS,

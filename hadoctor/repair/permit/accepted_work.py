@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
-from hadoctor.repair.plan.planners.cib import NO_EFFECT
+from hadoctor.repair.plan.planners.cib import NO_EFFECT, UNMONITORED
 from hadoctor.repair.work.actions import Rollout, TextEdit
 from hadoctor.repair.work.cib_patch import patch_diff
 from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
@@ -57,6 +57,9 @@ class AcceptedEffects(NamedTuple):
             lasting = (loss for loss in job.prediction.lasting_losses if not implied.covers(loss))
             return _named(lasting) <= {*self.losses}
         lines = job.work.preview if isinstance(job.work, Repair) else ()
+        if UNMONITORED in self.prediction:
+            # That line has accepted the starts that the probes bring to light. A stop is a loss.
+            lines = ()
         losses = job.prediction.losses
         if job.clears_failures and not self.losses:
             # Up to 0.7, a saved cleanup has its moves only as lines, and as the resources that they affect.

@@ -375,6 +375,9 @@ class FakeSession:
             return self._order("keep", Status.KEPT)
         return self._order("roll back", Status.UNDONE)
 
+    def withdraw(self, _why):
+        return self.decide(None)
+
     def undo_commands(self, identity):
         if self._name in self._cluster.silent:
             raise ConnectionLostError(ConnectionFailure.LOST, "the connection has ended")

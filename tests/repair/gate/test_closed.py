@@ -288,6 +288,11 @@ def test_a_second_copy_is_a_loss_unless_it_ran_before():
     assert not list(losses(once, read_health(unmanaged.access, unmanaged.status)))
 
 
+UNMANAGED = APP._replace(flags={"managed": "false"})
+UNMANAGED_DB = Resource("db", "12", promoted="1", flags=UNMANAGED.flags)
+UNMANAGED_WEB = NGINX._replace(on="1", flags=UNMANAGED.flags)
+
+
 def places(text: str) -> list[str]:
     return [f" --resource={word[:-1]} --node=n{word[-1]} --force" for word in text.split()]
 
@@ -297,8 +302,11 @@ def places(text: str) -> list[str]:
     "a resource was edited": (in_maintenance(APP, NGINX), ["app"], places("app2 app3 web1 web2 web3")),
     "one was deleted":
         (in_maintenance(APP._replace(flags={"orphaned": "true"}), NGINX), (), places("web1 web2 web3")),
-    "a resource":
-        (Cluster().running(APP._replace(flags={"managed": "false"}), NGINX), (), places("app2 app3 app1")),
+    "a resource keeps its known place": (Cluster().running(UNMANAGED, NGINX), (), places("app2 app3")),
+    "the hosts show that it runs nowhere else": (Cluster().running(UNMANAGED_WEB), (), []),
+    "one of them has its process":
+        (Cluster().running(UNMANAGED_WEB).on("3", also="nginx"), (), places("web3")),
+    "the roles may have been swapped": (Cluster("12").running(UNMANAGED_DB), (), places("db1 db2")),
     "a node": (Cluster().running(APP).on("2", flags="maintenance"), (), places("app2")),
 })  # fmt: skip
 def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
@@ -306,9 +314,23 @@ def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, cloc
     probe_again(sessions, affected, [].append)
     refreshes = [line for line in sessions.log if "--refresh" in line]
     assert refreshes == [f"n1: crm_resource --refresh{words}" for words in options]
+    needs_maintenance = bool(options) and not cluster.properties
+    assert sessions.made("maintenance-mode") is needs_maintenance
 
 
-UNMANAGED = APP._replace(flags={"managed": "false"})
+def test_the_known_place_is_probed_once_another_node_has_the_resource(clock):
+    cluster = Cluster("12").running(UNMANAGED)
+    sessions = FakeSessions(cluster)
+    sessions.after("--node=n2", lambda: cluster.running(UNMANAGED._replace(on="12")))
+    probe_again(sessions, (), [].append)
+    refreshes = [line for line in sessions.log if "--refresh" in line]
+    assert refreshes == [f"n1: crm_resource --refresh{words}" for words in places("app2 app1")]
+
+
+def test_the_journal_says_why_maintenance_mode_has_ended(clock):
+    sessions = FakeSessions(Cluster().running(UNMANAGED))
+    probe_again(sessions, (), [].append)
+    assert sessions.withdrawn == ["it was only needed for the probes"]
 
 
 @table("properties", {"it was not set": {}, "it was false": {"maintenance-mode": "false"}})
@@ -319,7 +341,7 @@ def test_a_history_is_only_erased_in_maintenance_mode_which_then_ends(properties
     sessions = FakeSessions(cluster)
     sessions.after("--refresh", lambda: modes.append(cluster.properties["maintenance-mode"]))
     if error:
-        sessions.failing("--node=n1", error=error)
+        sessions.failing("--node=n3", error=error)
     with pytest.raises(error) if error else nullcontext():
         probe_again(sessions, (), [].append)
     assert (modes, cluster.properties) == (["true"], properties)
@@ -337,12 +359,16 @@ def test_maintenance_mode_that_does_not_end_is_named_with_its_command(clock):
         probe_again(sessions, (), [].append)
 
 
-def test_probes_that_interrupt_a_service_end_the_run(clock):
+@table("kind, orders", {
+    "a restart ends the run": (LossKind.INTERRUPTION, ["probe"]),
+    "what has stopped needs the job": (LossKind.OUTAGE, ["probe", "apply a", "keep a"]),
+})  # fmt: skip
+def test_probes_that_harm_a_service_fail_the_run(kind, orders, clock):
     job = fakes.repair()
     job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
-    cluster = fakes.FakeCluster([job], losses=(fakes.OUTAGE,))
+    cluster = fakes.FakeCluster([job], losses=(fakes.OUTAGE._replace(kind=kind),))
     outcome = fakes.run_loop(cluster, Scope.NODE)
-    assert (cluster.orders, outcome.failed, outcome.is_worse) == (["probe"], True, True)
+    assert (cluster.orders, outcome.failed, outcome.is_worse) == (orders, True, True)
 
 
 @table("is_still_planned, orders", {
