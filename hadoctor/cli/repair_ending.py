@@ -248,7 +248,7 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
     if nodes := sorted({name for join in joins for name in join.unread_nodes}):
         yield f"a service may run twice unnoticed; to look at {listed(nodes)}: {dialogue.all_nodes_command}"
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
-    if services and not dialogue.asks:
+    if services and (not dialogue.asks or any(join.may_start_second_copy for join in joins)):
         yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
 
 

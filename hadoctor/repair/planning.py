@@ -214,7 +214,7 @@ class RepairPlanner:
                 if scope is Scope.OWN_SHARE:
                     plans[name] = self._with_own_share(plans[name], access)
                     absent = absent_nodes(facts[name])
-                plans = self._for_this_user(plans)
+                plans = self._for_this_user(plans, access)
 
                 def predict(rollout: Rollout) -> Prediction:
                     if rollout.peers:
@@ -230,7 +230,7 @@ class RepairPlanner:
             )
             if permission.has_rollouts and not self.has_approved_key_copy:
                 files = without_separate_key_copy(files, self.hosts(), self._steady_findings())
-            plans = self._for_this_user(self._node_plans(files, access))
+            plans = self._for_this_user(self._node_plans(files, access), access)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
@@ -255,10 +255,11 @@ class RepairPlanner:
             )
         return permission.jobs(planned)
 
-    def _for_this_user(self, plans: dict[str, Plan]) -> dict[str, Plan]:
+    def _for_this_user(self, plans: dict[str, Plan], access: NodeAccess) -> dict[str, Plan]:
         if not self._request.is_dialogue:
             return plans
-        return {name: with_trials(plan, self.full_diagnosis) for name, plan in plans.items()}
+        snapshots = self.diagnosis.snapshots
+        return {name: with_trials(plan, snapshots, access) for name, plan in plans.items()}
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         (node,) = diagnosis.snapshots.members

@@ -1,43 +1,102 @@
-"""Plans a cleanup for a person as what it is: an experiment.
+"""Plans a cleanup for a person as what it is: an experiment. `docs/decisions.md` compares it with the plain
+command.
 
-A node on which the cause is still in view gets none. During an outage, one node is tried at a time. The
-others keep their failures, as a start on this one says nothing about them."""
+A node on which the cause is still in view gets none. While the resource is down, one node is tried at a time.
+The others keep their failures, as a start on this one says nothing about them."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of
-from hadoctor.repair.observe.failures import cause_in_view, has_outage
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
+from hadoctor.repair.gate.cib_effects import cleanups_of
+from hadoctor.repair.observe.failures import cause_in_view, instances_of, is_mended
+from hadoctor.repair.observe.health import ResourceHealth, partition_health
+from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.observe.strays import ruled_out
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import cleanup_command, cleanup_title
 from hadoctor.repair.work.step import Disruption, Repair, Run
 
 
-def with_trials(plan: Plan, diagnosis: Diagnosis) -> Plan:
-    snapshots = diagnosis.snapshots
+def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
     repairs: list[Repair] = []
     trials: list[Repair] = []
-    # Many corrections leave no trace in the settings, such as a new folder or a server that answers again.
-    failed_before = (item.failed_cleanup for item in plan.procedures if has_outage(snapshots))
-    for repair in (*plan.repairs, *filter(None, failed_before)):
+    held_back = [item.failed_cleanup for item in plan.procedures if item.failed_cleanup]
+    for repair in (*plan.repairs, *held_back):
         cleanups = cleanups_of(repair)
-        hopeful = [item for item in cleanups if not cause_in_view(*item, snapshots)]
-        if not cleanups or (len(hopeful) == len(cleanups) and not has_outage(snapshots)):
+        if not cleanups:
             repairs.append(repair)
             continue
-        trials += (_trial(repair, cleanup, cleanups) for cleanup in hopeful)
+        resource, nodes = cleanups[0].resource, [cleanup.node for cleanup in cleanups]
+        hopeful = [node for node in nodes if not cause_in_view(resource, node, snapshots)]
+        if not _serves(resource, snapshots):
+            # Many corrections leave no trace, such as a server that answers again.
+            turns = _turns(resource, nodes, hopeful, snapshots, access)
+        elif repair in held_back:
+            turns = [[node] for node in hopeful if is_mended(resource, node, snapshots)]
+        elif hopeful == nodes:
+            repairs.append(repair)
+            continue
+        else:
+            turns = [[node] for node in hopeful]
+        trials += (_trial(repair, turn) for turn in turns)
     return plan._replace(repairs=(*repairs, *trials), trials=tuple(trials))
 
 
-def _trial(repair: Repair, cleanup: Cleanup, cleanups: Sequence[Cleanup]) -> Repair:
+def _serves(resource: str, snapshots: Snapshots) -> bool:
+    instances = instances_of(resource, snapshots)
+    return bool(instances and instances.nodes and not instances.unpromoted)
+
+
+def _turns(
+    resource: str,
+    nodes: Sequence[str],
+    hopeful: Sequence[str],
+    snapshots: Snapshots,
+    access: NodeAccess,
+) -> list[list[str]]:
+    """Returns the nodes that each trial of a resource that is down clears, in the order to try them."""
+    one_by_one, all_at_once = [[node] for node in hopeful], [list(nodes)]
+    view = best_member_view(snapshots)
+    if not (hopeful and nodes[1:] and view):
+        return one_by_one
+    names = {pacemaker_name(member, view.state): member.name for member in snapshots.members}
+    state = partition_health(access, view.member.name, view.state)
+    if not isinstance(state, ResourceHealth) or resource not in state.pacemaker.resources:
+        return all_at_once
+    if has_single_primary(state.pacemaker.resources[resource]):
+        # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
+        newest = data_ages(state, resource).newest
+        in_order = sorted(one_by_one, key=lambda turn: turn[0] not in newest)
+        return in_order if newest else all_at_once
+    # A cleanup lets Pacemaker find a copy that was started by hand, but only on the nodes that it clears.
+    searched = (name for name in nodes if name in names)
+    empty = {
+        name
+        for name in searched
+        if resource in ruled_out(access.world(names[name]), state.pacemaker)
+    }
+    is_safe = all({*empty, node} == {*nodes} for node in hopeful)
+    return one_by_one if is_safe else all_at_once
+
+
+def _trial(repair: Repair, nodes: Sequence[str]) -> Repair:
     """It has no step that waits. The verification diagnoses meanwhile, and so sees what a hanging agent
     waits for."""
-    command = cleanup_command(*cleanup)
-    steps = tuple(step for step in repair.steps if isinstance(step, Run) and step.do == command)
-    trial = repair._replace(title=cleanup_title(cleanup.resource, [cleanup.node]), steps=steps)
-    if not cleanups[1:]:
+    cleanups, step = cleanups_of(repair), repair.steps[0]
+    assert isinstance(step, Run)
+    resource = cleanups[0].resource
+    # After a command for one of several nodes, the start could come before the probe on the next.
+    command = cleanup_command(resource) if nodes[1:] else cleanup_command(resource, nodes[0])
+    trial = repair._replace(
+        title=cleanup_title(resource, nodes),
+        steps=(step._replace(do=command),),
+        cleared_nodes=tuple(nodes),
+    )
+    if len(nodes) == len(cleanups):
         return trial
     # The gate predicts it for this node alone.
     return trial._replace(preview=(), affected=(), disruption=Disruption.RESTART)

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.phrase import listed
+from hadoctor.phrase import either, listed
 from hadoctor.repair.work.step import Stake
 from hadoctor.report.text import HANG, Lines, Piece, printable
 from hadoctor.report.wrap import wrap_text
@@ -51,6 +51,10 @@ class Change(NamedTuple):
     """What the risks may cost, as far as the question must say so."""
     fenced: tuple[str, ...] = ()
     """The nodes that the cluster is predicted to fence."""
+    restarted: tuple[str, ...] = ()
+    """The services that a failed probe would restart."""
+    purpose: str = ""
+    """What comes back through it, if its name does not say so."""
     lets_nodes_join: bool = False
 
     def news_since(self, shown: Change) -> Change:
@@ -120,6 +124,8 @@ def _wordings(changes: Sequence[Change]) -> Iterator[str]:
     # Nobody follows a question with three clauses, and the join is the least of them.
     names_join = any(change.lets_nodes_join for change in changes) and not (services and risk)
     join = ", and let the nodes join" if names_join else ""
+    if first.purpose and not changes[1:]:
+        yield f"{capitalized(actions[0])}, so that {first.purpose}{outages[0]}{risk}?"
     for action in actions:
         for clause in outages:
             yield f"{capitalized(action)}{join}{clause}{risk}?"
@@ -135,8 +141,13 @@ def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
         return ", despite these risks" if count > 1 else ", despite that risk"
     if has_outage and max(stakes) is Stake.OUTAGE:
         return ", although it may get worse"
-    named = {max(stakes)} if has_outage else {max(stakes)} | (stakes & {Stake.OUTAGE})
-    harm = dict(_HARM)
+    named = {max(stakes)} | (stakes & {Stake.SECOND_COPY})
+    if not has_outage:
+        named |= stakes & {Stake.OUTAGE}
+    restarted = [name for change in changes for name in change.restarted]
+    harm = _HARM | {Stake.RESTART: f"restart {listed(restarted)}"}
     if fenced := sorted({node for change in changes for node in change.fenced}):
+        if named == {Stake.FENCING}:
+            return f", although {listed(fenced)} will be fenced"
         harm[Stake.FENCING] = f"get {listed(fenced)} fenced"
-    return f", although it may {' or '.join(harm[stake] for stake in sorted(named))}"
+    return f", although it may {either([harm[stake] for stake in sorted(named)])}"

@@ -76,7 +76,7 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
         CHANGES_BEHAVIOUR: bool(job.prediction.risks),
     }
     if job.cleanups:
-        yield "this repairs nothing, and erases the record of the failure for good"
+        yield "this helps only if the cause is gone, and erases the failure"
     elif job.note and not is_superseded.get(job.note):
         yield job.note
     if isinstance(work, Repair):
@@ -104,13 +104,6 @@ def _own_effects(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
 def _own_risks(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
     if job.who:
         yield f"this may undo planned work: {job.who}"
-    untried = [item.node for item in job.cleanups if item.node not in job.retried_nodes]
-    if untried:
-        resource = job.cleanups[0].resource
-        yield (
-            f"this does not test {resource} on {listed(untried)}; if the cause is still there,"
-            " only a later failure will show it"
-        )
     managed = (item for item in cautions if isinstance(item, ManagedFile))
     for (path, tool), nodes in _nodes_by(((item.path, item.tool), item.node) for item in managed):
         yield (

@@ -10,6 +10,7 @@ from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET
 from hadoctor.repair.gate.prediction import Join, Prediction
 from hadoctor.repair.observe.health import LossKind, describe_losses
+from hadoctor.repair.observe.interruptions import planned_stops
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.step import Stake
 from hadoctor.report.change import Change
@@ -57,7 +58,14 @@ def with_prediction(
     is_particular = any(stake > Stake.OUTAGE for stake in stakes)
     if any(join.unread_nodes for join in joins) and not is_particular:
         stakes.add(Stake.CONFIGURATION)
+    if any(join.may_start_second_copy for join in joins):
+        stakes.add(Stake.SECOND_COPY)
     services = {*change.outages} or {loss.subject for loss in outages}
+    # What was on a lost node is down already, and its move is the cure.
+    rescued = [action for action in prediction.reactions if action.origin in fenced]
+    if rescued and len(rescued) == len(list(planned_stops(prediction.reactions))):
+        services = set()
+    starts = (action._replace(task="start", origin="") for action in rescued)
     return change._replace(
         notes=_once(change.notes, notes),
         effects=_once(change.effects, effects),
@@ -66,6 +74,8 @@ def with_prediction(
         is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
         stakes=change.stakes | stakes,
         fenced=tuple(sorted(fenced)),
+        restarted=tuple(item.subject for item in gaps if item.stake is Stake.RESTART),
+        purpose=next(action_sentences(starts), ""),
         lets_nodes_join=bool(joins),
     )
 

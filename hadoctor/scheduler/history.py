@@ -43,14 +43,46 @@ def last_operations(cib: bytes, entry: str = "last") -> dict[tuple[str, str], Re
     it returns the last one whose result was unexpected."""
     operations = {}
     for node, history, op in _entries(ET.fromstring(cib), entry):
-        changed = op.get("last-rc-change", "")
         operations[without_instance_number(history.get("id", "")), node] = RecordedOperation(
             op.get("operation", ""),
             op.get("rc-code", ""),
             op.get("transition-key", ""),
-            float(changed) if changed.isdecimal() else 0.0,
+            _time_of(op),
         )
     return operations
+
+
+class RoleRecord(NamedTuple):
+    """What the history of one node says about a promotable resource, in seconds since the epoch."""
+
+    first: float
+    last: float
+    """The times of its oldest and its newest entry."""
+    promoted: float
+    """The latest time at which it is known to have been the primary; 0 if there is none."""
+
+
+def role_records(cib: bytes, resource: str) -> dict[str, RoleRecord]:
+    """Returns the record of each node that has one. The entry of a primary's monitor outlasts its stop."""
+    records = {}
+    for state in node_states(ET.fromstring(cib)):
+        entries = [op for _, history in _histories(state, resource) for op in history]
+        if times := [_time_of(op) for op in entries]:
+            promoted = max((_time_of(op) for op in entries if _shows_primary(op)), default=0.0)
+            records[state.get("uname", "")] = RoleRecord(min(times), max(times), promoted)
+    return records
+
+
+def _shows_primary(op: ET.Element) -> bool:
+    task, code = op.get("operation"), op.get("rc-code")
+    # The third field of a transition key is the result that the scheduler has expected.
+    expected = op.get("transition-key", "").split(":")[2:3]
+    return _PROMOTED in (code, *expected) or (task in ("promote", "demote") and code == _RUNNING)
+
+
+def _time_of(op: ET.Element) -> float:
+    changed = op.get("last-rc-change", "")
+    return float(changed) if changed.isdecimal() else 0.0
 
 
 def with_probes(cib: bytes, node: str, running: Mapping[str, bool]) -> bytes:

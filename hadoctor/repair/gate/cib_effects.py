@@ -30,6 +30,7 @@ class Cleanup(NamedTuple):
 
     resource: str
     node: str
+    """Empty if the command is for all nodes."""
 
 
 def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
@@ -45,13 +46,22 @@ def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
         case "crm_resource", "--cleanup", "--force", resource, node:
             if resource.startswith("--resource=") and node.startswith("--node="):
                 return Cleanup(resource.partition("=")[2], node.partition("=")[2])
+        case "crm_resource", "--cleanup", "--force", resource if resource.startswith("--resource="):
+            return Cleanup(resource.partition("=")[2], "")
     return None
 
 
 def cleanups_of(work: object) -> tuple[Cleanup, ...]:
-    steps = work.steps if isinstance(work, Repair) else ()
-    effects = (cib_effect(step.do) for step in steps if isinstance(step, Run))
-    return tuple(effect for effect in effects if isinstance(effect, Cleanup))
+    """Returns one for each node whose failures are cleared."""
+    if not isinstance(work, Repair):
+        return ()
+    effects = (cib_effect(step.do) for step in work.steps if isinstance(step, Run))
+    return tuple(
+        Cleanup(effect.resource, node)
+        for effect in effects
+        if isinstance(effect, Cleanup)
+        for node in ((effect.node,) if effect.node else work.cleared_nodes)
+    )
 
 
 def unsimulated_commands(steps: Iterable[Step]) -> list[Argv]:

@@ -8,12 +8,22 @@ from collections.abc import Collection, Sequence
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.repair.gate.cib_effects import Cleanup
+from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import active_instances
 from hadoctor.scheduler.graph import GraphAction, parse_graph
 from hadoctor.scheduler.history import failed_instances, without_failures, without_history
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
+
+
+def on_each_node(cleanup: Cleanup, state: ResourceHealth) -> list[Cleanup]:
+    """A cleanup that names no node acts on each one where its resource has failed."""
+    if cleanup.node:
+        return [cleanup]
+    resource = instances_in(cleanup.resource, state.cluster)
+    nodes = nodes_with_failures(resource, state.cluster) if resource else []
+    return [cleanup._replace(node=node) for node in nodes]
 
 
 def after_cleanup(state: ResourceHealth, cleanup: Cleanup) -> ResourceHealth:

@@ -24,7 +24,7 @@ printed steps. A running rollout asks again before each step, through `tasks` an
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import takewhile
 
@@ -35,17 +35,19 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
-from hadoctor.repair.gate.cib_effects import cleanups_of, unsimulated_commands
+from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of, unsimulated_commands
+from hadoctor.repair.gate.new_probes import doubts_about_probes
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
 )
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, not_predicted
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Unchecked, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.simulation import Simulation, starts_pacemaker
 from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.health import LossKind, describe_losses
+from hadoctor.repair.observe.interruptions import Instance
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
 from hadoctor.repair.plan.cib_aside import sets_cib_aside
@@ -292,9 +294,10 @@ class Gate:
                 simulation.join_all()
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
-            if cleanups_of(repair):
+            if cleanups := cleanups_of(repair):
                 # If the start fails again, it is tried on any other node.
                 checklist.add(copies_after_edit(self._access, self.status, None))
+                checklist.add(self._doubts_about_probes(cleanups, simulation.starts or ()))
 
         refused_losses = _REFUSED_AFTER_REPAIR
         if sets_cib_aside(repair):
@@ -303,6 +306,13 @@ class Gate:
         is_start = any(starts_pacemaker(command) for command in commands)
         prediction = self._simulate(follow, refused_losses, says_if_nothing_moves=is_start)
         return checklist.added_to(prediction)
+
+    def _doubts_about_probes(
+        self, cleanups: Sequence[Cleanup], starts: Collection[Instance]
+    ) -> Iterable[Unchecked]:
+        answer = self.status.pacemaker()
+        snapshots = self._diagnosis.snapshots if self._diagnosis else None
+        return doubts_about_probes(cleanups, answer[1].cluster, starts, snapshots) if answer else ()
 
     def members_before(self, node: str, repair: Repair) -> int:
         """Returns `Repair.members_before`: closing a firewall again could get a node fenced."""

@@ -21,9 +21,11 @@ from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_se
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
-from hadoctor.phrase import listed
+from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
+from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
 from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
@@ -101,6 +103,37 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
         for name in places.get(id_, ActiveNodes()).promoted_instead_of(old):
             if name not in followers:
                 yield _lost_writes(pacemaker.resources[id_], name, pacemaker)
+
+
+def starts_without_primary(
+    before: ResourceHealth, after: ResourceHealth, live: ResourceHealth
+) -> Prediction:
+    """While no replica is promoted, any that starts may be. Its agent only sets its score after the start,
+    so no simulation shows that. Only data that is known to be older stops a script."""
+    pacemaker = before.pacemaker
+    earlier, later = (active_nodes(state.cluster, pacemaker) for state in (before, after))
+    risks, gaps = [], []
+    for service in pacemaker.services:
+        old, new = earlier.get(service.id, ActiveNodes()), later.get(service.id, ActiveNodes())
+        started = added_nodes(old.nodes, new.promoted or new.nodes)
+        if not (started and has_single_primary(service)) or old.promoted:
+            continue
+        ages = data_ages(live, service.id)
+        instances = instances_in(service.id, live.cluster)
+        has_failed = instances and nodes_with_failures(instances, live.cluster)
+        if older := [name for name in started if name in ages.older]:
+            text = (
+                f"{service.id} may be promoted on {listed(older)}, which stopped before the last"
+                " primary did, so the writes since then may be lost"
+            )
+            risks.append(Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES))
+        elif has_failed and (unknown := [name for name in started if name not in ages.newest]):
+            text = (
+                f"{service.id} may be promoted on {either(unknown)}, whose data is not known to be"
+                " the newest, so writes may be lost"
+            )
+            gaps.append(Unchecked(text, stake=Stake.WRITES))
+    return Prediction(unchecked=tuple(gaps)).with_risks(risks)
 
 
 def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:

@@ -24,7 +24,7 @@ from hadoctor.repair.gate.gate import Gate, opens_firewall_links
 from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
-from hadoctor.repair.plan.intents import intent_of_stop
+from hadoctor.repair.plan.intents import intent_of_stop, was_stopped_in_order
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.node_steps import steps_on_each_node
 from hadoctor.repair.plan.planners.failures import is_cleanup
@@ -44,7 +44,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
 from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run, Stake
-from hadoctor.repair.work.step_events import work_events
+from hadoctor.repair.work.step_events import starts_corosync, work_events
 from hadoctor.rule import When
 
 _CLUSTER_WIDE_PROGRAMS = (
@@ -354,7 +354,7 @@ class _WorkSorter:
         return by_node
 
     def _predict(self, procedure: Procedure, rollout: Rollout) -> Prediction:
-        prediction = self._predict_rollout(rollout)
+        prediction = self._after_stop(rollout.nodes, rollout, self._predict_rollout(rollout))
         sets_two_node = any(symptom.code == "QUO001" for symptom in procedure.cures)
         # With a join, scripts have always made this change: see `Job.reveals`.
         if sets_two_node and not prediction.joining and self._gate.reports_fencing_off():
@@ -362,8 +362,24 @@ class _WorkSorter:
         return self._for_this_user(prediction)
 
     def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
-        prediction = self._for_this_user(self._gate.repair(node, repair))
+        prediction = self._after_stop([node], repair, self._gate.repair(node, repair))
+        prediction = self._for_this_user(prediction)
         return _node_job(node, repair, self._plans[node], self._gate, prediction)
+
+    def _after_stop(
+        self, nodes: Sequence[str], work: Repair | Rollout, prediction: Prediction
+    ) -> Prediction:
+        """The question for the start of a node that has left in order need not name lost writes."""
+        stopped = (
+            name in self._facts and was_stopped_in_order(self._facts[name]) for name in nodes
+        )
+        if not (starts_corosync(work) and all(stopped)):
+            return prediction
+        risks = (
+            risk._replace(stake=Stake.OTHER) if risk.needs_crash else risk
+            for risk in prediction.risks
+        )
+        return prediction._replace(risks=tuple(risks))
 
     def _for_this_user(self, prediction: Prediction) -> Prediction:
         return prediction.for_a_person() if self._can_ask else prediction

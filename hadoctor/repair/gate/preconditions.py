@@ -34,6 +34,7 @@ from hadoctor.repair.gate.second_copies import (
     copies_after_join,
     mounts_before_join,
     second_primaries,
+    waiting_services,
 )
 from hadoctor.repair.observe.cib_choice import (
     PartitionCib,
@@ -55,6 +56,7 @@ from hadoctor.repair.observe.strays import (
     find_strays,
     name_on_joining,
     own_partition,
+    single_services,
     unsearched_services,
 )
 from hadoctor.repair.plan.planners.clock import NO_STEP
@@ -235,13 +237,22 @@ def _configuration(occasion: Occasion, cib: PartitionCib | None) -> Pacemaker | 
 
 def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:
     """An unread node may have newer writes, a mount, or a constraint that promotes the other copy."""
-    names = [item.id for item in pacemaker.services if holds_data(item)] if pacemaker else []
-    if names and unread:
+    holders = [item for item in pacemaker.services if holds_data(item)] if pacemaker else []
+    if pacemaker and holders and unread:
         text = (
             f"hadoctor has not examined {listed(unread)}, so the join may lose writes to"
-            f" {listed(sorted(names))}"
+            f" {listed(sorted(item.id for item in holders))}"
         )
-        yield Risk(text, needs_person=True, stake=Stake.WRITES, unread_nodes=tuple(unread))
+        # Unless a constraint draws them or their services here, replicas only follow the primary.
+        ids = {owner.id for item in pacemaker.services for owner in item.self_and_ancestors}
+        is_steered = any(location.element.get("rsc") in ids for location in pacemaker.locations)
+        yield Risk(
+            text,
+            needs_person=True,
+            stake=Stake.WRITES,
+            unread_nodes=tuple(unread),
+            needs_crash=all(item.promotable for item in holders) and not is_steered,
+        )
 
 
 def _stakes_of_join(
@@ -256,7 +267,18 @@ def _stakes_of_join(
             occasion.access.world(name), pacemaker, own_partition(node)
         )
     has_replicas = any(service.promotable for service in pacemaker.services)
-    return Join(True, tuple(unread), tuple(sorted(unsearched)), has_replicas)
+    unseen = single_services(pacemaker) if unread else unsearched
+    # The end of maintenance mode probes again.
+    waiting = (
+        () if occasion.in_maintenance else waiting_services(occasion.status, occasion.restarting)
+    )
+    return Join(
+        has_services=True,
+        unread_nodes=tuple(unread),
+        unsearched_services=tuple(sorted(unsearched)),
+        has_replicas=has_replicas,
+        may_start_second_copy=not unseen.isdisjoint(waiting),
+    )
 
 
 def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:

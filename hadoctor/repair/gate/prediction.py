@@ -43,7 +43,9 @@ class Unchecked(NamedTuple):
     is_unread_node: bool = False
     """Whether it only follows from a node that a `Join` names as unread."""
     stake: Stake | None = None
-    """What can go wrong because of it, if ssh would settle that. A person is offered ssh first."""
+    """What can go wrong because of it. A person's question names that, and a script is only told."""
+    subject: str = ""
+    """The service that is at stake, if the question names it."""
 
 
 class Join(NamedTuple):
@@ -55,6 +57,8 @@ class Join(NamedTuple):
     unsearched_services: tuple[str, ...] = ()
     """The services of which a copy could run unnoticed on a node that was read."""
     has_replicas: bool = False
+    may_start_second_copy: bool = False
+    """Whether a running Pacemaker waits to start a service of which a copy could run unnoticed."""
 
 
 class Risk(NamedTuple):
@@ -73,6 +77,8 @@ class Risk(NamedTuple):
     """The code of the new finding that is accepted with it."""
     sentence: str = ""
     """What a person reads, if that is not `text`."""
+    needs_crash: bool = False
+    """Whether hardly anything speaks for it if the joining node was stopped in an orderly way."""
 
 
 Concern = Unmet | Risk | Unchecked | Join

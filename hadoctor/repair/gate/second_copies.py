@@ -85,6 +85,14 @@ def copies_after_join(
             yield from _judge_node(access, status, name, waiting)
 
 
+def waiting_services(status: ClusterStatus, restarting: Collection[str]) -> set[str]:
+    """Returns the services that run in no partition, and that a running Pacemaker starts without a probe."""
+    clusters = {name: node.cluster for name, node in status.nodes.items() if node.cluster}
+    running = {id_ for cluster in clusters.values() for id_, _ in active_instances(cluster)}
+    staying = (cluster for name, cluster in clusters.items() if name not in restarting)
+    return {id_ for cluster in staying for id_ in _waiting_to_start(cluster)} - running
+
+
 def copies_after_edit(
     access: NodeAccess, status: ClusterStatus, starts: Collection[Instance] | None
 ) -> Iterator[Unmet | Risk | Unchecked]:

@@ -15,8 +15,18 @@ from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import have_joined, listed
 from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, cib_effect
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
-from hadoctor.repair.gate.erased_history import after_cleanup, after_restart, early_stops
-from hadoctor.repair.gate.handover import blind_promotions, handover_objections, predict_takeover
+from hadoctor.repair.gate.erased_history import (
+    after_cleanup,
+    after_restart,
+    early_stops,
+    on_each_node,
+)
+from hadoctor.repair.gate.handover import (
+    blind_promotions,
+    handover_objections,
+    predict_takeover,
+    starts_without_primary,
+)
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
 from hadoctor.repair.gate.objections import waiting_nodes
@@ -250,10 +260,13 @@ class Simulation:
                     cib = cib_xml.with_attribute(state.cib, uname, name, value)
                 return state._replace(cib=cib)
             case Cleanup():
-                stops = early_stops(self._scheduler, state, effect)
-                self._record_actions("", stops, state, state)
-                self._reactions += (stop._replace(task="restart") for stop in stops)
-                return after_cleanup(state, effect)
+                cleared = state
+                for cleanup in on_each_node(effect, self._live_state or state):
+                    stops = early_stops(self._scheduler, cleared, cleanup)
+                    self._record_actions("", stops, state, state)
+                    self._reactions += (stop._replace(task="restart") for stop in stops)
+                    cleared = after_cleanup(cleared, cleanup)
+                return cleared
 
     def undo_command(self, node: str, words: Argv) -> None:
         """Simulates a command of an undo. There, `ip` brings back a fault of the network."""
@@ -351,6 +364,9 @@ class Simulation:
     def _check_takeover(self, before: ResourceHealth) -> None:
         assert self._latest is not None
         self._further = self._further.plus(predict_takeover(before, self._latest, self._diagnosis))
+        # The simulated states have lost the history that says which replica was promoted last.
+        live = self._live_state or before
+        self._further = self._further.plus(starts_without_primary(before, self._latest, live))
 
     def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
         state = self._state_for_join()
@@ -449,8 +465,11 @@ class Simulation:
         state = resource_health(self._access, self._status)
         if isinstance(state, Unknown):
             raise SchedulerError(state.why)
-        if state and not state.cluster.dc and self._scheduler.run(state.cib).fenced:
-            # Before the first election, the status has no node. The scheduler takes them all for lost.
+        if state is None or state.cluster.dc:
+            return state
+        # Before the first election, the status has no node. The scheduler takes them all for lost, but
+        # only shows that outside maintenance mode.
+        if self._scheduler.run(cib_xml.without_maintenance(state.cib)).fenced:
             self._add_risk(_NO_COORDINATOR, Stake.OUTAGE)
             return None
         return state

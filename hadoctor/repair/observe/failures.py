@@ -8,7 +8,7 @@ from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
-from hadoctor.facts.node.lasting_causes import lasting_cause
+from hadoctor.facts.node.lasting_causes import cause_is_gone, lasting_cause
 
 
 def facts_by_uname(snapshots: Snapshots) -> dict[str, Facts]:
@@ -28,10 +28,23 @@ def instances_in(resource: str, state: ClusterState) -> Instances | None:
     return next((item for item in by_resource(state) if item.id == resource), None)
 
 
+def nodes_with_failures(resource: Instances, state: ClusterState) -> list[str]:
+    """Returns the online nodes on which a cleanup of the resource would erase something."""
+    failed = [item.node for item in resource.failures]
+    failed += (count.node for count in resource.fail_counts)
+    return [node for node in dict.fromkeys(failed) if node in state.online_names]
+
+
 def cause_in_view(resource: str, node: str, snapshots: Snapshots) -> str:
     """Returns why a resource would fail again on a node, if that can be seen."""
     facts = facts_by_uname(snapshots).get(node)
     return "" if facts is None else lasting_cause(facts, resource) or ""
+
+
+def is_mended(resource: str, node: str, snapshots: Snapshots) -> bool:
+    """Returns whether the cause of a resource's failure on a node is seen to be gone."""
+    facts = facts_by_uname(snapshots).get(node)
+    return facts is not None and cause_is_gone(facts, resource)
 
 
 def has_outage(snapshots: Snapshots) -> bool:

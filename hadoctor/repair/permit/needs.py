@@ -24,7 +24,7 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.failures import facts_by_uname
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import CuredSymptom, Repair, Run
+from hadoctor.repair.work.step import CuredSymptom, Repair, Run, Stake
 from hadoctor.rule import When
 
 _SHARED_LAYERS = ("time", "names", "corosync")
@@ -69,7 +69,8 @@ def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
     """Returns why a person should let hadoctor see the other nodes, although this node's plan needs none."""
     if may_join(plan, diagnosis.report):
         return Need.JOIN
-    if any(item.stake for job in plan.jobs for item in job.prediction.unchecked):
+    stakes = {item.stake for job in plan.jobs for item in job.prediction.unchecked}
+    if Stake.SECOND_MOUNT in stakes:
         return Need.START
     failed_on = {cleanup.node for job in plan.jobs for cleanup in job.cleanups}
     if failed_on - facts_by_uname(diagnosis.snapshots).keys():

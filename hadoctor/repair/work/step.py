@@ -37,12 +37,13 @@ class Stake(IntEnum):
 
     OTHER = 0
     PLANNED_WORK = 1
-    OUTAGE = 2
-    FENCING = 3
-    SECOND_COPY = 4
-    CONFIGURATION = 5
-    SECOND_MOUNT = 6
-    WRITES = 7
+    RESTART = 2
+    OUTAGE = 3
+    FENCING = 4
+    SECOND_COPY = 5
+    CONFIGURATION = 6
+    SECOND_MOUNT = 7
+    WRITES = 8
 
 
 class ClusterEvent(str, Enum):
@@ -190,6 +191,8 @@ class Repair(NamedTuple):
     """What a person reads instead of `later_effect`, if that quotes a finding."""
     name: str = ""
     """What a screen calls it, if not its title. JSON, journals and saved plans keep the title."""
+    cleared_nodes: tuple[str, ...] = ()
+    """For a cleanup whose command names no node: those on which its resource has failed."""
 
 
 def check_command(check: Argv, path: str) -> Command:

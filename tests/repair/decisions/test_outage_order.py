@@ -9,17 +9,14 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
-from hadoctor.facts.node.cluster import ClusterState, Observation
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.plan.failed_before import _retry_procedure
-from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import cleanup_command
-from hadoctor.repair.trials import with_trials
 from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
 from hadoctor.repair.verify.verification import why_unresolved
 from hadoctor.repair.work.cib_patch import wait_step
@@ -144,25 +141,6 @@ def test_a_node_is_tried_only_once():
     assert order.choose([RETRY, other], DOWN, has_selection=False).jobs == (other,)
 
 
-LASTING = {"observed": (Observation("its unit is masked", is_lasting=True),)}
-SEEN = {"observed": (Observation("it waited for curl"),)}
-
-
-@table("states, cleared", {
-    "an outage": ([state()], [["n1"], ["n2"]]),
-    "no outage": ([state(on="1")], [["n1", "n2"]]),
-    "the cause is in view on n1": ([state(**LASTING)], [["n2"]]),
-    "also without an outage": ([state(on="1", **LASTING)], [["n2"]]),
-    "on both": ([state(**LASTING), state(**LASTING)], []),
-    "it may be gone": ([state(**SEEN)], [["n1"], ["n2"]]),
-})  # fmt: skip
-def test_which_nodes_a_cleanup_tries(states, cleared):
-    plan = with_trials(Plan((cleanup("n1", "n2").work, CURE.work), ()), diagnosis(*states))
-    assert CURE.work in plan.repairs
-    jobs = [Job("", repair) for repair in plan.repairs if repair is not CURE.work]
-    assert [[item.node for item in job.cleanups] for job in jobs] == cleared
-
-
 @table("node, need", {"here": ("n1", None), "on the other node": ("n2", Need.CAUSE)})
 def test_a_person_is_offered_ssh_to_the_node_that_knows_the_cause(node, need):
     assert need_to_look(RepairPlan(jobs=(cleanup(node),)), DOWN) is need
@@ -234,13 +212,3 @@ def test_how_long_a_failure_is_waited_for(options, reacts_for, seconds, clock):
         RETRY.cures, report, lambda: report, 25, lambda: clock.elapsed < reacts_for, **options
     )
     assert (why.partition(":")[0], clock.elapsed) == ("still found", seconds)
-
-
-@pytest.mark.parametrize(("now", "is_offered"), [(DOWN, True), (BACK, False)])
-def test_a_retry_that_has_failed_is_offered_again_during_the_outage(now, is_offered):
-    entry = SimpleNamespace(why="it failed again")
-    procedures = tuple(_retry_procedure(job.work, entry) for job in (cleanup("n2"), CURE))
-    plan = with_trials(Plan((), procedures), now)
-    assert [repair.title for repair in plan.repairs] == [
-        "clear the failures of 'app' on n2"
-    ] * is_offered

@@ -45,7 +45,7 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
 )
 def test_a_cleanup_says_that_it_corrects_nothing(command, is_said):
     job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))
-    assert ("this repairs nothing" in " ".join(change_of(job, 1, with_node=False).notes)) is is_said
+    assert ("helps only if" in " ".join(change_of(job, 1, with_node=False).notes)) is is_said
 
 
 @table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})

@@ -288,11 +288,13 @@ def test_the_sum_of_two_predictions_keeps_every_field():
 
 
 @table("cluster, asked, joins", {
-    "without ssh": (apart(WEB), "n2", [Join(True, ("n1",))]),
+    "without ssh": (apart(WEB), "n2", [Join(True, ("n1",), may_start_second_copy=True)]),
     "with it": (apart(WEB), "n1 n2", [Join(True)]),
     "with quorum": (Cluster("1|23").running(WEB._replace(on="2")), "n2 n3", [Join(True, ("n1",))]),
     "only its agent finds it": (apart(APP), "n1 n2", [Join(True, (), ("app",))]),
-    "a query fails": (apart(ADDRESS_OF_N2).on("2", hangs="ip"), "n1 n2", [Join(True, (), ("ip",))]),
+    "a query fails, and Pacemaker waits to start it":
+        (apart(ADDRESS_OF_N2).on("2", hangs="ip"), "n1 n2", [Join(True, (), ("ip",), False, True)]),
+    "it waits, but no node has a copy": (apart(WEB), "n1 n2", [Join(True)]),
     "no service": (apart(), "n1 n2", [Join()]),
     "the nodes are together": (Cluster("12").running(APP), "n2", []),
 })  # fmt: skip

@@ -15,6 +15,7 @@ from hadoctor.diagnosis.services import overview_of_status
 from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.edit import apply
 from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
@@ -180,10 +181,15 @@ def _despite_error(repair: Repair, error: Reported | None, prediction: CibPredic
     resources, nodes = listed(sorted(_resource_names(error))), sorted(prediction.start_nodes)
     node = either(nodes or ["a node"])
     fenced = node if len(nodes) == 1 else "that node"
+    data = error.finding.data
+    named = (part.name for part in error.finding.about if part.kind is ThingKind.NODE)
+    faulty = data.nodes if isinstance(data, FailedOn) else named
+    # A failure on another node says little about this start, and must not frighten people off the cure.
+    is_likely = not prediction.start_nodes.isdisjoint(faulty)
     return repair._replace(
         is_proposed=True,
         later_effect=f"the start may fail, and a failed stop after it can get the node fenced: {error}",
-        later_stake=Stake.FENCING,
+        later_stake=Stake.FENCING if is_likely else Stake.OTHER,
         later_sentence=(
             f"{resources} may fail to start on {node}; if the stop after that fails too, {fenced} is fenced"
         ),

@@ -18,6 +18,7 @@ from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.failures import nodes_with_failures
 from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs
@@ -63,8 +64,7 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
             item for item in failures if item in context.findings and not _is_only_stopped(item)
         )
         errors = [hit for hit in related if hit not in failures and hit.severity is Severity.ERROR]
-        failed = [item.node for item in rsc.failures] + [count.node for count in rsc.fail_counts]
-        nodes = [node for node in dict.fromkeys(failed) if node in state.online_names]
+        nodes = nodes_with_failures(rsc, state)
         if not cures or not nodes or errors:
             continue
         hard = [
@@ -167,8 +167,9 @@ def cleanup_title(resource: str, nodes: Sequence[str]) -> str:
     return f"clear the failures of '{resource}' on {', '.join(nodes)}"
 
 
-def cleanup_command(resource: str, node: str) -> Argv:
-    return (*_CLEANUP, f"--resource={resource}", f"--node={node}")
+def cleanup_command(resource: str, node: str = "") -> Argv:
+    """Without a node, it is for all on which the resource has failed."""
+    return (*_CLEANUP, f"--resource={resource}", *([f"--node={node}"] if node else []))
 
 
 def _cleanup(

@@ -1,0 +1,51 @@
+"""Says what a cleanup leaves open on the nodes where it starts nothing.
+
+It probes the resource there, and the simulation lets each probe succeed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.model.pacemaker.services import UNIT_CLASSES
+from hadoctor.phrase import listed
+from hadoctor.repair.gate.cib_effects import Cleanup
+from hadoctor.repair.gate.prediction import Unchecked
+from hadoctor.repair.observe.failures import instances_in, is_mended
+from hadoctor.repair.observe.interruptions import Instance
+from hadoctor.repair.work.step import Stake
+
+
+def doubts_about_probes(
+    cleanups: Sequence[Cleanup],
+    cluster: ClusterState,
+    starts: Collection[Instance],
+    snapshots: Snapshots | None,
+) -> Iterator[Unchecked]:
+    """Pacemaker takes a resource whose probe has failed for active, and restarts one that is active twice.
+    These doubts ask nothing of a script, as the plain command has the same risk."""
+    resource = instances_in(cleanups[0].resource, cluster)
+    if resource is None:
+        return
+    doubtful = [
+        cleanup.node
+        for cleanup in cleanups
+        if cleanup.node not in resource.nodes and not (snapshots and is_mended(*cleanup, snapshots))
+    ]
+    # With only a fail count, a cleanup keeps the history, and probes nothing.
+    probed = [node for node in doubtful if any(item.node == node for item in resource.failures)]
+    unstarted = [node for node in doubtful if (resource.id, node) not in starts]
+    is_unit = resource.first.agent.partition(":")[0] in UNIT_CLASSES
+    is_single = not (resource.first.is_clone_instance or resource.is_fencing)
+    if resource.nodes and probed and is_single and not is_unit:
+        text = (
+            f"this probes {resource.id} on {listed(probed)}; if the cause lets that fail too,"
+            f" Pacemaker restarts it on {listed(resource.nodes)}, with all that depends on it"
+        )
+        yield Unchecked(text, stake=Stake.RESTART, subject=resource.id)
+    elif resource.nodes and unstarted:
+        yield Unchecked(
+            f"this does not start {resource.id} on {listed(unstarted)}; if the cause is still there, only"
+            " a later failure will show it"
+        )

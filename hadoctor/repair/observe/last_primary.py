@@ -1,0 +1,44 @@
+"""Says which replicas have the newest data while none is promoted."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.facts.node.replication import read_replications
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.repair.observe.health import ResourceHealth
+from hadoctor.scheduler.history import role_records
+
+
+class DataAges(NamedTuple):
+    """Of a node in neither set, nothing is known."""
+
+    newest: frozenset[str] = frozenset()
+    older: frozenset[str] = frozenset()
+
+
+def has_single_primary(resource: Resource) -> bool:
+    if not (resource.promotable and resource.clone):
+        return False
+    limit = resource.clone.meta("promoted-max") or resource.clone.meta("master-max")
+    return setting_text(limit) in ("", "1")
+
+
+def data_ages(state: ResourceHealth, resource: str) -> DataAges:
+    """Reads Pacemaker's history, and what the agent has noted about the copies.
+
+    A node whose history is gone, or begins too late, may have been the primary after all the others."""
+    replication = read_replications(state.cluster, state.pacemaker).by_id.get(resource)
+    noted = frozenset(replication.current if replication else ())
+    records = role_records(state.cib, resource)
+    moment = max((record.promoted for record in records.values()), default=0.0)
+    if not moment:
+        return DataAges(noted)
+    latest = frozenset(node for node, record in records.items() if record.promoted == moment)
+    running = {copy.node for copy in replication.replicas} if replication else set()
+    stopped_before = frozenset(node for node, record in records.items() if record.last <= moment)
+    members = [node.name for node in state.cluster.nodes if node.type == "member"]
+    is_complete = all(node in records and records[node].first <= moment for node in members)
+    newest = noted | latest if is_complete else noted
+    return DataAges(newest, stopped_before - latest - running - noted)

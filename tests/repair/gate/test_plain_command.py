@@ -1,0 +1,152 @@
+"""What the simulation cannot show of a start or a probe, and who is told."""
+
+import xml.etree.ElementTree as ET
+from types import SimpleNamespace
+
+from hadoctor.repair.gate import new_probes
+from hadoctor.repair.gate.cib_effects import Cleanup
+from hadoctor.repair.gate.handover import starts_without_primary
+from hadoctor.repair.gate.prediction import Join, Prediction, Unchecked
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
+from hadoctor.repair.observe.last_primary import data_ages
+from hadoctor.repair.permit.accepted_work import covers
+from hadoctor.repair.plan.planners.cib import UNMONITORED
+from hadoctor.repair.work.step import Stake
+from hadoctor.report.change import question
+from hadoctor.report.job_change import change_of
+from hadoctor.scheduler.cib_xml import in_maintenance
+from hadoctor.scheduler.transition import ClusterAction
+from tests.repair.decisions import fakes
+from tests.repair.fake_cluster import APP, Cluster, Resource
+from tests.repair.tables import table
+
+REPLICAS = Resource("db", "", promoted="")
+# Each entry of a history is an operation, its expected result, its result, and its time.
+PRIMARY_UNTIL_20 = [("monitor", 8, 7, 20), ("stop", 0, 0, 21)]
+PRIMARY_UNTIL_50 = [("monitor", 8, 8, 22), ("monitor", 8, 7, 50), ("stop", 0, 0, 51)]
+REPLICA_UNTIL_30 = [("monitor", 0, 0, 5), ("stop", 0, 0, 30)]
+FAILED_START_AT_60 = [("start", 0, 1, 60), ("stop", 0, 0, 61)]
+
+
+def health(resource, histories=(), failed=True):
+    failures = (("db", "start", "n1"),) * failed
+    cluster = Cluster("12").running(resource).having(failures=failures)
+    state = resource_health(cluster.access, cluster.status)
+    cib = ET.fromstring(state.cib)
+    for history, entries in zip(cib.iter("lrm_resource"), histories, strict=False):
+        history[:] = []
+        for task, expected, code, time in entries:
+            result = {"rc-code": str(code), "last-rc-change": str(time)}
+            result["transition-key"] = f"1:1:{expected}:x"
+            ET.SubElement(history, "lrm_rsc_op", result, operation=task)
+    return state._replace(cib=ET.tostring(cib))
+
+
+@table("histories, newest, older", {
+    "one primary after the other": ([PRIMARY_UNTIL_20, PRIMARY_UNTIL_50], {"n2"}, {"n1"}),
+    "the other way round": ([PRIMARY_UNTIL_50, PRIMARY_UNTIL_20], {"n1"}, {"n2"}),
+    "the replica had stopped earlier": ([PRIMARY_UNTIL_50, REPLICA_UNTIL_30], {"n1"}, {"n2"}),
+    "the replica stopped later": ([PRIMARY_UNTIL_20, REPLICA_UNTIL_30], {"n1"}, set()),
+    "a cleanup has erased the other history": ([PRIMARY_UNTIL_20, FAILED_START_AT_60], set(), set()),
+    "the other node has none": ([PRIMARY_UNTIL_20, []], set(), set()),
+    "none was promoted": ([FAILED_START_AT_60, FAILED_START_AT_60], set(), set()),
+})  # fmt: skip
+def test_which_replica_has_the_newest_data(histories, newest, older):
+    assert data_ages(health(REPLICAS, histories), "db") == (newest, older)
+
+
+BOTH_CRASHED = [PRIMARY_UNTIL_20, PRIMARY_UNTIL_50]
+NEVER_RAN = [FAILED_START_AT_60, FAILED_START_AT_60]
+WITH_PRIMARY = REPLICAS._replace(on="2", promoted="2")
+
+
+@table("before, started, names_writes, stops_script", {
+    "the last primary": (health(REPLICAS, BOTH_CRASHED), "2", False, False),
+    "an outdated replica": (health(REPLICAS, BOTH_CRASHED), "1", True, True),
+    "both": (health(REPLICAS, BOTH_CRASHED), "12", True, True),
+    "nothing is known": (health(REPLICAS, NEVER_RAN), "1", True, False),
+    "a first start": (health(REPLICAS, failed=False), "12", False, False),
+    "there is a primary": (health(WITH_PRIMARY, BOTH_CRASHED), "12", False, False),
+})  # fmt: skip
+def test_any_start_may_become_a_promotion(before, started, names_writes, stops_script):
+    prediction = starts_without_primary(before, health(REPLICAS._replace(on=started)), before)
+    job = fakes.repair(prediction=prediction, intent=prediction.risk)
+    assert ("may lose writes" in question([change_of(job, 1, with_node=False)])) is names_writes
+    assert bool(fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator())) is stops_script
+    assert covers(job, job)
+
+
+@table("resource, node, is_mended, stakes", {
+    "it runs on the other node": (APP, "n2", False, [Stake.RESTART]),
+    "the cause is gone": (APP, "n2", True, []),
+    "a unit only stays untested": (APP._replace(agent="systemd:app"), "n2", False, [None]),
+    "so does a clone": (APP._replace(clone=True), "n2", False, [None]),
+    "it runs on that node": (APP, "n1", False, []),
+    "it is down": (APP._replace(on=""), "n2", False, []),
+})  # fmt: skip
+def test_a_new_probe_can_fail(resource, node, is_mended, stakes, monkeypatch):
+    monkeypatch.setattr(new_probes, "is_mended", lambda *_: is_mended)
+    cluster = Cluster("12").running(resource).having(failures=(("app", "start", node),))
+    state = cluster.status.nodes["n1"].cluster
+    doubts = tuple(new_probes.doubts_about_probes([Cleanup("app", node)], state, (), "snapshots"))
+    assert [doubt.stake for doubt in doubts] == stakes
+    job = fakes.repair(prediction=Prediction(unchecked=doubts))
+    assert covers(fakes.repair(), job), "a saved plan needs nothing more"
+    assert not fakes.ALLOW_ALL._replace(allowed=0).refusal(job, fakes.FakeOperator())
+
+
+RESCUE = Prediction(
+    losses=frozenset({LiveLoss(LossKind.FENCED, "n1", ""), LiveLoss(LossKind.MOVE, "web", "")}),
+    reactions=(ClusterAction("fence", "", "n1"), ClusterAction("move", "web", "n2", "n1")),
+)
+MOVES_ANOTHER = RESCUE._replace(
+    reactions=(*RESCUE.reactions, ClusterAction("move", "db", "n3", "n2"))
+)
+WAITING = Join(True, unsearched_services=("app",), may_start_second_copy=True)
+
+
+@table("prediction, ending", {
+    "a probe": (
+        Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subject="app"),)),
+        "A, although it may restart app?",
+    ),
+    "a Pacemaker waits": (Prediction(joins=(WAITING,)), "although it may run a service twice?"),
+    "beside an unread node": (
+        Prediction(joins=(WAITING._replace(unread_nodes=("n1",)),)),
+        "although it may run a service twice or replace a node's configuration?",
+    ),
+    "none waits": (Prediction(joins=(Join(True, (), ("app",)),)), "and let the nodes join?"),
+    "a lost node's service": (RESCUE, "A, so that web starts on n2, although n1 will be fenced?"),
+    "another one moves too": (MOVES_ANOTHER, "with an outage of web, although n1 will be fenced?"),
+})  # fmt: skip
+def test_what_a_question_names(prediction, ending):
+    job = fakes.repair(prediction=prediction)
+    assert question([change_of(job, 1, with_node=False)]).endswith(ending)
+
+
+@table("accepted, losses, is_covered", {
+    "a start": ((UNMONITORED,), (), True),
+    "a stop": ((UNMONITORED,), (fakes.OUTAGE,), False),
+    "a start after another edit": ((), (), False),
+})  # fmt: skip
+def test_a_yes_to_the_end_of_maintenance_covers_what_the_probes_start(accepted, losses, is_covered):
+    job = fakes.repair()
+    shown = job._replace(work=job.work._replace(preview=accepted))
+    probed = job._replace(
+        work=job.work._replace(preview=("start db on n1", *accepted)),
+        prediction=Prediction(losses=frozenset(losses)),
+    )
+    assert covers(shown, probed) is is_covered
+
+
+@table("properties", {"before maintenance mode": {}, "during it": {"maintenance-mode": "true"}})
+@table("has_dc", {"without a coordinator": False, "with one": True})
+def test_nodes_that_no_coordinator_has_seen_yet_are_not_taken_for_lost(properties, has_dc):
+    """Like the real scheduler, this one fences nobody in maintenance mode."""
+    scheduler = SimpleNamespace(
+        run=lambda cib: SimpleNamespace(fenced=() if in_maintenance(cib) else ("n1",))
+    )
+    cluster = Cluster("12").running(APP).having(has_dc=has_dc, properties=properties)
+    simulation = Simulation(cluster.access, cluster.status, scheduler, "", None, print)
+    assert (simulation._live_state is not None) is has_dc
