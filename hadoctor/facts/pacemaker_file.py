@@ -90,8 +90,18 @@ class PacemakerFile(NamedTuple):
                     refusal.at,
                     refusal.notes,
                     blocks=Blocks.LOAD if refusal.rejects_configuration else None,
-                    data=_data_of(refusal),
+                    data=None if self._may_be_abbreviated(refusal) else _data_of(refusal),
                 )
+
+    def _may_be_abbreviated(self, refusal: ConfigRefusal) -> bool:
+        """The crm shell runs a command that only lacks letters, as in `crm configure primtive`."""
+        if self.pasted_session_at is None or refusal.stage is not RefusalStage.SYNTAX:
+            return False
+        from hadoctor.model.crm.session import KEYWORDS
+
+        letters = iter(refusal.suggestion)
+        lacks_letters = all(letter in letters for letter in refusal.at.text.lower())
+        return refusal.suggestion in KEYWORDS and lacks_letters
 
     def rejected_span_predicate(self) -> Callable[[Span], bool]:
         """Returns a function that tells whether something at a place is already rejected, so that

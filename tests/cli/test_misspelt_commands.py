@@ -20,7 +20,7 @@ REJECTED = {
     "pcs host auht $A -u hacluster": "auth",
     "pcs resource create $A ocf:systemd:nginx": "systemd:nginx",
     "pcs resource create $A ocf:lsb:shop": "lsb:shop",
-    "crm configure primtive $A Dummy": "primitive",
+    "crm configure primitvie $A Dummy": "primitive",
     "crm configure order $A Mandatroy: $B a": "Mandatory",
 }
 """Each command, and the word that was meant."""
@@ -30,6 +30,7 @@ MAY_BE_ACCEPTED = (
     "pcs $A create a ocf:heartbeat:Dummy",
     "pcs constraint order net $A",
     "pcs constraint order net $A web",
+    "crm configure primtive $A Dummy",
     "pcs host $A n1",
     "pcs host auth $A -u hacluster",
     "pcs host deauth $A",
