@@ -126,8 +126,11 @@ class QuorumModel:
         if name not in self._votes or not known.keys() >= set(members):
             return True
         voters = (known[member]._replace(has_device_vote=None) for member in members)
-        # wait_for_all does not help if corosync has once seen all nodes.
-        votes = self._votes[name].with_members(voters)._replace(quorate=True)
+        # wait_for_all does not help if corosync has once seen all nodes. It has not if it has enough
+        # votes, but no quorum.
+        has_enough = quorum_without(self._votes[name]._replace(quorate=True)).quorate
+        waits = has_enough and not self.nodes[name].quorate
+        votes = self._votes[name].with_members(voters)._replace(quorate=not waits)
         return quorum_without(votes).quorate is not False
 
     def reload(self, first: str) -> Iterator[str]:
