@@ -23,6 +23,7 @@ from hadoctor.repair.observe.address_copies import (
     doubled_addresses,
     due_announcements,
 )
+from hadoctor.repair.observe.failures import failed_while_unwatched
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Result, Status
@@ -31,6 +32,7 @@ from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cib_aside import sets_cib_aside
+from hadoctor.repair.plan.planners.failures import FAILURE_CODES
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
@@ -119,7 +121,7 @@ class JobRun:
                 self._tell,
                 self._verify,
             )
-            return self._completed(JobResult(job, *outcome))
+            return self._completed(JobResult.of_run(job, outcome))
         with self._operator.progress("  applying and verifying"):
             return self._completed(self._apply_on_node(job.work, ask=ask))
 
@@ -128,7 +130,7 @@ class JobRun:
         outcome = self._operations.resume_run(
             run, self._sessions, self._accepted_meanwhile, self._tell
         )
-        result = JobResult(self._job, *outcome)
+        result = JobResult.of_run(self._job, outcome)
         goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
         if result.state is not goal:
             return self._with_announcements(result)
@@ -230,11 +232,19 @@ class JobRun:
             # measure the losses first, as that waits until the cluster has settled.
             return ""
         losses = self._unaccepted_losses()
+        if self._found_stopped():
+            return ""  # A rollback would stop its recovery halfway.
         reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
         return "; ".join(describe_losses(reversible))
 
     def _new_failures(self) -> tuple[Failure, ...]:
         return self._retry.new_failures(self._planner.diagnosis.snapshots)
+
+    def _found_stopped(self) -> set[str]:
+        """Returns the resources whose resumed monitors have failed. They had stopped before the job."""
+        if ClusterEvent.END_OF_MAINTENANCE not in self._job.events:
+            return set()
+        return failed_while_unwatched(self._snapshots_before, self._planner.diagnosis.snapshots)
 
     def _watch_new_start(self) -> str:
         """A program may die soon after its start, which only its monitor shows. Returns that failure."""
@@ -285,7 +295,9 @@ class JobRun:
         if self._job.is_trial and self._retry.excuses(finding, self._planner.diagnosis.snapshots):
             return True
         if not is_new:
-            return False
+            return self._is_for_other_nodes(finding)
+        if finding.within(FAILURE_CODES) and self._found_stopped():
+            return True
         if self._job.reveals(finding):
             # It was there before, such as behind a firewall that the job has opened.
             return True
@@ -295,6 +307,17 @@ class JobRun:
         # Only the baseline knows whether a refused request was answered before.
         requests = combined_requests(facts.get(Requests) for facts in self._latest_facts().values())
         return reports_refusal(finding, requests)
+
+    def _is_for_other_nodes(self, finding: Reported) -> bool:
+        """Returns whether a node that the job has not changed still has the fault that its own nodes had."""
+        changed = set(self._job.changed_nodes)
+        if self._job.node or not finding.on or not changed.isdisjoint(finding.on):
+            return False
+        return any(
+            (old.code, old.finding.about) == (finding.code, finding.finding.about)
+            and not changed.isdisjoint(old.on)
+            for old in self._before.findings
+        )
 
     def _latest_facts(self) -> dict[str, Facts]:
         """Returns the facts of each node that has answered the latest diagnosis."""
@@ -346,8 +369,20 @@ class JobRun:
         if self._losses is None and self._baseline and not self._awaited():
             job = self._job
             self._tell("comparing the cluster with before")
-            self._losses = self._measure_losses(job.prediction.final_approval(job.disruption))
+            losses = self._measure_losses(job.prediction.final_approval(job.disruption))
+            if losses and ClusterEvent.END_OF_MAINTENANCE in job.events:
+                self._planner.diagnose_again()
+            self._losses = [loss for loss in losses if not self._is_recovery(loss)]
         return self._losses or []
+
+    def _is_recovery(self, loss: LiveLoss) -> bool:
+        """Returns whether a loss is only the way in which Pacemaker gets a resource running properly: the
+        restart of one that had stopped unnoticed, or the stop of a copy that a trial has found."""
+        if found := self._found_stopped():
+            is_its_failure = loss.kind is LossKind.FAILURE and loss.subject in found
+            return is_its_failure or loss.kind in (LossKind.INTERRUPTION, LossKind.MOVE)
+        is_about_it = self._job.is_trial and loss.subject == self._retry.resource
+        return is_about_it and loss.kind is LossKind.INTERRUPTION and self._retry.was_down
 
     def _measure_losses(self, accepted: Approval) -> list[LiveLoss]:
         """Returns the losses since the start of the job. A node that stops answering meanwhile counts as

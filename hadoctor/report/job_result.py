@@ -64,7 +64,10 @@ def failure_state(result: JobResult) -> str:
     """Returns what has become of a change that did not succeed."""
     if result.retry and result.state is Status.STUCK:
         return "FAILED again" if result.retry.failures else "FAILED to help"
-    if result.state in (Status.UNDONE, RunState.UNDONE) and result.worse:
+    is_undone = result.state in (Status.UNDONE, RunState.UNDONE)
+    if is_undone and not is_reversible(result.job.work):
+        return "FAILED"
+    if is_undone and result.worse:
         return "FAILED, and its steps were undone"
     if result.state is Status.STUCK and not is_reversible(result.job.work):
         return "FAILED and cannot be undone"

@@ -78,7 +78,7 @@ class TestOwnAgent:
         yield cluster
         everywhere(cluster, "rm -f /run/no-start /run/no-probe")
         stop = (set_meta(name, "target-role", "Stopped") for name in ("site", "shop"))
-        sh(cluster["n1"], *stop, WAIT, "crm -F configure delete first here site shop", WAIT)
+        sh(cluster["n1"], *stop, WAIT, "crm -F configure delete site shop", WAIT)
         everywhere(cluster, "rm -f /run/shop.runs /run/site.runs")
         clean_up(cluster)
 
@@ -114,7 +114,7 @@ class TestOwnAgent:
         def with_a_plan() -> None:
             select = (*FIX, "--select", "RES022")
             in_a_script(one, *select, "--dry-run", "--output", "plan=/root/plan.json")
-            in_a_script(one, *select, "--approve", "/root/plan.json")
+            assert in_a_script(one, *select, "--approve", "/root/plan.json").code == 0
 
         typed = stops_by(lambda: sh(one, "crm_resource -r shop --meta -d maintenance"))
         asked = stops_by(lambda: in_person(one, *FIX, "--select", "RES022", policy=is_site_up))
@@ -125,18 +125,18 @@ class TestOwnAgent:
     def test_the_question_names_the_restart_after_a_failed_probe(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
 
-        def fail_on_n1() -> None:
-            sh(one, "rm -f /run/no-probe; touch /run/no-start")
-            sh(one, "rm -f /run/shop.runs")
-            await_failure(cluster, one, "shop")
-            assert copies(cluster, "shop") == ["n2"]
-            sh(one, "touch /run/no-probe")
+        sh(one, "touch /run/no-start", "rm /run/shop.runs")
+        await_failure(cluster, one, "shop")
+        assert copies(cluster, "shop") == ["n2"]
+        sh(one, "touch /run/no-probe", "crm configure delete here", WAIT)
+        sessions = []
 
-        fail_on_n1()
+        def decline_the_restart() -> None:
+            sessions.append(in_person(two, *FIX, policy=no_to("restart shop")))
+
+        assert stops_during(cluster, decline_the_restart) == []
+        assert "may restart shop" in sessions[0].text
         assert "site" in stops_during(cluster, lambda: sh(two, cleanup("shop")))
-        fail_on_n1()
-        careful = no_to("restart shop")
-        assert stops_during(cluster, lambda: in_person(two, *FIX, policy=careful)) == []
 
 
 def test_a_retry_promotes_the_replica_with_the_last_write(lab: Lab) -> None:

@@ -17,4 +17,5 @@ def test_whether_a_node_is_well_again_is_for_an_administrator_to_say() -> None:
     nodes = (NodeState("a", True, health="green"), NodeState("b", True, health="yellow"))
     made = planned(world(), ClusterState("a", nodes=nodes), cib=CIB)
     assert made.repairs == ()
-    assert "let the cluster use 'b' again" in [one.title for one in made.procedures]
+    # The finding's own fix names the attribute, so no general steps may replace it.
+    assert "RUN065" not in {cure.code for procedure in made.procedures for cure in procedure.cures}

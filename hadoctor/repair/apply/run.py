@@ -209,11 +209,17 @@ def _roll_back(failed: TaskRunner, cause: str) -> RunOutcome:
             runner.run_tasks(tasks)
             runner.release()
         except _RUN_ERRORS as error:
-            why = "; ".join(filter(None, (run.why, f"cannot go back: {error}")))
+            # The way back often meets the same refusal.
+            reasons = dict.fromkeys(filter(None, (run.why, str(error))))
+            why = (
+                "; cannot go back: ".join(reasons)
+                if len(reasons) > 1
+                else f"cannot go back: {error}"
+            )
             interrupted = isinstance(error, StoppedError)
         else:
-            reasons = filter(None, (run.why, *_leftovers(run)))
-            return _end(runner, RunState.UNDONE, "; ".join(reasons))
+            remarks = filter(None, (run.why, *_leftovers(run)))
+            return _end(runner, RunState.UNDONE, "; ".join(remarks))
     return _give_up(runner, why, final=not interrupted)
 
 
@@ -263,7 +269,7 @@ def _end(runner: TaskRunner, state: RunState, why: str) -> RunOutcome:
     runner.save(state=state, why=why)
     with suppress(RefusedError):
         runner.sessions.ask_all(runner.run.rollout.nodes, "log_result", result)
-    return RunOutcome(runner.run.identity, state, why)
+    return RunOutcome(runner.run.identity, state, why, runner.run.holds_maintenance)
 
 
 class TaskRunner:

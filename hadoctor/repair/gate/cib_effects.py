@@ -7,7 +7,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
+from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.work.step import Argv, ClusterEvent, Repair, Run, Step
+from hadoctor.scheduler import cib_xml
+from hadoctor.target import Targets
 
 _PACEMAKER_TOOLS = ("crm", "pcs", "cibadmin", "attrd_updater", "stonith_admin")
 """The prefixes of their names."""
@@ -49,6 +54,18 @@ def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
         case "crm_resource", "--cleanup", "--force", resource if resource.startswith("--resource="):
             return Cleanup(resource.partition("=")[2], "")
     return None
+
+
+def after_edit(state: ResourceHealth, edit: Patch | Attribute, targets: Targets) -> ResourceHealth:
+    if isinstance(edit, Patch):
+        cib = cib_xml.patched(state.cib, edit.xml)
+        model = pacemaker_of(NodeText("cib.xml", cib), targets)
+        return state._replace(cib=cib, pacemaker=model or state.pacemaker)
+    if edit.value is None:
+        return state._replace(
+            cib=cib_xml.without_attributes(state.cib, [edit.node], edit.name.__eq__)
+        )
+    return state._replace(cib=cib_xml.with_attribute(state.cib, edit.node, edit.name, edit.value))
 
 
 def cleanups_of(work: object) -> tuple[Cleanup, ...]:

@@ -35,6 +35,17 @@ def after_cleanup(state: ResourceHealth, cleanup: Cleanup) -> ResourceHealth:
     return state._replace(cib=cib)
 
 
+def after_cleanups(
+    scheduler: Scheduler, state: ResourceHealth, cleanups: Sequence[Cleanup]
+) -> tuple[list[ClusterAction], ResourceHealth]:
+    """Returns what stops before the new probes have answered, and the state after them."""
+    stops = []
+    for cleanup in cleanups:
+        stops += early_stops(scheduler, state, cleanup)
+        state = after_cleanup(state, cleanup)
+    return stops, state
+
+
 def after_restart(state: ResourceHealth, nodes: Collection[str]) -> ResourceHealth:
     """Returns the state without the failures on these nodes; the same object if there are none."""
     for resource, node in sorted(failed_instances(state.cib)):

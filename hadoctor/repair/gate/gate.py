@@ -36,7 +36,7 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
 from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of, unsimulated_commands
-from hadoctor.repair.gate.new_probes import doubts_about_probes
+from hadoctor.repair.gate.new_probes import doubts_about_monitors, doubts_about_probes
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
@@ -294,6 +294,8 @@ class Gate:
                 simulation.join_all()
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
+            if ClusterEvent.END_OF_MAINTENANCE in events:
+                checklist.add(doubts_about_monitors(self._access, self.status))
             if cleanups := cleanups_of(repair):
                 # If the start fails again, it is tried on any other node.
                 checklist.add(copies_after_edit(self._access, self.status, None))

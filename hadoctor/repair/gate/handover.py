@@ -142,13 +142,14 @@ def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
         " may be lost"
     )
     constraints = _preferences(resource, node, pacemaker)
-    advice = f"; to avoid that, first remove the constraint {listed(constraints)}"
+    way_out = f"remove the constraint {listed(constraints)}" if constraints else ""
     return Risk(
         f"{danger}; to avoid that, first remove any constraint that prefers {node}",
         is_failover=True,
         needs_person=True,
         stake=Stake.WRITES,
-        sentence=danger + advice if constraints else danger,
+        sentence=f"{danger}; to avoid that, first {way_out}" if way_out else danger,
+        way_out=way_out,
     )
 
 

@@ -43,7 +43,15 @@ from hadoctor.repair.work.actions import (
     nodes_of,
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
-from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run, Stake
+from hadoctor.repair.work.step import (
+    Argv,
+    ClusterEvent,
+    CuredSymptom,
+    Disruption,
+    Repair,
+    Run,
+    Stake,
+)
 from hadoctor.repair.work.step_events import starts_corosync, work_events
 from hadoctor.rule import When
 
@@ -217,6 +225,8 @@ class RepairPlan(NamedTuple):
     """The plan of each node, as it is shown to somebody who works there."""
     nodes_with_share: tuple[str, ...] = ()
     """With Scope.OWN_SHARE, the other nodes that are not members. `diagnose --fix` must run there too."""
+    cleanups_to_type: tuple[Argv, ...] = ()
+    """For a person who knows that a cause is gone, although hadoctor still sees it."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:

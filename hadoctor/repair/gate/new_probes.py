@@ -1,6 +1,4 @@
-"""Says what a cleanup leaves open on the nodes where it starts nothing.
-
-It probes the resource there, and the simulation lets each probe succeed."""
+"""Says what a new probe or a resumed monitor may set off. The simulation lets each of them succeed."""
 
 from __future__ import annotations
 
@@ -12,8 +10,11 @@ from hadoctor.model.pacemaker.services import UNIT_CLASSES
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.prediction import Unchecked
-from hadoctor.repair.observe.failures import instances_in, is_mended
+from hadoctor.repair.observe.failures import instances_in, is_mended, unwatched
+from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.observe.strays import examine
 from hadoctor.repair.work.step import Stake
 
 
@@ -49,3 +50,29 @@ def doubts_about_probes(
             f"this does not start {resource.id} on {listed(unstarted)}; if the cause is still there, only"
             " a later failure will show it"
         )
+
+
+def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator[Unchecked]:
+    """The monitor that resumes after maintenance restarts a resource that has stopped meanwhile. In
+    maintenance mode for the whole cluster, the probes have shown that before."""
+    answer = status.pacemaker()
+    state = partition_health(access, answer[0], answer[1].cluster) if answer else None
+    if not isinstance(state, ResourceHealth) or state.cluster.maintenance:
+        return
+    seen = {
+        (sighting.resource, status.uname(name))
+        for name in status.nodes
+        for sighting in examine(access.world(name), state.pacemaker)
+        if sighting.runs
+    }
+    unseen = [
+        resource.id
+        for resource in unwatched(state.cluster)
+        if not resource.first.is_clone_instance and (resource.id, resource.nodes[0]) not in seen
+    ]
+    if unseen:
+        text = (
+            f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
+            " with all that depends on it"
+        )
+        yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))

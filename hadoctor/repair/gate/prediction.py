@@ -77,6 +77,8 @@ class Risk(NamedTuple):
     """The code of the new finding that is accepted with it."""
     sentence: str = ""
     """What a person reads, if that is not `text`."""
+    way_out: str = ""
+    """What a person can do to avoid it."""
     needs_crash: bool = False
     """Whether hardly anything speaks for it if the joining node was stopped in an orderly way."""
 

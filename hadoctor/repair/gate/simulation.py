@@ -6,19 +6,16 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cached_property
 from itertools import product
 
-from hadoctor.collect.inputs.node_subjects import pacemaker_of
-from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import have_joined, listed
-from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, cib_effect
+from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, after_edit, cib_effect
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
 from hadoctor.repair.gate.erased_history import (
-    after_cleanup,
+    after_cleanups,
     after_restart,
-    early_stops,
     on_each_node,
 )
 from hadoctor.repair.gate.handover import (
@@ -242,31 +239,19 @@ class Simulation:
             if self._status.running(PACEMAKER) == (node,):
                 self._side_effects.append(self._side_effects[-1]._replace(subject=""))
         elif (effect := cib_effect(words)) and (state := self._state(managed=False)):
-            self._reactions += self._advance("", self._changed(node, state, effect))
+            self._edit(node, state, effect)
             self._check_takeover(state)
 
-    def _changed(
-        self, node: str, state: ResourceHealth, effect: Patch | Attribute | Cleanup
-    ) -> ResourceHealth:
-        match effect:
-            case Patch(xml):
-                cib = cib_xml.patched(state.cib, xml)
-                model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
-                return state._replace(cib=cib, pacemaker=model or state.pacemaker)
-            case Attribute(uname, name, value):
-                if value is None:
-                    cib = cib_xml.without_attributes(state.cib, [uname], name.__eq__)
-                else:
-                    cib = cib_xml.with_attribute(state.cib, uname, name, value)
-                return state._replace(cib=cib)
-            case Cleanup():
-                cleared = state
-                for cleanup in on_each_node(effect, self._live_state or state):
-                    stops = early_stops(self._scheduler, cleared, cleanup)
-                    self._record_actions("", stops, state, state)
-                    self._reactions += (stop._replace(task="restart") for stop in stops)
-                    cleared = after_cleanup(cleared, cleanup)
-                return cleared
+    def _edit(self, node: str, state: ResourceHealth, effect: Patch | Attribute | Cleanup) -> None:
+        if isinstance(effect, Cleanup):
+            # The scheduler's output does not list the failures.
+            cleanups = on_each_node(effect, self._live_state or state)
+            stops, changed = after_cleanups(self._scheduler, state, cleanups)
+            self._record_actions("", stops, state, state)
+            self._reactions += (stop._replace(task="restart") for stop in stops)
+        else:
+            changed = after_edit(state, effect, self._access.targets[node])
+        self._reactions += self._advance("", changed)
 
     def undo_command(self, node: str, words: Argv) -> None:
         """Simulates a command of an undo. There, `ip` brings back a fault of the network."""

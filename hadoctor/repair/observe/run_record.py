@@ -12,10 +12,10 @@ from hadoctor.facts.serialize import load
 from hadoctor.facts.stored_names import stored_as, stored_fields
 from hadoctor.facts.wire import decode, encode
 from hadoctor.repair.on_node.store import RUN_ID
-from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.actions import InMaintenance, Rollout
 from hadoctor.repair.work.allowlist import is_safe_value, is_unit_name, violations
 from hadoctor.repair.work.step import Disruption
-from hadoctor.repair.work.tasks import Task, reverse_tasks, tasks_of, without_tasks
+from hadoctor.repair.work.tasks import Task, all_tasks, reverse_tasks, tasks_of, without_tasks
 from hadoctor.util.formats import ROLLOUT
 
 
@@ -66,6 +66,13 @@ class RolloutRun(NamedTuple):
     """The nodes that the run restarts, and that were not members of the cluster before."""
 
     @property
+    def holds_maintenance(self) -> bool:
+        """Returns whether it has turned on maintenance mode, which is still on."""
+        held = (task for task in all_tasks(tasks_of(self.rollout)) if task.number in self.held)
+        is_own = self.maintenance != "true"
+        return is_own and any(isinstance(task.action, InMaintenance) for task in held)
+
+    @property
     def is_unfinished(self) -> bool:
         return self.state in (RunState.RUNNING, RunState.UNDOING)
 
@@ -90,6 +97,7 @@ class RunOutcome(NamedTuple):
     identity: str
     state: RunState
     why: str = ""
+    holds_maintenance: bool = False
 
 
 def encode_record(run: RolloutRun) -> bytes:

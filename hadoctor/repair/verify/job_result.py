@@ -7,7 +7,7 @@ from typing import NamedTuple
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.health import LiveLoss
-from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.observe.run_record import RunOutcome, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.retries import RetryResult
@@ -42,6 +42,12 @@ class JobResult(NamedTuple):
     """The losses in `worse` that have a way back."""
     retry: RetryResult | None = None
     """What a cleanup has shown."""
+    holds_maintenance: bool = False
+    """Whether an unfinished rollout has left the cluster in maintenance mode."""
+
+    @classmethod
+    def of_run(cls, job: Job, run: RunOutcome) -> JobResult:
+        return cls(job, run.identity, run.state, run.why, holds_maintenance=run.holds_maintenance)
 
     @property
     def succeeded(self) -> bool:

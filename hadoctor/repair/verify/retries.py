@@ -47,6 +47,10 @@ class Retry:
         self._old = instances.failures if instances else ()
         self._ran_on = instances.nodes if instances else ()
 
+    @property
+    def was_down(self) -> bool:
+        return not self._ran_on
+
     def failures_in(self, state: ClusterState) -> tuple[Failure, ...]:
         old = set(map(_event, self._old))
         instances = instances_in(self.resource, state)

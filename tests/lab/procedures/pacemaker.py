@@ -38,15 +38,6 @@ CASES = (
         ("--delete",),
     ),
     _case(
-        "plan.planners.cib.clear_health_attributes",
-        "let the cluster use 'n2' again",
-        "crm_attribute --name node-health-strategy --update migrate-on-red;"
-        f" crm_attribute --node n2 --name '#health-disk' --update red; {WAIT}",
-        ("NAME",),
-        {"NAME": "disk"},
-        clear="crm_attribute --name node-health-strategy --delete",
-    ),
-    _case(
         "plan.planners.cib.end_transient_pauses",
         "end the standby of 'n2'",
         f"{AS_RHEL}; crm_standby --node n2 --lifetime reboot --update on; {_SLOW}",

@@ -715,7 +715,8 @@ def test_a_unit_that_does_not_start_leaves_the_run_unfinished():
     sessions = FakeSessions(Cluster()).failing("start corosync", ALWAYS)
     outcome = run(sessions, maintenance(restart("1")))
     assert_ends(outcome, UNDOING, START_UNIT)
-    assert outcome.why.count("start corosync has failed") == 2  # on the way there, and back
+    assert outcome.why.count("start corosync has failed") == 1  # although the way back meets it too
+    assert not outcome.holds_maintenance
     assert sessions.cluster.properties == {}
 
 
@@ -727,6 +728,7 @@ def test_maintenance_mode_stays_while_a_service_may_run_on_the_node_that_did_not
     outcome = run(sessions, maintenance(restart("1")))
     assert_ends(outcome, UNDOING, "the cluster stays in maintenance mode")
     assert sessions.cluster.properties == {"maintenance-mode": "true"}
+    assert outcome.holds_maintenance
 
 
 def test_an_interrupted_rollback_is_resumed_backwards():

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning, TransientNodeState
 from hadoctor.diagnosis.graph import causal_role
@@ -17,12 +16,12 @@ from hadoctor.edit import apply
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, either, listed
 from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.down_services import down_among
+from hadoctor.repair.observe.failures import unwatched
 from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
@@ -402,23 +401,6 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
             yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
 
 
-@repairs("RUN014")
-def clear_health_attributes(context: Context) -> Repairs:
-    for reported in context.findings:
-        if isinstance(reported.finding.data, TransientNodeState):
-            continue
-        node = reported.finding.about[0].name
-        yield context.procedure(
-            f"let the cluster use '{node}' again",
-            "hadoctor cannot know whether the node is healthy",
-            "See which attributes that begin with #health mark it as unhealthy:",
-            "$ crm_mon --one-shot --show-node-attributes",
-            "Delete those that a person has set (temporary ones also need --lifetime reboot):",
-            sh("  crm_attribute --node {} --name '#health-NAME' --delete", node),
-            cures=(reported,),
-        )
-
-
 def _objection(
     context: Context, reported: Reported, prediction: CibPrediction, state: ClusterState
 ) -> str:
@@ -436,13 +418,9 @@ def _unpredicted_restart(
     The scheduler cannot predict its recovery, as the cluster still takes it for working."""
     if not _resumes_monitors(cure):
         return None
-    unwatched = {
-        rsc.id
-        for rsc in by_resource(state)
-        if rsc.nodes and not rsc.failures and (state.maintenance or not rsc.first.managed)
-    }
+    taken_for_working = {rsc.id for rsc in unwatched(state) if not rsc.failures}
     for other in findings:
-        failed = sorted(unwatched & _resource_names(other))
+        failed = sorted(taken_for_working & _resource_names(other))
         is_error = other.severity is Severity.ERROR
         if failed and is_error and causal_role(other).shows & Condition.RESOURCE_FAULTY:
             effect = f"the cluster may then restart {listed(failed)}, and what depends on it"
