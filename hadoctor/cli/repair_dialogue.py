@@ -22,6 +22,7 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.next_steps import Invocation
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
@@ -68,7 +69,7 @@ class RepairDialogue(Dialogue):
         self._causes: set[tuple[str, str]] = set()
         """The codes and messages of the causes that have been shown."""
         self._advised: set[tuple[str, str]] = set()
-        """Those of them that were shown with their fix."""
+        """The codes and fixes of those that were shown with their fix."""
         self._curable: set[str] = set()
         """The codes of the findings that a job of the latest plan repairs."""
         self._explained: set[str] = set()
@@ -80,6 +81,7 @@ class RepairDialogue(Dialogue):
         the scope in which the job ran."""
         self._changes: dict[tuple[str, str], Change] = {}
         """How each job was shown last, by its title and node. They are numbered in this order."""
+        self._authors: dict[tuple[str, str], str] = {}
         self.accepted: set[int] = set()
         """The numbers of the changes that have got a yes."""
         self._is_batch = False
@@ -125,6 +127,10 @@ class RepairDialogue(Dialogue):
             word for name in values for value in values[name] if value for word in (name, value)
         )
         return sh("hadoctor diagnose {}", [*same, "--fix", *words])
+
+    @property
+    def invocation(self) -> Invocation:
+        return Invocation(self.consent, self.asks, self.fix_command, self.diagnose_command)
 
     def diagnose_command(self, *words: str) -> str:
         return as_typed(sh("hadoctor {}", ["diagnose", *self.node_options, *words]))
@@ -262,13 +268,6 @@ class RepairDialogue(Dialogue):
     def has_shown(self, reported: Reported) -> bool:
         return _identity(reported) in self._causes
 
-    def untold_cause(self, diagnosis: Diagnosis) -> Reported | None:
-        """Returns the first cause, unless the screen has its fix. A log gets whole findings instead."""
-        first = next((cause.reported for cause in short_causes(diagnosis)), None)
-        if not self.is_brief or first is None or self.has_advised_on(first):
-            return None
-        return first
-
     def has_explained(self, resources: Collection[str]) -> bool:
         return self._explained.issuperset(resources)
 
@@ -310,14 +309,16 @@ class RepairDialogue(Dialogue):
         known_codes = {code for code, _ in self._causes}
         for cause in causes:
             identity = _identity(cause.reported)
-            has_advice = needs_fix(cause.reported) and identity not in self._advised
+            # The way out of a failed fencing has a condition, and only the ending gives it in full.
+            is_new = not (self.has_advised_on(cause.reported) or cause.needs_confirmation)
+            has_advice = needs_fix(cause.reported) and is_new
             if has_advice or cause.reported.code not in known_codes:
                 # A person is offered the cleanup, with its prediction.
                 fix = cause.fix_lines(with_cleanup=not self.asks) if has_advice else ()
                 self.show(iter([cause.line, *fix, *cause.elsewhere_lines()]))
                 self._causes.add(identity)
             if has_advice:
-                self._advised.add(identity)
+                self._advised.add(_advice(cause.reported))
                 self._explained.update(thing.name for thing in cause.reported.finding.about)
 
     def _show_plan(self, made: events.PlanMade) -> None:
@@ -348,15 +349,17 @@ class RepairDialogue(Dialogue):
 
     def has_advised_on(self, reported: Reported) -> bool:
         """A message changes with each new failure, although its cause is the same."""
-        return reported.code in {code for code, _ in self._advised}
+        return _advice(reported) in self._advised
 
     def _show_jobs(self, planned: Sequence[Job], *, is_asked: bool) -> list[Change]:
         """Shows the jobs, and of those that were shown before only what is new."""
         changes: list[Change] = []
         for position, job in enumerate(planned):
             shown = self._changes.get((job.title, job.node))
+            # That it was set a minute longer ago is no news.
+            who = self._authors.setdefault((job.title, job.node), job.who)
             change = change_of(
-                job,
+                job._replace(who=who if job.who else ""),
                 shown.number if shown else len(self._changes) + 1,
                 self._cautions.get(job.key, ()),
                 with_node=self.names_nodes,
@@ -403,3 +406,8 @@ class RepairDialogue(Dialogue):
 
 def _identity(reported: Reported) -> tuple[str, str]:
     return reported.code, reported.finding.message
+
+
+def _advice(reported: Reported) -> tuple[str, str]:
+    fix = reported.finding.fix
+    return reported.code, (fix.before_cleanup or fix.title) if fix else ""

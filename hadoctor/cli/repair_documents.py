@@ -8,6 +8,7 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_ending import NEEDS_A_PERSON
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
+from hadoctor.repair.next_steps import way_on
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
@@ -17,8 +18,6 @@ from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan,
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.remainder import (
-    next_after_run,
-    next_with_saved_plan,
     planned_copies,
     remainder_of,
     remaining_outages,
@@ -75,14 +74,13 @@ def _summary(
     )
     summary = summary_object(diagnosis._replace(remedies=remedies, has_looked_for_remedies=True))
     remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=False)
-    with_plan = next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command)
     outages = remaining_outages(outcome, diagnosis)
     return summary | {
         # A cluster that has lost its resources would pass for a working one.
         "works": False if outcome.is_worse or outages else summary["works"],
         "outages": [outage._asdict() for outage in outages],
         "announcements": list(map(announcement_object, outcome.announcements)),
-        "next": next_object(with_plan or next_after_run(outcome, diagnosis, remainder)),
+        "next": next_object(way_on(outcome, diagnosis, remainder, dialogue.invocation).command),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
         "left_out": _left_out(outcome),

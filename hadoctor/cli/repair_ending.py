@@ -6,33 +6,32 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import log_lines
-from hadoctor.cli.repair_next import next_steps
+from hadoctor.command import sh
 from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
-from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
+from hadoctor.repair.next_steps import WayOn, way_on
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.remainder import (
-    FinalReport,
     ManualWork,
     Remainder,
     codes_left_on_other_nodes,
-    cure_by_hand,
     failed_nodes,
-    final_report,
+    has_problem,
+    is_left_alone,
     is_only_advice,
     needs_all_steps,
     planned_copies,
     remainder_of,
     remaining_failures,
     remaining_outages,
-    without_cleanups,
 )
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_causes, short_report_lines
@@ -63,21 +62,14 @@ def print_ending(
     is_brief = dialogue.is_brief
     has_plan = outcome.last_plan.jobs or outcome.failed
     choices = [] if has_plan else list(jobs.choice_lines(outcome.last_plan))
-    extent = final_report(
-        outcome,
-        diagnosis,
-        remainder,
-        has_choices=bool(choices),
-        has_shown_causes=dialogue.has_shown_causes,
-    )
+    way = way_on(outcome, diagnosis, remainder, dialogue.invocation)
     if outcome.shown:
         dialogue.say("")
-    if is_brief and cure_by_hand(outcome, diagnosis, remainder):
-        remainder = without_cleanups(remainder)
-    _show_diagnosis(extent, outcome, diagnosis, dialogue, is_brief=is_brief)
+    has_offer = bool(outcome.last_plan.jobs or remainder.to_follow or choices)
+    _show_diagnosis(outcome, diagnosis, dialogue, has_offer=has_offer)
     before = next(iter(outcome.diagnoses_before), None)
     ending = Ending(
-        details=(*choices, *_steps_by_hand(outcome, remainder, planner, dialogue)),
+        details=(*choices, *_steps_by_hand(outcome, remainder, way, planner, dialogue)),
         log=()
         if is_brief
         else tuple(log_lines(outcome, remainder, diagnosis, dialogue, exit_code)),
@@ -87,44 +79,43 @@ def print_ending(
         ),
         remarks=(
             *(_still_wrong(outcome, diagnosis, dialogue) if is_brief else ()),
-            *_remarks(outcome, remainder, planner, dialogue),
+            *_remarks(outcome, remainder, way, planner, dialogue),
         ),
         undo=undo_line(outcome, dialogue),
         later=tuple(_what_can_wait(outcome, diagnosis, dialogue)) if is_brief else (),
-        steps=tuple(next_steps(outcome, remainder, planner, dialogue, extent)),
+        steps=way.steps,
     )
     if outages := remaining_outages(outcome, diagnosis):
-        ending = with_outages(ending, outages, dialogue.diagnose_command("--fix"))
+        ending = with_outages(ending, outages)
     dialogue.show(ending_lines(ending))
 
 
 def _show_diagnosis(
-    extent: FinalReport,
-    outcome: RepairOutcome,
-    diagnosis: Diagnosis,
-    dialogue: RepairDialogue,
-    *,
-    is_brief: bool,
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue, *, has_offer: bool
 ) -> None:
-    """A person who has seen the changes only gets the news, among the remarks."""
-    if extent is FinalReport.FULL and not (is_brief and remaining_failures(diagnosis)):
+    """A person who has seen the changes only gets the news, among the remarks. A log gets what is still
+    wrong, with its fix."""
+    is_idle = not (outcome.results or outcome.failed or has_offer)
+    is_urgent = has_problem(diagnosis) or bool(remaining_failures(diagnosis))
+    if is_idle and not (dialogue.is_brief and (is_urgent or dialogue.has_shown_causes)):
         dialogue.show_diagnosis(diagnosis)
         return
-    if not outcome.shown and (is_brief or extent is not FinalReport.ADVICE):
-        # For a person, a fix that is not directly below its cause is the next step instead.
-        def needs_fix(cause: Reported) -> bool:
-            return extent is not FinalReport.NEWS and not (is_brief and dialogue.has_shown(cause))
-
-        dialogue.summarize(diagnosis, needs_fix=needs_fix)
-    elif not is_brief and extent in (FinalReport.ADVICE, FinalReport.SHORT):
-        dialogue.show(short_report_lines(diagnosis, with_advice=extent is FinalReport.ADVICE))
+    if not outcome.shown:
+        # A fix that would not stand directly below its cause is left to the last line.
+        dialogue.summarize(diagnosis, needs_fix=lambda cause: not dialogue.has_shown(cause))
+    elif not dialogue.is_brief and (outcome.failed or (outcome.results and is_urgent)):
+        dialogue.show(short_report_lines(diagnosis, with_advice=not outcome.is_worse))
     dialogue.say_unreached(
         [item for item in diagnosis.snapshots.unreachable if item.kind.is_denial]
     )
 
 
 def _steps_by_hand(
-    outcome: RepairOutcome, remainder: Remainder, planner: RepairPlanner, dialogue: RepairDialogue
+    outcome: RepairOutcome,
+    remainder: Remainder,
+    way: WayOn,
+    planner: RepairPlanner,
+    dialogue: RepairDialogue,
 ) -> Lines:
     copies = planned_copies(outcome) if planner.scope is Scope.FILES else []
     # A run that may only copy files shows how the daemons come to use them.
@@ -134,16 +125,18 @@ def _steps_by_hand(
         yield from remaining_steps(title, steps)
     for work in remainder.to_follow:
         procedure, place = work.procedure, _place(work, dialogue)
-        if procedure.way_forward and dialogue.is_brief:
+        is_last = work == way.work and bool(procedure.way_forward)
+        if not procedure.lines:
+            yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
+        elif not remainder.lists_all_steps or (is_last and dialogue.is_brief):
+            continue
+        elif procedure.way_forward and dialogue.is_brief:
             # The refused steps are left out, so that nobody types them.
             yield indented_line("warning", f"refused: {procedure.title}: {procedure.why}", 0)
-            yield indented_line("plain", f"next{place}, as root:", 0)
             yield from instruction_lines(procedure.way_forward)
-        elif procedure.lines:
+        else:
             yield indented_line("plain", f"next{place}, as root:", 0)
             yield from procedure_lines(procedure)
-        else:
-            yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
 
 
 def _place(work: ManualWork, dialogue: RepairDialogue) -> str:
@@ -173,7 +166,16 @@ def _state(outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | Non
     if outcome.is_worse:
         is_down = bool(service_overview(diagnosis.snapshots).outages)
         return [*(state_sentences(diagnosis, before) if is_down else ()), is_changed]
-    return state_sentences(diagnosis, before)
+    return state_sentences(diagnosis, before, _intended_standby(outcome, diagnosis))
+
+
+def _intended_standby(outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
+    """Returns a sentence about a standby, if that is all that the run has left."""
+    view = best_member_view(diagnosis.snapshots)
+    if view is None or outcome.left_alone[1:] or not is_left_alone(outcome, diagnosis):
+        return ""
+    nodes = [node.name for node in view.state.nodes if node.standby]
+    return f"{nodes[0]} is still on standby, which may be intentional." if len(nodes) == 1 else ""
 
 
 def _still_wrong(
@@ -204,7 +206,11 @@ def _still_wrong(
 
 
 def _remarks(
-    outcome: RepairOutcome, remainder: Remainder, planner: RepairPlanner, dialogue: RepairDialogue
+    outcome: RepairOutcome,
+    remainder: Remainder,
+    way: WayOn,
+    planner: RepairPlanner,
+    dialogue: RepairDialogue,
 ) -> Iterator[str]:
     diagnosis = planner.diagnosis
     for result in outcome.results:
@@ -230,15 +236,25 @@ def _remarks(
             yield f"announced to clients: {item.address} is on {item.node}"
         elif item.error:
             yield f"{item.address} could not be announced: {item.error}"
-    for job in outcome.left_alone:
-        yield f"not done, as it may be intentional: {job_name(job, with_node=dialogue.names_nodes)}"
+    if not _intended_standby(outcome, diagnosis):
+        names = (job_name(job, with_node=dialogue.names_nodes) for job in outcome.left_alone)
+        yield from (f"not done, as it may be intentional: {name}" for name in names)
     if codes := codes_left_on_other_nodes(outcome, planner.scope):
         command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
         yield f"before a failover, on each other node: {command}"
-    yield from _left_to_do(remainder.to_mention, dialogue)
+    # While something is down, a person gets one step.
+    if not (dialogue.is_brief and way.steps and has_problem(diagnosis)):
+        with_steps = (work for work in remainder.to_follow if work.procedure.lines)
+        unlisted = () if remainder.lists_all_steps else with_steps
+        others = [work for work in (*unlisted, *remainder.to_mention) if work != way.work]
+        yield from _left_to_do(others, dialogue)
     yield from left_out_lines(outcome, dialogue)
     for node_plan in outcome.last_plan.by_node.values():
         yield from (f"bug in hadoctor, please report it: {broken}" for broken in node_plan.broken)
+    for cleanup in outcome.last_plan.cleanups_to_type:
+        yield f"if you know that the cause is gone: {sh('{}', cleanup)}"
+    if way.work and way.work.procedure.way_forward:
+        yield f"refused: {way.work.procedure.title}: {way.work.procedure.why}"
 
 
 def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
@@ -277,8 +293,8 @@ def _what_can_wait(
 ) -> Iterator[str]:
     """While a problem lasts, all else would only distract."""
     causes = diagnosis.report.causes
-    has_problem = any(is_current_problem(cause.findings) for cause in causes)
-    if not outcome.results or outcome.failed or has_problem:
+    is_urgent = any(is_current_problem(cause.findings) for cause in causes)
+    if not outcome.results or outcome.failed or is_urgent:
         return
     rest = [cause.finding for cause in causes if cause.finding not in remaining_failures(diagnosis)]
     errors = [item for item in rest if not is_only_advice(item)]

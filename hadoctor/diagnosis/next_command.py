@@ -1,8 +1,9 @@
-"""Chooses the one command with which a report ends.
+"""Chooses the one step with which a report ends. `repair/next_steps.py` does so after `--fix`.
 
-On live nodes, that is `diagnose --fix`, if it may have something to offer. Otherwise it is a command that
-shows more, or that checks a correction by hand. During a planned standby, it is `plan --stop`. A command
-that is only safe under a condition stays in the advice that states the condition."""
+On live nodes, that is `diagnose --fix`, if it may have something to offer. During a planned standby, it is
+`plan --stop`. Otherwise a person gets the fix of the first cause. A program gets a command that shows more,
+or that checks a correction by hand. A command that is only safe under a condition stays in the advice that
+states the condition."""
 
 from __future__ import annotations
 
@@ -15,6 +16,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.coverage import unexamined_nodes
+from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
@@ -31,6 +33,7 @@ from hadoctor.facts.node.action_failures import FailedOn, headline_of
 from hadoctor.facts.node.cluster import is_real_name
 from hadoctor.facts.node.fencing import FENCE_TEST
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.thing import ThingKind
@@ -53,6 +56,10 @@ class NextCommand(NamedTuple):
     purpose: str = ""
     """What it is for, if that is not to find or repair the cause."""
 
+    @property
+    def label(self) -> str:
+        return ", ".join(filter(None, ("next", self.node and f"on {self.node}", self.purpose)))
+
 
 def page_of(code: str) -> NextCommand:
     return NextCommand(sh("hadoctor rule {}", code))
@@ -63,9 +70,41 @@ def next_command(
 ) -> NextCommand | None:
     """Returns the command to run next, or None if there is no warning or error. `after_fix` says that `--fix`
     has just left these findings, and `ssh_denied` that it could not log in to the other nodes."""
-    causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
-    if not causes:
+    if not diagnosis.report.causes:
         return None
+    suspects = [cause.finding for cause in diagnosis.report.causes if cause.is_suspect]
+    step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
+    return step or _command_that_shows_more(diagnosis)
+
+
+def step_for_a_person(
+    diagnosis: Diagnosis, *, after_fix: bool = False, ssh_denied: bool = False
+) -> NextCommand | Cure | None:
+    """Returns what `next_command` does, unless the first cause has a fix that must come before it."""
+    if not diagnosis.report.causes:
+        return None
+    root = diagnosis.report.causes[0].finding
+    suspects = likely_suspects(diagnosis)
+    step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
+    if step and step.purpose == _AFTER_CORRECTION:
+        is_repair = step.command.startswith(FIX_COMMAND)
+        cure = cure_of(root, diagnosis, with_cleanup=not is_repair)
+        if cure is None and is_corrected(root):
+            return step._replace(purpose="")
+        return cure._replace(then=step.command if is_repair else "") if cure else step
+    off = [
+        host.name for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF
+    ]
+    if step and step.node not in off:
+        return step
+    return cure_of(root, diagnosis) or step or _command_that_shows_more(diagnosis)
+
+
+def _leading_command(
+    diagnosis: Diagnosis, suspects: Sequence[Reported], *, after_fix: bool, ssh_denied: bool
+) -> NextCommand | None:
+    """Returns the command that repairs the first cause, or without which its real cause stays unknown."""
+    causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
     root = causes[0].finding
     rule_page = page_of(root.code)
     if snapshots.pasted:
@@ -80,7 +119,9 @@ def next_command(
         return NextCommand(start, purpose=_AFTER_CORRECTION)
     if step := _with_all_nodes_named(diagnosis):
         return step
-    if step := _step_for_faulty_resource(diagnosis, after_fix=after_fix, ssh_denied=ssh_denied):
+    if step := _step_for_faulty_resource(
+        diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied
+    ):
         return step
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
@@ -96,16 +137,27 @@ def next_command(
     ):
         return beyond
     if standby:
-        return _stop_question(standby, diagnosis) or rule_page
-    elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
+        return _stop_question(standby, diagnosis)
+    return None if nodes_to_confirm(causes[0]) else _search_for_cause(causes[0], diagnosis)
+
+
+def _command_that_shows_more(diagnosis: Diagnosis) -> NextCommand:
+    cause = diagnosis.report.causes[0]
+    root, elsewhere = cause.finding, _other_host(cause.finding, diagnosis)
+    if _is_live(diagnosis) and _planned_standby(diagnosis):
+        return page_of(root.code)
     # While fencing fails, `why` has the same answer for every service, and the report has given it.
-    is_blocked = nodes_to_confirm(causes[0])
-    if not is_blocked and (more := _command_that_shows_more(causes[0], diagnosis, elsewhere)):
+    if not nodes_to_confirm(cause) and (more := _explanation(cause, diagnosis, elsewhere)):
         return more
     if any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
-    return rule_page
+    return page_of(root.code)
+
+
+def _other_host(root: Reported, diagnosis: Diagnosis) -> str:
+    is_here = diagnosis.snapshots.local_member_name in root.on
+    return "" if is_here else next(iter(_hosts(root)), "")
 
 
 def _is_start_rejected(diagnosis: Diagnosis) -> bool:
@@ -128,7 +180,7 @@ def _with_all_nodes_named(diagnosis: Diagnosis) -> NextCommand | None:
 
 
 def _step_for_faulty_resource(
-    diagnosis: Diagnosis, *, after_fix: bool, ssh_denied: bool
+    diagnosis: Diagnosis, suspects: Sequence[Reported], *, after_fix: bool, ssh_denied: bool
 ) -> NextCommand | None:
     """Returns the next step if the first cause is a fault of a resource that only a person can correct."""
     root, remedies = diagnosis.report.causes[0].finding, _urgent_remedies(diagnosis)
@@ -143,7 +195,8 @@ def _step_for_faulty_resource(
     if node := _unexamined_node_with_log(root, diagnosis):
         return NextCommand(sh("hadoctor diagnose"), node, "which has the service's log")
     options = diagnosis.node_options
-    if not after_fix and (code := _repairable_suspect(diagnosis)):
+    repairable = (item.code for item in suspects if diagnosis.is_repairable([item], ()))
+    if not after_fix and (code := next(repairable, "")):
         # Without --select, a repair of the configuration waits until the current problem is gone.
         return NextCommand(sh("hadoctor diagnose --fix {}", (*options, "--select", code)))
     has_offer = any(remedy.is_automatic for remedy in remedies) or _is_in_maintenance(diagnosis)
@@ -179,11 +232,6 @@ def _urgent_remedies(diagnosis: Diagnosis) -> list[KnownRemedy]:
     urgent = causes[: count_urgent([cause.findings for cause in causes])]
     findings = [reported for cause in urgent for reported in cause.findings]
     return [remedy for remedy in diagnosis.remedies if remedy.cures_any(findings)]
-
-
-def _repairable_suspect(diagnosis: Diagnosis) -> str:
-    suspects = (cause.finding for cause in diagnosis.report.causes if cause.is_suspect)
-    return next((item.code for item in suspects if diagnosis.is_repairable([item], ())), "")
 
 
 def _repair_beyond_this_node(
@@ -330,11 +378,10 @@ def _hosts(root: Reported) -> Sequence[str]:
     return () if prevents_fencing(root, causal_role(root)) else root.on
 
 
-def _command_that_shows_more(
-    cause: Cause, diagnosis: Diagnosis, elsewhere: str
-) -> NextCommand | None:
+def _search_for_cause(cause: Cause, diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns where to look if a finding is only a symptom."""
     snapshots, root = diagnosis.snapshots, cause.finding
-    role, data = causal_role(root), root.finding.data
+    role = causal_role(root)
     if snapshots.is_local_only and role.is_peer_symptom:
         return NextCommand(sh("hadoctor diagnose --all"))
     unexamined = {*snapshots.absent, *(host.name for host in snapshots.unreachable)}
@@ -344,7 +391,12 @@ def _command_that_shows_more(
         return NextCommand(sh("hadoctor diagnose"), snapshots.unreachable[0].name)
     for condition, unit in _UNITS.items():
         if role.shows & condition and not (role.causes or cause.incident or is_deliberate(cause)):
-            return NextCommand(sh("journalctl -u {} -n 50", unit), elsewhere)
+            return NextCommand(sh("journalctl -u {} -n 50", unit), _other_host(root, diagnosis))
+    return None
+
+
+def _explanation(cause: Cause, diagnosis: Diagnosis, elsewhere: str) -> NextCommand | None:
+    snapshots, data = diagnosis.snapshots, cause.finding.finding.data
     sources = source_arguments(snapshots)
     if not (sources or snapshots.is_local_only):
         sources = ("--all",)

@@ -60,6 +60,7 @@ class Agenda:
         self.postponed: tuple[Job, ...] = ()
         self.left_alone: tuple[Job, ...] = ()
         """What a person is not asked about, as it may be intentional and the service is back."""
+        self.withheld: tuple[Job, ...] = ()
 
     def adopt(
         self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess, *, is_asked: bool
@@ -74,7 +75,7 @@ class Agenda:
         jobs = plan.jobs
         if self._consent.is_dialogue:
             choice = self._outage.choose(jobs, diagnosis, has_selection=bool(self._options.select))
-            jobs, self.left_alone = choice.jobs, choice.left_alone
+            jobs, self.left_alone, self.withheld = choice.jobs, choice.left_alone, choice.withheld
             self.postponed += choice.postponed
         approved = [job for job in jobs if self._consent.is_decided(job, diagnosis)]
         jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)

@@ -84,6 +84,7 @@ class RepairLoop:
         self._diagnoses_before: list[Diagnosis] = []
         self._failed = False
         self._has_loss_without_job = False
+        self._has_left_maintenance = False
         self._why_no_changes = ""
 
     def run(
@@ -120,6 +121,9 @@ class RepairLoop:
             is_worse=self._has_loss_without_job or any(result.worse for result in self._results),
             cautions=self._agenda.cautions,
             refusals=self._refusals,
+            withheld=self._agenda.withheld,
+            declined_jobs=tuple(filter(self._consent.has_declined, self._agenda.plan.jobs)),
+            has_left_maintenance=self._has_left_maintenance,
         )
 
     @property
@@ -299,6 +303,7 @@ class RepairLoop:
             else:
                 result = job_run.carry_out(ask=not self._options.is_given_in_advance)
         self._results.append(result)
+        self._has_left_maintenance = result.holds_maintenance
         self._agenda.note_done(job)
         if not result.verified:
             self._failed = True
@@ -348,6 +353,7 @@ class RepairLoop:
             why = run.why_blocked or self._consent.refusal(job, self._planner.diagnosis)
             if why:
                 self._operator.tell(events.InterruptedRunRefused(job, run, why))
+                self._has_left_maintenance = run.holds_maintenance
                 self._failed = True
             else:
                 self._carry_out(job, sessions, run)

@@ -54,6 +54,12 @@ class RepairOutcome(NamedTuple):
     """The other planned changes that were not started, each with the reason."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
+    withheld: tuple[Job, ...] = ()
+    """The retries that were not offered, as they would interrupt a service that runs."""
+    declined_jobs: tuple[Job, ...] = ()
+    """The jobs of the last plan to which a person has said no."""
+    has_left_maintenance: bool = False
+    """Whether an unfinished rollout keeps the cluster in maintenance mode."""
 
     @property
     def announcements(self) -> tuple[Announcement, ...]:

@@ -40,7 +40,7 @@ from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
-from hadoctor.repair.trials import with_trials
+from hadoctor.repair.trials import cleanups_to_type, with_trials
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Disruption, Repair
@@ -193,7 +193,14 @@ class RepairPlanner:
         """Plans for the cluster once it is idle, and returns the jobs of the scope."""
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
-        return self.plan_for(access, self.scope, with_proposals=self._request.can_ask)
+        plan = self.plan_for(access, self.scope, with_proposals=self._request.can_ask)
+        if not self._request.is_dialogue:
+            return plan
+        snapshots = self.diagnosis.snapshots
+        gate = Gate(
+            access, [node.name for node in snapshots.members], diagnosis=self.full_diagnosis
+        )
+        return plan._replace(cleanups_to_type=tuple(cleanups_to_type(snapshots, gate)))
 
     def plan_for(self, access: NodeAccess, scope: Scope, *, with_proposals: bool) -> RepairPlan:
         permission = permission_for(scope, can_ask=with_proposals)

@@ -1,15 +1,12 @@
-"""Says what is left when a run ends: what the user does next, and what can wait."""
+"""Says what is left when a run ends. `next_steps.py` chooses from that what the user does next."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
-from enum import Enum, auto
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import Command
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
-from hadoctor.diagnosis.next_command import NextCommand, next_command, repair_without_sudo
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
@@ -25,7 +22,7 @@ from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
+from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
@@ -64,7 +61,7 @@ class Remainder(NamedTuple):
 
     referral: Referral | None = None
     to_follow: tuple[ManualWork, ...] = ()
-    """The procedures whose steps are shown."""
+    """The procedures that a person could follow now."""
     to_mention: tuple[ManualWork, ...] = ()
     """The other urgent procedures, which --select shows."""
     later_defects: tuple[str, ...] = ()
@@ -75,56 +72,8 @@ class Remainder(NamedTuple):
     """The causes that remain in a working cluster, if there is no advice that shows them."""
     to_confirm: tuple[str, ...] = ()
     """The lost nodes that cannot be fenced, and block everything until a person confirms them as off."""
-
-
-class FinalReport(Enum):
-    """How much of the last diagnosis the user needs."""
-
-    FULL = auto()
-    """Only for a run that has nothing to do. After a change, it would push the result off the screen."""
-    ADVICE = auto()
-    """The short report, with what to do by hand about each cause."""
-    ONLY_ADVICE = auto()
-    """What to do by hand about the causes that the run has shown already."""
-    SHORT = auto()
-    """The services and the current problems."""
-    SERVICES = auto()
-    NEWS = auto()
-    """What the run has not shown yet of the short report."""
-    NOTHING = auto()
-
-
-def final_report(
-    outcome: RepairOutcome,
-    diagnosis: Diagnosis,
-    remainder: Remainder,
-    *,
-    has_choices: bool,
-    has_shown_causes: bool,
-) -> FinalReport:
-    """`has_choices` says whether the user is asked to choose between the versions of a file."""
-    if needs_cure_first(outcome, remainder):
-        return FinalReport.ADVICE
-    # The full report would end with a verdict of its own, which knows nothing of the state before.
-    if outcome.is_worse or remaining_outages(outcome, diagnosis):
-        return FinalReport.SHORT
-    if outcome.failed:
-        return FinalReport.SHORT
-    if lacks_next_step(outcome, diagnosis, remainder) and not (
-        remainder.referral or remainder.to_confirm
-    ):
-        return FinalReport.ADVICE
-    if outcome.results:
-        return FinalReport.SHORT if has_problem(diagnosis) else FinalReport.SERVICES
-    # Without a next step on this node, the user needs the advice of the whole diagnosis.
-    plan = outcome.last_plan
-    if not (plan.jobs or remainder.to_follow or has_choices):
-        causes = diagnosis.report.causes
-        has_advice = bool(causes and causes[0].finding.finding.fix)
-        # Only another node could have added something to what was shown.
-        is_repetition = has_shown_causes and len(diagnosis.snapshots.members) == 1
-        return FinalReport.ONLY_ADVICE if has_advice and is_repetition else FinalReport.FULL
-    return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
+    lists_all_steps: bool = False
+    """Whether the user has asked for the steps of all procedures `to_follow`."""
 
 
 def remaining_failures(diagnosis: Diagnosis) -> list[Reported]:
@@ -142,48 +91,6 @@ def failed_nodes(cause: Cause) -> dict[str, tuple[str, ...]]:
     }
 
 
-def needs_cure_first(outcome: RepairOutcome, remainder: Remainder) -> bool:
-    """Returns whether a cleanup has failed, or cannot help until a person has removed the cause."""
-    if any(result.job.clears_failures and not result.succeeded for result in outcome.results):
-        return True
-    return any(work.procedure.is_cleanup for work in remainder.to_follow)
-
-
-class Cure(NamedTuple):
-    """What a person must do about a resource that has failed."""
-
-    advice: str
-    nodes: tuple[str, ...] = ()
-    """Where, unless the advice says so."""
-
-
-def cure_by_hand(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> Cure | None:
-    """Returns the cure of a failure, if no job or refusal comes first."""
-    if any(work.procedure.unmet for work in remainder.to_follow):
-        return None
-    if outcome.open_jobs and not (outcome.refusals or outcome.is_declined):
-        return None
-    causes = remaining_failures(diagnosis)
-    if needs_cure_first(outcome, remainder):
-        causes += (cause.finding for cause in diagnosis.report.causes)
-    for cause in causes:
-        if (fix := cause.finding.fix) is None:
-            continue
-        if fix.before_cleanup and _will_offer_cleanup(outcome, diagnosis):
-            return Cure(f"{fix.before_cleanup}; then run this again")
-        # The findings about failed actions name their nodes themselves.
-        return Cure(fix.title, () if isinstance(cause.finding.data, FailedOn) else cause.on)
-    return None
-
-
-def _will_offer_cleanup(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
-    """After a hard error, a cleanup is only offered while the resource runs nowhere."""
-    if not any(work.procedure.is_cleanup for work in _manual_work(outcome.last_plan.by_node)):
-        return True
-    is_down = bool(service_overview(diagnosis.snapshots).outages)
-    return is_down and any(job.cleanups for job in outcome.shown)
-
-
 def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
     """Returns whether all current problems are states that the run has left, as they may be intentional."""
     codes = {cure.code for job in outcome.left_alone for cure in job.cures}
@@ -193,17 +100,9 @@ def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
     )
 
 
-def without_cleanups(remainder: Remainder) -> Remainder:
-    """For a person whose next step ends with the cleanup, or with a run that offers it."""
-    return remainder._replace(
-        to_follow=tuple(work for work in remainder.to_follow if not work.procedure.is_cleanup),
-        to_mention=tuple(work for work in remainder.to_mention if not work.procedure.is_cleanup),
-    )
-
-
 def has_worked(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
     """Returns whether the cluster was seen to work after the changes of a run, and none is refused."""
-    if any(work.procedure.unmet for work in _manual_work(outcome.last_plan.by_hand)):
+    if any(work.procedure.unmet for work in manual_work(outcome.last_plan.by_hand)):
         return False
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
     return bool(outcome.results) and not outcome.failed and operation is Operation.WORKS
@@ -252,9 +151,9 @@ def remainder_of(
     remainder = _open_work(outcome, diagnosis, scope, referral, has_selection=has_selection)
     if with_all_steps and not (has_selection or outcome.failed):
         plan = outcome.last_plan
-        manual = _manual_work(plan.by_node if scope.is_local else plan.by_hand)
+        manual = manual_work(plan.by_node if scope.is_local else plan.by_hand)
         steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
-        remainder = remainder._replace(to_follow=steps, to_mention=())
+        remainder = remainder._replace(to_follow=steps, to_mention=(), lists_all_steps=True)
     elif not has_selection:
         offered = {cure.key for job in outcome.for_a_person for cure in job.cures}
         own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
@@ -292,53 +191,7 @@ def needs_all_steps(
     return is_wanted and not consent.is_reviewed(operator)
 
 
-def next_with_saved_plan(
-    outcome: RepairOutcome,
-    consent: Consent,
-    operator: RepairOperator,
-    fix_command: Callable[..., Command],
-) -> NextCommand | None:
-    """Returns the command that approves this run's plan, or saves one for what a script has left."""
-    if consent.plan_file and outcome.shown:
-        return NextCommand(fix_command("--approve", consent.plan_file))
-    if (
-        outcome.failed
-        or consent.dialogue_with(operator)
-        or not (outcome.open_jobs or outcome.missed)
-    ):
-        return None
-    return NextCommand(fix_command("--dry-run", "--output", "plan=repair.json"))
-
-
-def next_after_run(
-    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder
-) -> NextCommand | None:
-    """Returns the command with which a run ends otherwise, as far as it is safe without a condition."""
-    if remainder.referral and (step := next_without_sudo(outcome, diagnosis)):
-        return step
-    if (referral := remainder.referral) and not referral.manual_fix:
-        return NextCommand(FIX_COMMAND, referral.nodes[0])
-    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
-
-
-def next_without_sudo(outcome: RepairOutcome, diagnosis: Diagnosis) -> NextCommand | None:
-    """Returns the repair with the user's own login, if root's was denied and this node could do nothing."""
-    if not (outcome.ssh_denied and diagnosis.sudo_user) or outcome.results:
-        return None
-    return repair_without_sudo(diagnosis)
-
-
-def lacks_next_step(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> bool:
-    """Returns whether a run has changed something, and leaves a problem for which it has no plan."""
-    if outcome.is_worse or remaining_outages(outcome, diagnosis):
-        return False  # These have an ending of their own.
-    if outcome.failed:
-        return True
-    has_plan = bool(outcome.last_plan.jobs or remainder.to_follow)
-    return bool(outcome.results) and has_problem(diagnosis) and not has_plan
-
-
-def _manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:
+def manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:
     manual: dict[tuple[str, str], ManualWork] = {}
     for node, plan in plans.items():
         for procedure in plan.procedures:
@@ -359,11 +212,14 @@ def _open_work(
     if outcome.failed or (referral and referral.is_awaited and not has_selection):
         return Remainder(referral)
     # The user who has selected a rule gets its steps, even if a job could replace them.
-    urgent = _manual_work(plan.by_node if has_selection else plan.by_hand)
+    urgent = manual_work(plan.by_node if has_selection else plan.by_hand)
     is_repaired = bool(outcome.results) and not has_problem(diagnosis)
     causes = tuple(cause.finding for cause in report.causes) if is_repaired else ()
     if has_selection:
-        return Remainder(referral, tuple(urgent), unrepaired=() if urgent else causes)
+        # The steps of a declined job would be the same change, without its prediction.
+        declined = {cure.key for job in outcome.declined_jobs for cure in job.cures}
+        asked = tuple(work for work in urgent if not _is_offered(work.procedure, declined))
+        return Remainder(referral, asked, unrepaired=() if urgent else causes, lists_all_steps=True)
     later = [
         procedure
         for node_plan in plan.by_node.values()
@@ -401,20 +257,22 @@ def _steps_to_follow(
     for job in plan.jobs:
         if job.prediction.doubts and job.key in outcome.refusals:
             doubt = job.prediction.doubts[0]
-            procedure = Procedure(job.title, job.cures, doubt.why, (*doubt.way_forward, *_AGAIN))
+            way = (*doubt.way_forward, *_AGAIN)
+            procedure = Procedure(job.title, job.cures, doubt.why, way, way_forward=way)
             return (ManualWork(procedure, job.changed_nodes[0]),)
     # Open jobs come first, and so does the other node's half of a repair that this node has begun.
     if not urgent or plan.jobs or (plan.nodes_with_share and outcome.results):
         return ()
     procedure = urgent[0].procedure
-    # The steps for a missing node only search for the cause, which a run on that node does better.
-    is_search = procedure.cures and all(cure.code in MISSING_CODES for cure in procedure.cures)
     # No run on another node can bring a file here.
     lacks_file = referral and any(
         isinstance(step, Install) and isinstance(step.content, PeerCopy)
         for step in procedure.actions
     )
-    if (referral and is_search) or (scope.is_local and procedure.rollouts and not lacks_file):
+    # A run on a missing node searches for the cause better than these steps do.
+    if (referral and is_search(procedure)) or (
+        scope.is_local and procedure.rollouts and not lacks_file
+    ):
         return ()
     return (urgent[0],)
 

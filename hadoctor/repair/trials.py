@@ -6,25 +6,37 @@ The others keep their failures, as a start on this one says nothing about them."
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.repair.gate.cib_effects import cleanups_of
-from hadoctor.repair.observe.failures import cause_in_view, instances_of, is_mended
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.observe.failures import (
+    cause_in_view,
+    instances_of,
+    is_mended,
+    nodes_with_failures,
+)
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.observe.strays import ruled_out
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.planners.failures import cleanup_command, cleanup_title
-from hadoctor.repair.work.step import Disruption, Repair, Run
+from hadoctor.repair.plan.planners.failures import (
+    cleanup_command,
+    cleanup_title,
+    may_have_left_copy,
+)
+from hadoctor.repair.work.step import EDITS_CIB, Argv, Disruption, Repair, Run, Stake
 
 
 def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
     repairs: list[Repair] = []
     trials: list[Repair] = []
-    held_back = [item.failed_cleanup for item in plan.procedures if item.failed_cleanup]
+    replaced = dict.fromkeys(item.cleanup for item in plan.procedures if item.cleanup)
+    held_back = [repair for repair in replaced if repair not in plan.repairs]
     for repair in (*plan.repairs, *held_back):
         cleanups = cleanups_of(repair)
         if not cleanups:
@@ -100,3 +112,23 @@ def _trial(repair: Repair, nodes: Sequence[str]) -> Repair:
         return trial
     # The gate predicts it for this node alone.
     return trial._replace(preview=(), affected=(), disruption=Disruption.RESTART)
+
+
+def cleanups_to_type(snapshots: Snapshots, gate: Gate) -> Iterator[Argv]:
+    """Yields the plain cleanup of each resource that is not tried, as its cause is in view. hadoctor may be
+    wrong about that. It leaves out one to which the gate objects, or which puts data at stake."""
+    view = best_member_view(snapshots)
+    if view is None:
+        return
+    for resource in by_resource(view.state):
+        nodes = nodes_with_failures(resource, view.state)
+        in_view = [cause_in_view(resource.id, node, snapshots) for node in nodes]
+        if not (nodes and all(in_view)) or may_have_left_copy(resource):
+            continue
+        step = Run(cleanup_command(resource.id), EDITS_CIB)
+        repair = Repair("", (), (step,), cleared_nodes=tuple(nodes))
+        prediction = gate.repair(view.member.name, repair)
+        stakes = [risk.stake for risk in prediction.risks]
+        stakes += (item.stake for item in prediction.unchecked if item.stake)
+        if not prediction.objections and max(stakes, default=Stake.OTHER) <= Stake.OUTAGE:
+            yield step.do

@@ -13,6 +13,7 @@ from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.examined_nodes import conditions_of
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
+from hadoctor.diagnosis.next_command import page_of
 from hadoctor.diagnosis.urgency import (
     count_urgent,
     layer_of,
@@ -142,23 +143,30 @@ def body_lines(
     yield from background
     if incident := report.related_incident or (verbose and report.account.recent):
         yield [HANG, ("warning", printable(incident))]
-    yield from remaining_lines(report, verbose, columns)
+    yield from remaining_lines(report, verbose, columns, board_info.noted_findings)
     yield from _closing_lines(report, verdict, board_info, counted, verbose)
     yield from gaps
-    if short.next_command:
-        yield next_line(short.next_command)
+    if short.last_line:
+        yield next_line(short.last_line)
 
 
-def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
+def remaining_lines(
+    report: Report, verbose: bool, columns: int, noted: Sequence[Reported] = ()
+) -> Lines:
     """Yields lines for failed rules, input that was not read, and wrong values without effect. With
-    `verbose`, all info findings and skipped checks get lines."""
+    `verbose`, all info findings and skipped checks get lines. `noted` are on the screen already."""
     if verbose:
         for reported in report.findings:
             if reported.severity is Severity.INFO:
                 yield from finding_lines(reported, columns)
                 yield []
     else:
-        yield from ignored_value_lines(report.findings)
+        shown = {(reported.code, reported.finding.message) for reported in noted}
+        yield from ignored_value_lines(
+            reported
+            for reported in report.findings
+            if (reported.code, reported.finding.message) not in shown
+        )
     for broken in report.broken:
         yield [HANG, ("error", f"{broken.code} {broken.name} failed: {printable(broken.error)}")]
         yield [("dim", "this is a bug in hadoctor; please report it")]
@@ -400,7 +408,7 @@ def _closing_lines(
     """Yields what else can be shown, what was not checked, and the verdict."""
     short = board_info.short_report
     more = [f"hadoctor rule {short.causes[0].shown.reported.code}"] if verdict.has_findings else []
-    if counted or (short.next_command and short.next_command.command in more):
+    if not more or counted or short.last_line == page_of(short.causes[0].shown.reported.code):
         more = []
     if not verbose and (hidden := [*_hidden_parts(report, board_info, counted)]):
         more.append(f"-v ({', '.join(hidden)})")

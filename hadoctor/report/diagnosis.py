@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import compares_nodes
-from hadoctor.diagnosis.next_command import with_users_sudo
+from hadoctor.diagnosis.next_command import NextCommand, with_users_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
@@ -44,9 +46,13 @@ def render_diagnosis(
     )
     short = short_report(diagnosis, verbose=verbose)
     if repairing:
-        short = short._replace(next_command=None)
-    elif short.next_command:
-        short = short._replace(next_command=with_users_sudo(short.next_command, diagnosis))
+        short = short._replace(last_line=None)
+    elif isinstance(short.last_line, NextCommand):
+        short = short._replace(last_line=with_users_sudo(short.last_line, diagnosis))
+    elif short.last_line and short.last_line.then:
+        short = short._replace(
+            last_line=short.last_line._replace(then=as_typed(short.last_line.then))
+        )
     if snapshots.pasted:
         lines = pasted_document(diagnosis, short, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
@@ -72,6 +78,8 @@ class ShortCause(NamedTuple):
     line: list[Piece]
     elsewhere: tuple[Reported, ...] = ()
     """The findings of its rule about the same resource on other nodes. Each needs a fix of its own."""
+    needs_confirmation: bool = False
+    """Whether the cluster waits until a person confirms that a node is off."""
 
     def elsewhere_lines(self) -> Lines:
         return (_detail_line("likewise", other.finding.message) for other in self.elsewhere)
@@ -105,10 +113,14 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
     current = [cause for cause in merged if is_current_problem(cause.findings)]
     if current:
         current += (cause for cause in merged if cause.is_suspect)
-        return [
+        blocked = {
+            cause.finding.code for cause in diagnosis.report.causes if nodes_to_confirm(cause)
+        }
+        shown = (
             short_cause("also" if number else "cause", cause.shown.reported, _elsewhere(cause))
             for number, cause in enumerate(current)
-        ]
+        )
+        return [item._replace(needs_confirmation=item.reported.code in blocked) for item in shown]
     roots = [cause.shown.reported for cause in merged]
     wanted = [
         reported

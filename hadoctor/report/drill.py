@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any
 from hadoctor.command import sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
-from hadoctor.report.ending import Ending, NextStep
+from hadoctor.repair.next_steps import NextStep
+from hadoctor.report.ending import Ending
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:

@@ -5,17 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from hadoctor.repair.next_steps import NextStep
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.report.repairs import instruction_lines
 from hadoctor.report.text import HANG, Lines, Piece, printable
-
-
-class NextStep(NamedTuple):
-    """Something that the user must do."""
-
-    label: str = "next"
-    """It says where or when, such as "next, on n2"."""
-    advice: str = ""
-    commands: tuple[str, ...] = ()
 
 
 class Ending(NamedTuple):
@@ -53,26 +46,27 @@ def _wrapped(text: str) -> list[Piece]:
 
 def _step_lines(step: NextStep) -> Lines:
     """Commands are never wrapped, so that they can be copied."""
+    if step.instructions and not step.advice and not step.instructions[0].startswith(("$", " ")):
+        first, *rest = step.instructions
+        yield _wrapped(f"{step.label}: {first}")
+        yield from instruction_lines(rest, indent=0)
+        return
     if step.advice:
-        yield _wrapped(f"{step.label}: {step.advice}{':' if step.commands else ''}")
+        yield _wrapped(
+            f"{step.label}: {step.advice}{':' if step.commands or step.instructions else ''}"
+        )
     elif len(step.commands) == 1:
         yield [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.commands[0]))]
         return
     else:
         yield _wrapped(f"{step.label}:")
     yield from ([("plain", "  "), ("fixed", printable(command))] for command in step.commands)
+    yield from instruction_lines(step.instructions, indent=2)
 
 
-def with_outages(ending: Ending, outages: Sequence[Outage], fix_command: str) -> Ending:
+def with_outages(ending: Ending, outages: Sequence[Outage]) -> Ending:
     """Returns the ending of a run after which services are down that ran before. Only the way back counts."""
     remarks = (*ending.remarks, *(f"OUTAGE: {outage.text}" for outage in outages))
-    commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
     later = dict.fromkeys(command for outage in outages for command in outage.later)
-    if not commands:
-        step = NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
-        return ending._replace(remarks=remarks, later=(), steps=(*ending.steps, step))
     afterwards = f"later, when you have corrected the cause: {' && '.join(later)}"
-    step = NextStep("next", "bring the service back now, as root on a node", commands)
-    return ending._replace(
-        remarks=remarks, later=(afterwards,) if later else (), steps=(*ending.steps, step)
-    )
+    return ending._replace(remarks=remarks, later=(afterwards,) if later else ())

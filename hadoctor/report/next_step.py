@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.diagnosis.cures import Cure
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
 from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
-from hadoctor.report.text import Piece, printable
+from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.next_command import NextCommand
@@ -16,13 +17,12 @@ if TYPE_CHECKING:
     from hadoctor.report.causes import FoldedCause
 
 
-def next_line(step: NextCommand) -> list[Piece]:
-    """Returns the last line of a report. It is never wrapped, so that it can be copied."""
-    return [("plain", printable(f"{next_label(step)}: ")), ("fixed", printable(step.command))]
-
-
-def next_label(step: NextCommand) -> str:
-    return ", ".join(filter(None, ("next", step.node and f"on {step.node}", step.purpose)))
+def next_line(step: NextCommand | Cure) -> list[Piece]:
+    """Returns the last line of a report. A command is never wrapped, so that it can be copied."""
+    if isinstance(step, Cure):
+        then = f"; then: {step.then}" if step.then else ""
+        return [HANG, ("plain", printable(f"{step.label}: {step.advice}{then}"))]
+    return [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.command))]
 
 
 def with_remedy(

@@ -91,8 +91,8 @@ def pasted_document(
     yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
     if shows_leads:
         yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
-    if short.next_command:
-        yield next_line(short.next_command)
+    if short.last_line:
+        yield next_line(short.last_line)
 
 
 def _names_the_cause(causes: Sequence[FoldedCause]) -> bool:

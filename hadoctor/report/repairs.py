@@ -68,12 +68,12 @@ def procedure_lines(procedure: Procedure) -> Lines:
     yield from instruction_lines(procedure.lines)
 
 
-def instruction_lines(lines: Iterable[str]) -> Lines:
+def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
     for line in lines:
         text = printable(_mask_secrets(line))
         # Commands stay whole, so that they can be copied.
         command = text.startswith(("$", " "))
-        yield [("plain", "     "), *([] if command else [HANG]), ("plain", text)]
+        yield [("plain", " " * indent), *([] if command else [HANG]), ("plain", text)]
 
 
 def selection_of(procedure: Procedure) -> str:

@@ -98,9 +98,11 @@ def _without_their_addresses(services: Sequence[Service]) -> list[Service]:
     return [service for service in services if users.isdisjoint(service.address_of or ())]
 
 
-def state_sentences(diagnosis: Diagnosis, before: Diagnosis | None = None) -> list[Piece]:
+def state_sentences(
+    diagnosis: Diagnosis, before: Diagnosis | None = None, problem: str = ""
+) -> list[Piece]:
     """Returns how the services stand at the end of a run, each sentence with its style. `before` is the
-    diagnosis before its first change."""
+    diagnosis before its first change. `problem` replaces the general sentence that something is wrong."""
     overview = service_overview(diagnosis.snapshots)
     earlier = service_overview(before.snapshots) if before else overview
     was_down = {service.name for service in earlier.services if service.state in _NOT_SERVING}
@@ -128,7 +130,7 @@ def state_sentences(diagnosis: Diagnosis, before: Diagnosis | None = None) -> li
     if operation is Operation.WORKS:
         return [*sentences, ("good", "The cluster works.")]
     if operation is Operation.IMPAIRED:
-        return [*sentences, ("warning", "The cluster still has a problem.")]
+        return [*sentences, ("warning", problem or "The cluster still has a problem.")]
     verdict = judge_health(diagnosis.report)
     why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
     reason = f" ({why})" if why else ""

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.diagnosis.cures import Cure
 from hadoctor.diagnosis.health import Operation, judge_operation
-from hadoctor.diagnosis.next_command import NextCommand, next_command
+from hadoctor.diagnosis.next_command import NextCommand, next_command, step_for_a_person
 from hadoctor.diagnosis.services import ServiceOverview, service_overview
 from hadoctor.facts.fence_verdicts import FenceVerdict, fence_verdicts
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
@@ -25,6 +26,8 @@ class ShortReport(NamedTuple):
     """The likeliest cause comes first. Each has its most specific advice."""
     next_command: NextCommand | None
     plugs: Sequence[FenceVerdict] = ()
+    last_line: NextCommand | Cure | None = None
+    """What a person gets instead of `next_command`."""
 
 
 def short_report(diagnosis: Diagnosis, *, verbose: bool = False) -> ShortReport:
@@ -40,6 +43,7 @@ def short_report(diagnosis: Diagnosis, *, verbose: bool = False) -> ShortReport:
         causes if verbose else merge_repeats(causes),
         next_command(diagnosis),
         max((fence_verdicts(member.facts) for member in snapshots.members), key=len),
+        step_for_a_person(diagnosis),
     )
 
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
 from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.report.change import FULL_STOP, Change
-from hadoctor.report.ending import Ending, NextStep, with_outages
+from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import with_prediction
 from hadoctor.report.text import Piece
 
@@ -76,7 +77,8 @@ def undo_ending(
         remarks.append("an earlier undo has caused an outage, which may still last")
     ending = Ending(state=tuple(_state(outcome, earlier)), remarks=tuple(remarks))
     if outcome.outages:
-        return with_outages(ending, outcome.outages, fix_command)
+        step = step_after_outages(outcome.outages, fix_command)
+        return with_outages(ending, outcome.outages)._replace(steps=(step,))
     if outcome.regressions or had_outage or outcome.state in _INCOMPLETE:
         step = NextStep("next", "find out what is wrong now", (diagnose_command,))
         return ending._replace(steps=(step,))

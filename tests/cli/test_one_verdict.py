@@ -100,8 +100,9 @@ def state_of(case):
     return STATE._replace(resources=resources, nodes=nodes, quorate=case.quorate)
 
 
-def diagnosed(case, state=None):
+def diagnosed(case, state=None, changes=None):
     changes = {
+        **(changes or {}),
         ClusterState: state or state_of(case),
         **({case.unknown: Unknown("no answer", Missing.NO_ANSWER)} if case.unknown else {}),
     }

@@ -48,6 +48,9 @@ class JobConsent:
         """Returns whether the person has said no to a whole plan."""
         return self._answers is not None and self._answers.is_declined
 
+    def has_declined(self, job: Job) -> bool:
+        return self._answers is not None and bool(self._answers.refusal(job))
+
     def ask(self, jobs: Sequence[Job]) -> Sequence[Job]:
         """Asks about the first of these jobs, and returns those that the answer covers."""
         assert self._answers is not None

@@ -4,20 +4,26 @@
 2. Then the failed resource is tried again.
 3. Only while the service is still down, a standby or a ban is ended.
 
-Once it is back, the run leaves alone what may be intentional, and keeps the failures that nothing would
-retry. Warnings that have nothing to do with the outage wait. Scripts and saved plans do not come here."""
+Once it is back, the run leaves alone what may be intentional, and keeps each failure whose cause is not
+seen to be gone. Unrelated warnings wait, also if the service has only moved.
+
+Scripts and saved plans do not come here."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.diagnosis.cures import likely_suspects
+from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.engine import Report
+from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.down_services import down_services
-from hadoctor.repair.observe.failures import has_outage
+from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_mended
 from hadoctor.repair.permit.job_choice import can_follow
 from hadoctor.repair.permit.needs import is_for_warning
 from hadoctor.thing import ThingKind
@@ -27,6 +33,8 @@ class Choice(NamedTuple):
     jobs: tuple[Job, ...]
     left_alone: tuple[Job, ...] = ()
     postponed: tuple[Job, ...] = ()
+    withheld: tuple[Job, ...] = ()
+    """The retries that would interrupt a service for a test."""
 
 
 class OutageOrder:
@@ -34,6 +42,7 @@ class OutageOrder:
 
     def __init__(self) -> None:
         self._had_outage = False
+        self._had_failure = False
         self._tried: set[Cleanup] = set()
         self._preparations: set[object] = set()
         """The keys of the jobs that were offered to prepare another one."""
@@ -42,33 +51,36 @@ class OutageOrder:
         self._tried.update(job.cleanups)
 
     def choose(self, jobs: Sequence[Job], diagnosis: Diagnosis, *, has_selection: bool) -> Choice:
-        is_down = has_outage(diagnosis.snapshots)
+        snapshots = diagnosis.snapshots
+        is_down = has_outage(snapshots)
         self._had_outage |= is_down
+        self._had_failure |= any(
+            is_resource_trouble(cause.finding) for cause in diagnosis.report.causes
+        )
         jobs = [job for job in jobs if self._tried.isdisjoint(job.cleanups)]
-        if has_selection or not self._had_outage:
+        if has_selection or not (self._had_outage or self._had_failure):
             return Choice(tuple(jobs))
-        useful = [job for job in jobs if job.retried_nodes or not job.cleanups]
-        # A service may only start once the failures of several of its resources are cleared.
         down = down_services(diagnosis)
-        jobs = useful or [job for job in jobs if job.cleanups[0].resource in down]
-        if not is_down:
-            # A start on the node where it failed would take the service down for a test.
-            jobs = [job for job in jobs if not (job.cleanups and job.prediction.outages)]
+        withheld = tuple(job for job in jobs if _interrupts_for_a_test(job, down, snapshots))
+        jobs = [job for job in jobs if job not in withheld and not _cannot_help(job, snapshots)]
+        if self._had_outage:
+            useful = [job for job in jobs if not job.cleanups or _is_due(job, snapshots)]
+            # A service may only start once the failures of several of its resources are cleared.
+            jobs = useful or [job for job in jobs if job.cleanups[0].resource in down]
         # After an outage of the cluster itself, a stopped node is part of the fault, and is still offered.
         needless = (job for job in jobs if job.who and (job.only_edits_cib or self._tried))
-        left_alone = () if is_down else tuple(needless)
+        left_alone = tuple(needless) if self._had_outage and not is_down else ()
         postponed = tuple(
-            job
-            for job in jobs
-            if job not in left_alone and self._can_wait(job, jobs, diagnosis.report)
+            job for job in jobs if job not in left_alone and self._can_wait(job, jobs, diagnosis)
         )
         due = tuple(job for job in jobs if job not in (*left_alone, *postponed))
-        return Choice(due, left_alone, postponed)
+        return Choice(due, left_alone, postponed, withheld)
 
-    def _can_wait(self, job: Job, jobs: Sequence[Job], report: Report) -> bool:
+    def _can_wait(self, job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
+        report = diagnosis.report
         if job.cleanups or job.key in self._preparations or not is_for_warning(job, report):
             return False
-        if can_follow(job, jobs, report) and not _helps_retry(job, jobs):
+        if can_follow(job, jobs, report) and not _helps_retry(job, jobs, diagnosis):
             return True
         self._preparations.add(job.key)
         return False
@@ -83,14 +95,60 @@ class OutageOrder:
                 return 1
             if job.who and job.only_edits_cib:
                 return 2
-            is_unrelated = can_follow(job, jobs, diagnosis.report) and not _helps_retry(job, jobs)
+            is_unrelated = can_follow(job, jobs, diagnosis.report) and not _helps_retry(
+                job, jobs, diagnosis
+            )
             return 3 if is_unrelated else 0
 
         return tuple(sorted(jobs, key=rank))
 
 
-def _helps_retry(job: Job, jobs: Sequence[Job]) -> bool:
-    """Returns whether a job changes a resource that is to be tried again, such as its timeout."""
+def _is_mended(job: Job, snapshots: Snapshots) -> bool:
+    return all(is_mended(*cleanup, snapshots) for cleanup in job.cleanups)
+
+
+def _is_due(job: Job, snapshots: Snapshots) -> bool:
+    """Returns whether a cleanup does more than erase the evidence of a cause that may remain."""
+    view = best_member_view(snapshots)
+    # With on-fail=standby, the failure itself keeps its node out.
+    kept_out = {node.name for node in view.state.nodes if node.standby_on_fail} if view else set()
+    frees_node = any(cleanup.node in kept_out for cleanup in job.cleanups)
+    return bool(job.retried_nodes) or frees_node or _is_mended(job, snapshots)
+
+
+def _interrupts_for_a_test(job: Job, down: Collection[str], snapshots: Snapshots) -> bool:
+    """Returns whether a cleanup moves a service that works to a node on which it may fail again."""
+    if not (job.cleanups and job.prediction.outages) or job.cleanups[0].resource in down:
+        return False
+    instances = instances_of(job.cleanups[0].resource, snapshots)
+    # A clone that lacks an instance has no other way to get it back.
+    is_single = instances and instances.nodes and not instances.first.is_clone_instance
+    return bool(is_single) and not _is_mended(job, snapshots)
+
+
+def _cannot_help(job: Job, snapshots: Snapshots) -> bool:
+    """Returns whether the end of a standby, ban or stop can only lead to a start that must fail, or to none,
+    as the resource has failed to stop."""
+    if not (job.who and job.only_edits_cib):
+        return False
+    named = filter(None, (instances_of(name, snapshots) for name in _resources(job)))
+    if any(failure.task == "stop" for resource in named for failure in resource.failures):
+        return True
+    starts = [action for action in job.prediction.reactions if action.task == "start"]
+    return bool(starts) and all(
+        cause_in_view(without_instance_number(start.resource), start.node, snapshots)
+        for start in starts
+    )
+
+
+def _helps_retry(job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
+    """Returns whether a job changes what may have let a resource fail that is to be tried again."""
+    suspects = {suspect.code for suspect in likely_suspects(diagnosis)}
+    retried = {cleanup.resource for other in jobs for cleanup in other.cleanups}
+    is_suspect = any(cure.code in suspects for cure in job.cures)
+    return is_suspect and not retried.isdisjoint(_resources(job))
+
+
+def _resources(job: Job) -> set[str]:
     things = (thing for cure in job.cures for thing in cure.about)
-    resources = {thing.name for thing in things if thing.kind is ThingKind.RESOURCE}
-    return any(cleanup.resource in resources for other in jobs for cleanup in other.cleanups)
+    return {thing.name for thing in things if thing.kind is ThingKind.RESOURCE}

@@ -62,7 +62,7 @@ def _retry_procedure(repair: Repair, entry: JournalEntry) -> Procedure:
         f"it failed before and nothing has changed since: {entry.why}",
         ("Find and fix the cause. Then:", *without_prompt(repair_lines(repair))),
         is_cleanup=is_cleanup(repair),
-        failed_cleanup=repair if is_cleanup(repair) else None,
+        cleanup=repair if is_cleanup(repair) else None,
     )
 
 

@@ -71,8 +71,8 @@ class Procedure(NamedTuple):
     """For its rollouts; see `Repair.later_effect`."""
     is_cleanup: bool = False
     """Whether it only clears failures, so that the advice of its findings must be followed first."""
-    failed_cleanup: Repair | None = None
-    """The cleanup that it replaces, as that has failed before. A person may try it again."""
+    cleanup: Repair | None = None
+    """The cleanup that it replaces, after a hard error or a failed retry. A person may still try it."""
     doubts: tuple[Unmet, ...] = ()
     """What a person must decide before hadoctor carries it out."""
 

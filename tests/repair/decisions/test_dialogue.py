@@ -378,7 +378,7 @@ def test_one_command_undoes_the_run(diagnose, jobs, typed, hint):
         "the plan is declined": ("--fix", "y\nn\n", False),
         "a script": ("--fix --yes", None, False),
         "it is selected": ("--fix --select RUN002", "n\n", True),
-        "it is selected, and its job is declined": ("--fix --select RUN002", "y\nn\n", True),
+        "it is selected, and its job is declined": ("--fix --select RUN002", "y\nn\n", False),
         "it is selected in a script": ("--fix --yes --select RUN002", None, True),
         "a dry run in a script": ("--fix --dry-run", None, True),
     },

@@ -12,6 +12,7 @@ from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Unchecked
+from hadoctor.repair.next_steps import Invocation, way_on
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
@@ -25,7 +26,6 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     needs_all_steps,
-    next_after_run,
     remainder_of,
 )
 from hadoctor.repair.verify.job_result import JobResult
@@ -282,7 +282,7 @@ def test_the_end_of_a_log_names_the_cause_and_the_warning_that_remains(
     ]
 
 
-@table("helps", {"after a repair": True, "not after a failure": False})
+@table("helps", {"after a repair": True, "after a failure": False})
 def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps):
     blocked = finding("RUN432")
     left = Cause(blocked._replace(finding=blocked.finding._replace(fix=guided("accept tcp/80"))))
@@ -292,7 +292,7 @@ def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps
     )
     said = diagnose(FakeCluster([Fault(repair(), helps=helps)]), "--all --fix", "y\n").stdout
     assert said.count("RUN432 is wrong") == 1
-    assert said.endswith("\nnext, by hand: accept tcp/80\n") == helps
+    assert said.endswith("\nnext, by hand: accept tcp/80\n")
 
 
 @table("code, is_named", {"a comparison": ("CLU001", True), "another rule": ("TOT001", False)})
@@ -463,10 +463,9 @@ def test_a_start_comes_after_what_it_may_need_and_before_what_only_acts_at_boot(
 )
 def test_the_next_step_under_sudo(ssh_denied, options):
     diagnosis = diagnosed(NODE, "RUN029")._replace(sudo_user="admin")
-    step = next_after_run(
-        RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT))
-    )
-    assert step.command == f"hadoctor diagnose --fix{options}"
+    run = Invocation(Consent(), True, str, lambda *_: "")
+    way = way_on(RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT)), run)
+    assert way.command.command == f"hadoctor diagnose --fix{options}"
 
 
 def test_a_rollout_shows_what_was_not_checked():
@@ -540,8 +539,12 @@ def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
     assert (f"each other node: hadoctor diagnose --fix --select {code}" in said) == is_left
 
 
-@table("typed, has_steps", {"a person": ("n\n", False), "a script": (None, True)})
-def test_a_person_gets_only_the_way_forward_of_a_refusal(diagnose, monkeypatch, typed, has_steps):
+@table("options, typed, has_steps", {
+    "a person": ("--fix", "n\n", False),
+    "a script": ("--fix", None, False),
+    "its dry run": ("--fix --dry-run", None, True),
+})  # fmt: skip
+def test_a_refusal_ends_with_its_way_forward(diagnose, monkeypatch, options, typed, has_steps):
     way = ("Stop the copy.",)
     refused = START._replace(
         why="it is unsafe", lines=(*way, "$ start"), unmet=(Unmet("unsafe", way),), way_forward=way
@@ -549,10 +552,6 @@ def test_a_person_gets_only_the_way_forward_of_a_refusal(diagnose, monkeypatch, 
     monkeypatch.setattr(
         FakePlanner, "plan", lambda *_: RepairPlan((), (), {"n1": Plan((), (refused,))})
     )
-    said = diagnose(FakeCluster(), "--fix", typed).stdout
-    assert ("$ start" in said, "refused: start pacemaker: it is unsafe" in said) == (
-        has_steps,
-        not has_steps,
-    )
-    assert "Stop the copy." in said
-    assert said.endswith("follow the steps above; then run this again\n")
+    said = diagnose(FakeCluster(), options, typed).stdout
+    assert ("$ start" in said) is has_steps
+    assert said.endswith("refused: start pacemaker: it is unsafe\nnext, by hand: Stop the copy.\n")

@@ -9,7 +9,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, NodeState, Observation
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction
@@ -64,11 +64,18 @@ def diagnosis(*states: ClusterState) -> Diagnosis:
         make_member(name, NodeSnapshot(name, 0.0, {}, {ClusterState: seen}), DEFAULT_TARGETS)
         for name, seen in zip(fakes.NODES, states, strict=False)
     ]
-    report = SimpleNamespace(findings=FINDINGS, causes=[Cause(item) for item in FINDINGS])
+    found = [item for item in FINDINGS if item is not FAILED or states[0].failures]
+    causes = [Cause(item, is_suspect=item.code == "OPS005") for item in found]
+    report = SimpleNamespace(findings=found, causes=causes)
     return Diagnosis(report, Snapshots(tuple(members)))
 
 
 DOWN, BACK = diagnosis(state()), diagnosis(state(on="1", failed="2"))
+TIMED_OUT, SOUND = diagnosis(state(status="Timed Out")), diagnosis(state(on="1", failed=""))
+GONE = state(on="1", failed="2", observed=(Observation("/srv exists now", is_gone=True),))
+MENDED = diagnosis(state(on="1", failed="2"), GONE)
+LASTING = state(failed="2", observed=(Observation("its unit is masked", is_lasting=True),))
+KEPT_OUT = state(on="1", failed="2")._replace(nodes=(NodeState("n2", True, standby_on_fail=True),))
 
 
 def cleanup(*nodes, starts_on="", losses=()) -> Job:
@@ -86,6 +93,9 @@ def edit(title, code, about=(), **fields) -> Job:
 
 RETRY = cleanup("n2", starts_on="n2")
 STANDBY = edit("standby", "PCM005", who="root set it")
+MOVE_BACK = cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app", "")])
+TO_N2 = STANDBY._replace(prediction=Prediction(reactions=(ClusterAction("start", "app", "n2"),)))
+START = edit("start", "RES022", ABOUT_APP, who="root set it")
 TIMEOUT = edit("timeout", "OPS005", ABOUT_APP)
 CURE = fakes.repair("cure", code="RUN002")
 WARNING = fakes.repair("warning", code="SYS014")
@@ -101,11 +111,13 @@ def offered(jobs, *diagnoses, has_selection=False):
 
 @table("jobs, diagnoses, titles", {
     "the cure comes first": ([STANDBY, RETRY, CURE], [DOWN], ["cure", "retry", "standby"]),
-    "so does a longer timeout": ([RETRY, TIMEOUT], [DOWN], ["timeout", "retry"]),
+    "so does a longer timeout": ([RETRY, TIMEOUT], [TIMED_OUT], ["timeout", "retry"]),
+    "unless no timeout has run out": ([RETRY, TIMEOUT], [DOWN], ["retry"]),
     "an unrelated error follows": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby", "error"]),
     "an unrelated warning waits": ([WARNING, RETRY], [DOWN], ["retry"]),
     "also once the service is back": ([WARNING, ERROR], [DOWN, BACK], ["error"]),
-    "but not without an outage": ([WARNING], [BACK], ["warning"]),
+    "or has only moved": ([WARNING, ERROR], [BACK], ["error"]),
+    "but not without a failure": ([WARNING], [SOUND], ["warning"]),
     "the standby stays once it is back": ([STANDBY], [DOWN, BACK], []),
     "without an outage, it is offered": ([STANDBY], [BACK], ["standby"]),
     "nothing would retry it": ([cleanup("n2"), STANDBY], [DOWN], ["standby"]),
@@ -113,9 +125,15 @@ def offered(jobs, *diagnoses, has_selection=False):
     "a later run clears it": ([cleanup("n2")], [BACK], ["retry"]),
     "nothing else can end the outage": ([cleanup("n2")], [DOWN], ["retry"]),
     "a clone gets its instance back": ([RETRY], [DOWN, BACK], ["retry"]),
-    "a retry would move the service again": (
-        [cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app", "")])], [DOWN, BACK], []
-    ),
+    "a retry would move the service again": ([MOVE_BACK], [DOWN, BACK], []),
+    "so would one in a later run": ([MOVE_BACK], [BACK], []),
+    "unless the cause is seen to be gone": ([MOVE_BACK], [MENDED], ["retry"]),
+    "that also clears the other node in the same run": ([cleanup("n2")], [DOWN, MENDED], ["retry"]),
+    "the failure keeps its node on standby": ([cleanup("n2")], [DOWN, diagnosis(KEPT_OUT)], ["retry"]),
+    "the start after a standby may work": ([TO_N2], [DOWN], ["standby"]),
+    "it must fail": ([TO_N2], [diagnosis(LASTING, LASTING)], []),
+    "a resource was stopped on purpose": ([START], [DOWN], ["start"]),
+    "but that stop has failed": ([START], [diagnosis(state(task="stop"))], []),
 })  # fmt: skip
 def test_what_a_person_is_offered_and_in_which_order(jobs, diagnoses, titles):
     assert offered(jobs, *diagnoses) == titles

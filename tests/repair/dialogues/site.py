@@ -8,7 +8,9 @@ from typing import NamedTuple
 
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import FailCount, Failure
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
@@ -24,6 +26,8 @@ ERROR = 'open() "/srv/www/site.conf" failed (2: No such file or directory)'
 _OF_THE_HOSTS = ("FEN", "RUN007", "RUN050", "RUN444")
 """The rules that compare the status with the hosts, whose facts stay the same here."""
 INFINITY = 1_000_000
+_COULD_START = {Readiness: Unknown("not asked")}
+"""On the saved n2, nginx fails its configuration test."""
 SERVICES = ("nginx-ip", "nginx")
 
 
@@ -112,7 +116,7 @@ class Site(FakeCluster):
 
     def diagnosis(self, scope):
         case = Case(view="on n1" if scope.is_local else "all", ignore=_OF_THE_HOSTS)
-        diagnosis = diagnosed(case, self._stage.state)
+        diagnosis = diagnosed(case, self._stage.state, changes=_COULD_START)
         if scope.is_local:
             return diagnosis
         results = [NodeResult(name, node, SshRoute(), (3, 11)) for name, node in NODES.items()]

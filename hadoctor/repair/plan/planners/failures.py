@@ -17,6 +17,7 @@ from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.finding import Reported, Severity
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.failures import nodes_with_failures
 from hadoctor.repair.observe.status import why_busy
@@ -75,19 +76,25 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         ]
         if hard:
             # The cause may be gone, and only a new start can show that.
-            if _is_surely_stopped(rsc):
-                for repair in _cleanup(context, cib, rsc, nodes, cures):
-                    yield repair._replace(is_proposed=True)
+            is_wanted = not rsc.nodes or context.lowest is Certainty.PROPOSED
+            cleanups = _cleanup(context, cib, rsc, nodes, cures)
+            cleanup = next(cleanups, None) if is_wanted and not may_have_left_copy(rsc) else None
+            cleanup = cleanup and cleanup._replace(is_proposed=True)
+            if cleanup and not rsc.nodes:
+                yield cleanup
             chmod = list(_chmod_lines(context, rsc, hard, cluster))
-            yield _cleanup_procedure(context, rsc, nodes, cures, explain_exit_code(hard[0]), chmod)
+            why = explain_exit_code(hard[0])
+            yield _cleanup_procedure(context, rsc, nodes, cures, why, chmod)._replace(
+                cleanup=cleanup
+            )
         else:
             yield from _cleanup(context, cib, rsc, nodes, cures)
 
 
-def _is_surely_stopped(resource: Instances) -> bool:
-    """Returns whether a resource runs nowhere. A copy may be left after a failed stop, or if the agent lost
-    its program or its configuration while the service ran."""
-    return not resource.nodes and not any(
+def may_have_left_copy(resource: Instances) -> bool:
+    """A copy may be left after a failed stop, or if the agent lost its program or its configuration while
+    the service ran."""
+    return any(
         item.task == "stop"
         or (item.task != "start" and effective_exit_code(item) in (OCF_ERR_ARGS, OCF_ERR_INSTALLED))
         for item in resource.failures

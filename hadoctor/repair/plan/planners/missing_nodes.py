@@ -18,6 +18,7 @@ from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import CONF
+from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.remote_shell import remote
 from hadoctor.thing import node
 
@@ -77,6 +78,11 @@ def find_missing_nodes(
         *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
         cures=cures,
     )
+
+
+def is_search(procedure: Procedure) -> bool:
+    """Returns whether a procedure only looks for the reason why a node is missing."""
+    return bool(procedure.cures) and all(cure.code in MISSING_CODES for cure in procedure.cures)
 
 
 def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:

@@ -1,0 +1,81 @@
+"""Says what a person must do about a cause, on each node that has it."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.facts.node.action_failures import FailedOn, timed_out
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.finding import Reported
+from hadoctor.phrase import listed
+from hadoctor.thing import Thing, ThingKind
+
+BY_HAND = "next, by hand"
+
+
+class Cure(NamedTuple):
+    advice: str
+    nodes: tuple[str, ...] = ()
+    """Where, unless the advice says so."""
+    then: str = ""
+    """The command that follows it."""
+
+    @property
+    def label(self) -> str:
+        return f"{BY_HAND}, on {listed(self.nodes)}" if self.nodes else BY_HAND
+
+
+def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) -> Cure | None:
+    """Returns the fix of a cause, and of the same fault on the other nodes. Without its cleanup, nothing is
+    left of the fix of a failure whose cause is gone."""
+    is_local = diagnosis.snapshots.is_local_only
+    advice = _advice(root, is_local=is_local, with_cleanup=with_cleanup)
+    alike = [cause.finding for cause in diagnosis.report.causes if cause.finding.code == root.code]
+    if is_resource_trouble(root):
+        # Each of these names its own node.
+        same = (item for item in alike if _resources(item) == _resources(root))
+        texts = (_advice(item, is_local=is_local, with_cleanup=with_cleanup) for item in same)
+        advice = "; ".join(filter(None, dict.fromkeys((advice, *texts))))
+        return Cure(advice) if advice else None
+    same = (
+        item for item in alike if item.finding.fix and _advice(item, is_local=is_local) == advice
+    )
+    nodes = () if is_local else tuple(dict.fromkeys(node for item in same for node in item.on))
+    return Cure(advice, nodes) if advice else None
+
+
+def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) -> str:
+    fix = reported.finding.fix
+    if fix is None:
+        return ""
+    if not with_cleanup and is_corrected(reported):
+        return ""
+    if not with_cleanup and fix.before_cleanup:
+        return fix.before_cleanup
+    return fix.title if is_local else fix.with_all_nodes or fix.title
+
+
+def is_corrected(reported: Reported) -> bool:
+    """Returns whether a finding is about a failure whose cause is seen to be gone."""
+    data = reported.finding.data
+    return isinstance(data, FailedOn) and bool(data.corrected)
+
+
+def _resources(reported: Reported) -> list[Thing]:
+    return [thing for thing in reported.finding.about if thing.kind is ThingKind.RESOURCE][:1]
+
+
+def likely_suspects(diagnosis: Diagnosis) -> list[Reported]:
+    """Returns the settings of failed resources that may explain their failures. None does beside a cause
+    that is in view, and a timeout only does if it has run out."""
+    states = (member.facts.get(ClusterState) for member in diagnosis.snapshots.members)
+    failures = [
+        item for state in states if isinstance(state, ClusterState) for item in state.failures
+    ]
+    if any(seen.is_lasting for failure in failures for seen in failure.observed):
+        return []
+    has_timed_out = any(map(timed_out, failures))
+    suspects = (cause.finding for cause in diagnosis.report.causes if cause.is_suspect)
+    return [item for item in suspects if has_timed_out or not item.code.startswith("OPS")]

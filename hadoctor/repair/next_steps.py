@@ -1,0 +1,372 @@
+"""Chooses what the user does after `diagnose --fix`, from the last diagnosis and the results of the run.
+
+The last line is the first of these that there is:
+
+1. the way back from what the run has lost, or has left set;
+2. if the gate has refused the fix of the first cause, the way forward of that refusal;
+3. the fix of the first cause that remains."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import Command, sh
+from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of
+from hadoctor.diagnosis.next_command import (
+    NextCommand,
+    next_command,
+    repair_without_sudo,
+    step_for_a_person,
+    with_users_sudo,
+)
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.diagnosis.without_ssh import pcs_command
+from hadoctor.engine import Cause
+from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.repair.apply.properties import property_command
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.failures import cause_in_view, has_outage
+from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.plan.planners.missing_nodes import is_search
+from hadoctor.repair.remainder import (
+    ManualWork,
+    Referral,
+    Remainder,
+    failed_nodes,
+    has_problem,
+    manual_work,
+    remaining_outages,
+)
+from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.scheduler.cib_xml import MAINTENANCE
+
+_FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
+
+
+class NextStep(NamedTuple):
+    """Something that the user must do."""
+
+    label: str = "next"
+    """It says where or when, such as "next, on n2"."""
+    advice: str = ""
+    commands: tuple[str, ...] = ()
+    instructions: tuple[str, ...] = ()
+    """The lines of a procedure."""
+
+
+class Invocation(NamedTuple):
+    """How the run was started."""
+
+    consent: Consent
+    is_asked: bool
+    """Whether a person has answered on a terminal."""
+    fix_command: Callable[..., Command]
+    """Returns `diagnose --fix` with further words, for the same nodes and rules."""
+    diagnose_command: Callable[..., str]
+    """Returns `diagnose` with further words, for the nodes that the run has reached."""
+
+
+class WayOn(NamedTuple):
+    steps: tuple[NextStep, ...] = ()
+    """For a person. The most urgent comes last."""
+    work: ManualWork | None = None
+    """The procedure or refusal that they are about."""
+    command: NextCommand | None = None
+    """For a program: a command that is safe without a condition."""
+
+
+def way_on(
+    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
+) -> WayOn:
+    with_plan = _with_saved_plan(outcome, run)
+    if steps := _way_back(outcome, diagnosis, run) or _confirmation(remainder.to_confirm):
+        way = WayOn(steps)
+    elif with_plan:
+        way = WayOn((_command_step(with_plan, diagnosis),))
+    elif outcome.is_worse:
+        # The causes in the diagnosis do not show what was lost.
+        way = WayOn((NextStep(commands=(run.diagnose_command(),)),))
+    else:
+        way = _for_first_cause(outcome, diagnosis, remainder, run)
+    return way._replace(
+        steps=(*way.steps, *_announcements(outcome)),
+        command=with_plan or _safe_command(outcome, diagnosis, remainder.referral),
+    )
+
+
+def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
+    """Returns the way back for services that ran before a repair, an undo or a drill."""
+    commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
+    if not commands:
+        return NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
+    return NextStep("next", "bring the service back now, as root on a node", commands)
+
+
+def _way_back(
+    outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
+) -> tuple[NextStep, ...]:
+    advice = "restore the configuration, unless the loss is intended"
+    restorable = (loss for result in outcome.results for loss in result.restorable)
+    steps = [NextStep(f"next, on {loss.subject}", advice, (loss.way_back,)) for loss in restorable]
+    again = run.diagnose_command("--fix")
+    if outcome.has_left_maintenance:
+        condition = "only if each node is a member or is switched off, and no service runs twice"
+        end = sh("{}", property_command(MAINTENANCE, ""))
+        steps.append(NextStep("next, when all nodes are back", "", (again,)))
+        steps.append(NextStep("or end maintenance mode now", condition, (end,)))
+    elif outages := remaining_outages(outcome, diagnosis):
+        steps.append(step_after_outages(outages, again))
+    return tuple(steps)
+
+
+def _confirmation(lost: Sequence[str]) -> tuple[NextStep, ...]:
+    if not lost:
+        return ()
+    advice = f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}"
+    command = " && ".join(map(confirmation, lost))
+    return NextStep(BY_HAND, advice), NextStep("only then", "", (command,))
+
+
+def _with_saved_plan(outcome: RepairOutcome, run: Invocation) -> NextCommand | None:
+    """Returns the command that approves this run's plan, or saves one for what a script has left."""
+    if run.consent.plan_file and outcome.shown:
+        return NextCommand(run.fix_command("--approve", run.consent.plan_file))
+    if outcome.failed or run.is_asked or not (outcome.open_jobs or outcome.missed):
+        return None
+    return NextCommand(run.fix_command("--dry-run", "--output", "plan=repair.json"))
+
+
+def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
+    """What may be intentional needs no step. Nor does advice, after a run that has done its work."""
+    left_alone = {cure.code for job in outcome.left_alone for cure in job.cures}
+    causes = [cause for cause in diagnosis.report.causes if cause.finding.code not in left_alone]
+    urgent = [
+        cause for cause in causes if is_current_problem(cause.findings) or failed_nodes(cause)
+    ]
+    is_done = outcome.results and not outcome.failed
+    return next(iter(urgent if is_done else urgent or causes), None)
+
+
+def _for_first_cause(
+    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
+) -> WayOn:
+    cause = _first_cause(outcome, diagnosis)
+    refusal = _refusal(cause, outcome, remainder)
+    declined = [job for job in outcome.declined_jobs if _is_for(job.cures, cause)]
+    is_failure = cause and (failed_nodes(cause) or is_resource_trouble(cause.finding))
+    if remainder.referral and not (is_failure and not refusal):
+        steps = tuple(_on_other_nodes(remainder.referral, cause, refusal, outcome, diagnosis))
+        return WayOn(steps, refusal)
+    if refusal:
+        return WayOn((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
+    if step := _safer_way(declined):
+        return WayOn((step,))
+    if cause and is_failure and (step := _cure_of_failure(cause, outcome, diagnosis, run)):
+        return WayOn((step,))
+    again = (run.diagnose_command("--fix"),)
+    if declined:
+        return WayOn((NextStep("when you are ready", "", again),) if has_problem(diagnosis) else ())
+    if cause and any(_is_for(job.cures, cause) for job in outcome.open_jobs):
+        return WayOn((NextStep("next" if run.consent.dry_run else "next, as root", "", again),))
+    if work := _procedure(cause, diagnosis, remainder):
+        return WayOn((_procedure_step(work, diagnosis, remainder),), work)
+    if cause:
+        return WayOn(tuple(_by_diagnosis(cause, outcome, diagnosis, run)))
+    return WayOn((NextStep(commands=(run.diagnose_command(),)),) if outcome.failed else ())
+
+
+def _is_for(cures: Sequence[CuredSymptom], cause: Cause | None) -> bool:
+    """Work for a mere consequence cannot help, if the cause has a fix of its own."""
+    if cause is None or not cures or cause.finding.finding.fix is None:
+        return True
+    codes = {cause.finding.code}
+    if failed_nodes(cause):
+        codes.update(item.code for item in cause.findings)
+    return any(cure.code in codes for cure in cures)
+
+
+def _refusal(
+    cause: Cause | None, outcome: RepairOutcome, remainder: Remainder
+) -> ManualWork | None:
+    works = [*remainder.to_follow]
+    if cause:
+        works += manual_work(outcome.last_plan.by_hand) if outcome.failed else remainder.to_mention
+    refused = (work for work in works if work.procedure.way_forward)
+    return next((work for work in refused if _is_for(work.procedure.cures, cause)), None)
+
+
+def _safer_way(declined: Sequence[Job]) -> NextStep | None:
+    """Returns what would take the risk out of a change to which the person has said no."""
+    risks = [risk for job in declined for risk in job.prediction.risks]
+    if way := next((risk.way_out for risk in risks if risk.way_out), ""):
+        return NextStep(BY_HAND, f"{way}; then run this again")
+    if any(risk.unread_nodes for risk in risks):
+        return NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),))
+    return None
+
+
+def _cure_of_failure(
+    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
+) -> NextStep | None:
+    """Leaves the cleanup to the next run, which predicts it, wherever that run will offer it."""
+    root = cause.finding
+    open_jobs = [job for job in outcome.open_jobs if _is_for(job.cures, cause)]
+    if any(not job.cleanups and job not in outcome.declined_jobs for job in open_jobs):
+        return None
+    is_offered = bool(open_jobs) or _will_offer_cleanup(cause, outcome, diagnosis)
+    cure = cure_of(root, diagnosis, with_cleanup=not is_offered)
+    if moving := [job for job in outcome.withheld if _is_for(job.cures, cause)]:
+        command = run.diagnose_command("--fix", "--select", moving[0].selection)
+        first = f"{cure.advice}; then, " if cure else ""
+        return NextStep(
+            BY_HAND, f"{first}to try it there, which interrupts the service", (command,)
+        )
+    if cure is None:
+        return None
+    needs_run = is_offered and root.finding.fix and root.finding.fix.before_cleanup
+    return NextStep(cure.label, f"{cure.advice}; then run this again" if needs_run else cure.advice)
+
+
+def _will_offer_cleanup(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
+    """After a hard error or a failed retry, a cleanup is only offered while the resource runs nowhere, or
+    once the cause is seen to be gone."""
+    procedures = (work.procedure for work in manual_work(outcome.last_plan.by_node))
+    by_hand = [procedure for procedure in procedures if procedure.is_cleanup]
+    if not by_hand:
+        return True
+    if not any(procedure.cleanup for procedure in by_hand):
+        return False
+    places = ((name, node) for name, nodes in failed_nodes(cause).items() for node in nodes)
+    is_in_view = any(cause_in_view(*place, diagnosis.snapshots) for place in places)
+    return is_in_view or has_outage(diagnosis.snapshots)
+
+
+def _procedure(
+    cause: Cause | None, diagnosis: Diagnosis, remainder: Remainder
+) -> ManualWork | None:
+    has_fix = cause is not None and cause.finding.finding.fix is not None
+    for work in remainder.to_follow:
+        procedure = work.procedure
+        # The search for a missing node ends with the way to go on without it.
+        is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)
+        if procedure.lines and _is_for(procedure.cures, cause) and not (has_fix and is_general):
+            return None if procedure.way_forward else work
+    return None
+
+
+def _procedure_step(work: ManualWork, diagnosis: Diagnosis, remainder: Remainder) -> NextStep:
+    procedure = work.procedure
+    place = "" if diagnosis.snapshots.is_local_only else f" on {work.node}"
+    if remainder.lists_all_steps:
+        return NextStep(f"{BY_HAND}{place}", f"{procedure.title}, with the steps above")
+    advice = f"{procedure.title} (not automatic: {procedure.why})"
+    return NextStep(f"next{place}, as root", advice, instructions=procedure.lines)
+
+
+def _by_diagnosis(
+    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
+) -> Iterator[NextStep]:
+    causes = diagnosis.report.causes
+    remaining = diagnosis._replace(
+        report=diagnosis.report._replace(causes=causes[causes.index(cause) :])
+    )
+    step = step_for_a_person(remaining, after_fix=True, ssh_denied=outcome.ssh_denied)
+    if outcome.silent_nodes or outcome.failed:
+        # Nothing can be run on a node that is off.
+        step = cure_of(cause.finding, diagnosis) or (None if outcome.failed else step)
+    if isinstance(step, Cure):
+        yield NextStep(
+            step.label, f"{step.advice}; then run this again" if step.then else step.advice
+        )
+    elif step:
+        yield _command_step(step, diagnosis)
+        if step.node and diagnosis.snapshots.is_local_only:
+            yield from _steps_with_pcs(outcome, diagnosis)
+    else:
+        yield NextStep(commands=(run.diagnose_command(),))
+
+
+def _command_step(step: NextCommand, diagnosis: Diagnosis) -> NextStep:
+    return NextStep(step.label, "", (with_users_sudo(step, diagnosis).command,))
+
+
+def _on_other_nodes(
+    referral: Referral,
+    cause: Cause | None,
+    refusal: ManualWork | None,
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+) -> Iterator[NextStep]:
+    fix = cause.finding.finding.fix if cause and referral.may_need_ssh and not refusal else None
+    # A fix that has another wording with all nodes only says to look at them.
+    if fix and fix.with_all_nodes in ("", fix.title):
+        yield NextStep("to repair it by hand", fix.title)
+    if step := _without_sudo(outcome, diagnosis):
+        yield _command_step(step, diagnosis)
+    else:
+        yield from _steps_of(referral, outcome)
+        yield from _steps_with_pcs(outcome, diagnosis)
+    if refusal:
+        yield NextStep("once each node has had its run", instructions=refusal.procedure.way_forward)
+
+
+def _steps_of(referral: Referral, outcome: RepairOutcome) -> Iterator[NextStep]:
+    nodes, with_ssh = listed(referral.nodes), (as_typed(_FIX_WITH_SSH),)
+    if referral.manual_fix and outcome.ssh_failed:
+        yield NextStep(BY_HAND, referral.manual_fix)
+    elif referral.manual_fix:
+        yield NextStep("next, with ssh", "", with_ssh)
+        yield NextStep("or by hand", referral.manual_fix)
+    else:
+        condition = "" if referral.is_certain else ", unless you have done so already"
+        yield NextStep(f"next, on {nodes}{condition}", "", (as_typed(FIX_COMMAND),))
+    if referral.may_need_ssh and not outcome.ssh_failed:
+        yield NextStep("if that does not help, with ssh", "", with_ssh)
+
+
+def _steps_with_pcs(outcome: RepairOutcome, diagnosis: Diagnosis) -> Iterator[NextStep]:
+    plans, results = outcome.last_plan.by_node.values(), outcome.results
+    pcs = pcs_command(
+        diagnosis.facts,
+        diagnosis.report.findings,
+        has_edited_conf=any(result.succeeded and result.job.also_on for result in results),
+        has_refusal=any(procedure.unmet for plan in plans for procedure in plan.procedures),
+        is_waiting=any(result.awaited for result in results),
+    )
+    if pcs and not (outcome.failed or outcome.silent_nodes):
+        yield NextStep("or from here with pcs", f"first check that {pcs.condition}")
+        yield NextStep("only then", "", (pcs.command,))
+        if pcs.afterwards:
+            yield NextStep("afterwards", pcs.afterwards)
+
+
+def _announcements(outcome: RepairOutcome) -> Iterator[NextStep]:
+    for item in outcome.announcements:
+        if not item.is_sent:
+            advice = f"tell the clients that still send to the old copy of {item.address}"
+            label = f"now, as root on {item.node or 'any node that has it'}"
+            yield NextStep(label, f"{advice} (gratuitous ARP)", (sh("{}", item.command),))
+
+
+def _safe_command(
+    outcome: RepairOutcome, diagnosis: Diagnosis, referral: Referral | None
+) -> NextCommand | None:
+    if referral and (step := _without_sudo(outcome, diagnosis)):
+        return step
+    if referral and not referral.manual_fix:
+        return NextCommand(FIX_COMMAND, referral.nodes[0])
+    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
+
+
+def _without_sudo(outcome: RepairOutcome, diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns the repair with the user's own login, if root's was denied and this node could do nothing."""
+    if not (outcome.ssh_denied and diagnosis.sudo_user) or outcome.results:
+        return None
+    return repair_without_sudo(diagnosis)

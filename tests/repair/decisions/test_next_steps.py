@@ -1,0 +1,174 @@
+"""The last line of `diagnose --fix`, for each way in which a run can end."""
+
+from hadoctor.command import sh
+from hadoctor.diagnosis.next_command import step_for_a_person
+from hadoctor.engine import Cause
+from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.finding import Severity, cure_and_cleanup, guided
+from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.gate.prediction import Prediction, Risk
+from hadoctor.repair.next_steps import Invocation, way_on
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.failures import cleanup_command
+from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import EDITS_CIB, Run
+from hadoctor.report.ending import Ending, ending_lines
+from hadoctor.report.next_step import next_line
+from hadoctor.thing import resources
+from tests.repair.tables import table
+
+from .fakes import FakeCluster, finding, repair
+
+CLEANUP = "crm_resource --cleanup --resource=db"
+
+
+def cause(code, fix=None, on=(), severity=Severity.ERROR, **fields):
+    reported = finding(code, severity)
+    return Cause(reported._replace(finding=reported.finding._replace(fix=fix, **fields), on=on))
+
+
+def failure(node="n1", **fields):
+    fix = cure_and_cleanup(f"on {node}, create /srv", CLEANUP)
+    return cause("RUN044", fix, about=tuple(resources("db")), data=FailedOn((node,), **fields))
+
+
+def diagnosed(causes):
+    diagnosis = FakeCluster().diagnosis(Scope.CLUSTER)
+    findings = tuple(item.finding for item in causes)
+    return diagnosis._replace(report=diagnosis.report._replace(causes=causes, findings=findings))
+
+
+def steps(code, *, refused=False, **fields):
+    way = ("Stop the copy on n2.",) if refused else ()
+    unmet = (Unmet("it is unsafe", way),) if refused else ()
+    cures = repair(code=code).cures
+    lines = (*way, "$ restart it")
+    return Procedure("restart", cures, "why", lines, unmet=unmet, way_forward=way, **fields)
+
+
+def ended(*, jobs=(), procedures=(), declined=False, **fields):
+    plan = RepairPlan((), jobs, {"n1": Plan((), procedures)})
+    return RepairOutcome(plan, plan, shown=jobs, declined_jobs=jobs if declined else (), **fields)
+
+
+def done(**fields):
+    return (JobResult(repair(), "id", Status.KEPT, **fields),)
+
+
+def last_lines(outcome, causes, consent=None):
+    diagnosis = diagnosed(causes)
+    run = Invocation(
+        consent or Consent(),
+        is_asked=consent is None,
+        fix_command=lambda *words: sh("fix {}", words),
+        diagnose_command=lambda *words: " ".join(("diagnose", *words)),
+    )
+    remainder = remainder_of(outcome, diagnosis, Scope.CLUSTER, has_selection=False)
+    way = way_on(outcome, diagnosis, remainder, run)
+    lines = ending_lines(Ending(steps=way.steps))
+    return " ".join(" ".join("".join(text for _, text in line) for line in lines).split()), way
+
+
+PORT = cause("RUN432", guided("accept tcp/80"), on=("n1",))
+PORT_ON_N2 = cause("RUN432", guided("accept tcp/80"), on=("n2",))
+OPEN = repair(code="RUN432")
+RETRY = repair(code="RUN044")
+RETRY = RETRY._replace(
+    work=RETRY.work._replace(steps=(Run(cleanup_command("db", "n1"), EDITS_CIB),))
+)
+LOST = LiveLoss(LossKind.CONFIGURATION, "n1", "db has vanished", "restore")
+DOWN = Outage("db", "db is down", ("bring it back",))
+STANDBY = cause("RUN064", guided("end the standby"), severity=Severity.WARNING)
+ADVICE = cause("QUO005", guided("set up fencing"), severity=Severity.WARNING)
+HARD_ERROR = steps("RUN044", is_cleanup=True)
+
+
+def with_risk(job, **fields):
+    return job._replace(prediction=Prediction(risks=(Risk("it is risky", **fields),)))
+
+
+@table("outcome, causes, ending", {
+    "a lost configuration": (ended(results=done(restorable=(LOST,))), (PORT,), "intended: restore"),
+    "an outage of its own": (ended(results=done(outages=(DOWN,))), (PORT,), "a node: bring it back"),
+    "maintenance mode is left on": (
+        ended(has_left_maintenance=True, failed=True), (PORT,), "--name maintenance-mode --delete",
+    ),
+    "a loss without a way back": (ended(is_worse=True, failed=True), (PORT,), "next: diagnose"),
+    "the fix is refused": (
+        ended(procedures=(steps("RUN432", refused=True),)), (PORT,), "by hand: Stop the copy on n2.",
+    ),
+    "also after a failure": (
+        ended(procedures=(steps("RUN432", refused=True),), failed=True), (PORT,), "Stop the copy on n2.",
+    ),
+    "the refusal is about a consequence": (
+        ended(procedures=(steps("RUN002", refused=True),)), (PORT,), "on n1: accept tcp/80",
+    ),
+    "the cause has a fix": (ended(), (PORT,), "next, by hand, on n1: accept tcp/80"),
+    "on two nodes": (ended(), (PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
+    "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
+    "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), "$ restart it"),
+    "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
+    "it has neither": (ended(), (cause("RUN432"),), "next: hadoctor rule RUN432"),
+    "its job was not tried": (ended(jobs=(OPEN,)), (PORT,), "diagnose --fix"),
+    "its job is declined": (ended(jobs=(OPEN,), declined=True), (PORT,), "ready: diagnose --fix"),
+    "for a risk that can be avoided": (
+        ended(jobs=(with_risk(RETRY, way_out="remove the constraint"),), declined=True),
+        (failure(),),
+        "remove the constraint; then run this again",
+    ),
+    "for a node that was not examined": (
+        ended(jobs=(with_risk(OPEN, unread_nodes=("n2",)),), declined=True), (PORT,), "--fix --all",
+    ),
+    "a resource has failed": (ended(), (failure(),), "on n1, create /srv; then run this again"),
+    "on both nodes": (
+        ended(), (failure(), failure("n2")), "on n1, create /srv; on n2, create /srv; then run this again",
+    ),
+    "its retry is declined": (ended(jobs=(RETRY,), declined=True), (failure(),), "run this again"),
+    "no run will offer its cleanup": (ended(procedures=(HARD_ERROR,)), (failure(),), CLEANUP),
+    "its retry would move it": (ended(withheld=(RETRY,)), (failure(),), "diagnose --fix --select RUN044"),
+    "a standby is left alone": (ended(results=done(), left_alone=(repair(code="RUN064"),)), (STANDBY,), ""),
+    "beside a failure": (
+        ended(results=done(), left_alone=(repair(code="RUN064"),)), (STANDBY, failure()), "run this again",
+    ),
+    "only advice is left": (ended(results=done()), (ADVICE,), ""),
+    "there was only advice": (ended(), (ADVICE,), "set up fencing"),
+    "nothing is wrong": (ended(results=done()), (), ""),
+})  # fmt: skip
+def test_the_last_line(outcome, causes, ending):
+    said, way = last_lines(outcome, causes)
+    assert said.endswith(ending)
+    assert bool(said) is bool(ending)
+    assert way.command is None or way.command.command.startswith("hadoctor ")
+
+
+@table("consent, command", {
+    "a script": (Consent(yes=True), "fix --dry-run --output plan=repair.json"),
+    "a saved plan": (Consent(dry_run=True, plan_file="plan"), "fix --approve plan"),
+})  # fmt: skip
+def test_a_script_is_sent_to_a_plan(consent, command):
+    said, way = last_lines(ended(jobs=(OPEN,)), (PORT,), consent)
+    assert (said, way.command.command) == (f"next: {command}", command)
+
+
+def test_a_program_gets_a_command_where_a_person_gets_the_fix():
+    _, way = last_lines(ended(), (PORT,))
+    assert way.command.command == "hadoctor rule RUN432"
+
+
+@table("causes, line", {
+    "a fix": ((PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
+    "none": ((cause("RUN432"),), "next: hadoctor rule RUN432"),
+    "a failure": ((failure(),), f"next, by hand: on n1, create /srv; then: {CLEANUP}"),
+})  # fmt: skip
+def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
+    step = step_for_a_person(diagnosed(causes)._replace(has_looked_for_remedies=True))
+    assert "".join(text for _, text in next_line(step)) == line
