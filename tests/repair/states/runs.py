@@ -96,7 +96,9 @@ def probe(node: ModelNode) -> NodeSnapshot:
     if node.rules:
         facts |= {Firewall: Firewall(iptables=node.iptables_save()), Routes: Routes(())}
     if node.runs(PACEMAKER) and not node.is_quorate:
-        facts[ClusterState] = facts[ClusterState]._replace(resources=(), quorate=False)
+        state = facts[ClusterState]
+        stopped_resources = (item._replace(role="Stopped", nodes=()) for item in state.resources)
+        facts[ClusterState] = state._replace(resources=tuple(stopped_resources), quorate=False)
     texts = {
         snapshot.CONF: NodeText(CONF, node.files[CONF]),
         snapshot.CIB: NodeText(CIB_PATH, node.files[CIB_PATH]),
