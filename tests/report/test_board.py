@@ -255,3 +255,15 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)
     )
     assert said[-2].endswith("--all (no other node was examined)")
+
+
+def test_a_wrong_value_without_effect_is_named_once() -> None:
+    text = (
+        b"totem {\nversion: 2\ntransport: udpu\ninterface {\nbindnetaddr: 10.0.0.255\n}\n}\n"
+        b"nodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
+    )
+    inputs = node_subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULT_TARGETS)
+    report = run(inputs, select_rules(("NET001",)), DEFAULT_TARGETS)
+    said = lines(report, is_local_only=True)
+    assert "for information:" in said
+    assert sum("NET001" in line for line in said) == 1
