@@ -53,7 +53,8 @@ def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
                     if host.kind in (ConnectionFailure.OFF, ConnectionFailure.HANGS)
                     else host.why
                 )
-                hint = f"fix {cause.finding.code} first: the same fault may keep ssh out too"
+                # The screen may not show the cause, so its code would say nothing.
+                hint = f"first fix what may keep ssh out too: {cause.finding.finding.message}"
                 return host._replace(why=why, hint=hint)
         return host
 

@@ -47,7 +47,10 @@ def of_one(nodes, name="n1"):
 def test_the_third_node_tells_the_side(code, off):
     found = diagnosed(measured(FAULTS[code], "n1 n3", "n2 n3"), off, "n1")
     assert causes(found) == [f"{code} n3"]
-    assert [one.hint.split()[1] for one in found.snapshots.unreachable] == [code] * len(off)
+    message = found.report.causes[0].finding.finding.message
+    assert [one.hint.partition(": ")[2] for one in found.snapshots.unreachable] == [message] * len(
+        off
+    )
 
 
 @pytest.mark.parametrize("code", FAULTS)
@@ -115,4 +118,5 @@ def test_a_throttled_link_explains_a_hanging_corosync_and_ssh():
     nodes["n1"]["facts"] |= {"RunningMap": late, "Qdiscs": {"disturbing": [queue]}}
     found = diagnosed(nodes, ("n2", "n3"), "n1")
     assert causes(found)[0] == "NET103 n1"
-    assert all("NET103" in one.hint for one in found.snapshots.unreachable)
+    message = found.report.causes[0].finding.finding.message
+    assert all(message in one.hint for one in found.snapshots.unreachable)
