@@ -37,6 +37,6 @@ class AwaitedCommands:
         awaited = self._awaited.get(failure[:3])
         if not (awaited and timed_out(failure)):
             return failure
-        advice = f"on {failure.node}, find out why that does not finish"
+        advice = f"on {failure.node}, check the server, lock or disk that this needs, or raise that timeout"
         others = (seen for seen in failure.observed if not seen.is_silence)
         return failure._replace(observed=(*others, Observation(f"it waited for {awaited}", advice)))

@@ -50,4 +50,10 @@ def _with_log(finding: Finding, failure: Failure | None, mentioned_nodes: str) -
             common = finding.common or finding.message
             finding = finding.quoting(source, quote_line(headline.line))._replace(common=common)
         return finding._replace(notes=(note, *finding.notes))
+    if failure and failure.last_line:
+        place = "" if failure.node == mentioned_nodes else f" on {failure.node}"
+        message = (
+            f"{finding.message}; its agent's last line{place} was {quote_line(failure.last_line)}"
+        )
+        return finding._replace(message=message, common=finding.common or finding.message)
     return finding

@@ -6,6 +6,7 @@ A `Need` is something that a resource requires in order to start, such as a file
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.facts.node.wording import evidence
@@ -68,7 +69,10 @@ def _correction(obstacle: StartObstacle) -> str:
     need = obstacle.need
     comparison = f", as on {obstacle.active_node}" if obstacle.active_node else ""
     if need.kind is NeedKind.TEST:
-        return "correct what the test reports"
+        return (
+            advice_for_service_error("".join(need.lines[:1]), "", "")
+            or "correct what the test reports"
+        )
     if need.kind is NeedKind.PORT and not need.value:
         return f"configure that port, as {need.origin} does on {obstacle.active_node}"
     if need.kind is NeedKind.PORT:

@@ -12,9 +12,12 @@ from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import (
     FailedOn,
     advice_for,
+    advice_without_cause,
+    correction_of,
     effective_exit_code,
     explain_exit_code,
     headline_of,
+    is_corrected,
     lacks_agent,
     leading_failure,
     merge_failures,
@@ -23,8 +26,9 @@ from hadoctor.facts.node.action_failures import (
     timed_out,
 )
 from hadoctor.facts.node.cluster import Failure
+from hadoctor.facts.node.instances import Instances
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, cure_and_cleanup
+from hadoctor.finding import Finding, Fix, Note, Severity, cure_and_cleanup, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition
 from hadoctor.thing import resources
@@ -33,6 +37,7 @@ from ._status_evidence import crm_mon_evidence
 from ._trouble import NO_PERMISSION, ResourceTrouble
 
 NOT_INSTALLED = 5
+_CORRECT_DEVICE = "correct the device or its settings"
 PACKAGES = {
     "ocf:heartbeat": "resource-agents",
     "ocf:linbit": "drbd-pacemaker or drbd-utils",
@@ -86,7 +91,16 @@ def trouble_finding(
         for records in (trouble.failures, trouble.instances.fail_counts)
         for record in records
     )
-    cleanup = sh("crm_resource --cleanup --resource={}", trouble.instances.id)
+    cleanup, corrected = sh("crm_resource --cleanup --resource={}", trouble.instances.id), ""
+    examined = (failure for failure in trouble.failures if failure.logged or failure.observed)
+    seen_on = next((failure.node for failure in examined), "")
+    if is_corrected(trouble.failures):
+        # The cause may still be there on the other nodes.
+        corrected = f"on {seen_on}, {listed(seen.text for seen in observations(trouble.failures))}"
+        fix = guided(cleanup + sh(" --node={}", seen_on))
+    else:
+        place = sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""
+        fix = cure_and_cleanup(_correction(trouble), cleanup + place)
     lead = leading_failure(trouble.failures)
     headline = _headline(trouble)
     explanation = headline.meaning if headline else None
@@ -107,14 +121,9 @@ def trouble_finding(
         ),
         why=why or cause,
         severity=severity,
-        fix=cure_and_cleanup(
-            _correction(trouble),
-            cleanup + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""),
-        )
-        if nodes
-        else None,
+        fix=fix if nodes else None,
         about=resources(trouble.instances.id),
-        data=FailedOn(tuple(nodes), trouble.failures if trouble.pasted else ()),
+        data=FailedOn(tuple(nodes), trouble.failures if trouble.pasted else (), seen_on, corrected),
         causes=Condition.RESOURCE_STOPPED if explains_stop else Condition.NONE,
     )
     for failure in (failure for failure in trouble.failures if failure.logged_before):
@@ -130,6 +139,12 @@ def trouble_finding(
             notes=(note, *finding.notes),
         )
     return finding
+
+
+def failure_fix(failure: Failure, instances: Instances, cleanup: str) -> Fix:
+    """Returns the correction of one failure, followed by the command that clears it."""
+    correction = correction_of(failure, instances, instances.first.agent)
+    return cure_and_cleanup(correction, cleanup) if correction else guided(cleanup)
 
 
 def _headline(trouble: ResourceTrouble) -> Headline | None:
@@ -167,16 +182,18 @@ def _correction(trouble: ResourceTrouble) -> str:
         if nodes_failing_alike and (lead.logged or seen):
             return f"{advice}, and check the same on {listed(nodes_failing_alike)}"
         return advice
+    if lead is None:
+        history = "the cause is not known; to see the failures in the logs: hadoctor history"
+        return _CORRECT_DEVICE if trouble.instances.is_fencing else history
+    unknown = advice_without_cause(lead, name)
     if (
         headline
         and headline.is_specific
         and headline.is_logged
         and not trouble.instances.is_fencing
     ):
-        by_agent = lead and headline_of(lead._replace(logged=(), by_service=False, ending=""))
-        if by_agent and by_agent.advice:
-            return f"correct what was logged; if that is not the cause, {by_agent.advice}"
-        return f"on {lead.node}, correct what was logged" if lead else "correct the cause"
+        by_agent = headline_of(lead._replace(logged=(), by_service=False, ending=""))
+        return f"{unknown}; or else {by_agent.advice}" if by_agent and by_agent.advice else unknown
     if nodes_without_agent := [
         failure.node for failure in trouble.failures if lacks_agent(failure)
     ]:
@@ -188,7 +205,7 @@ def _correction(trouble: ResourceTrouble) -> str:
             + f" on {listed([*dict.fromkeys(nodes_without_agent)])}"
         )
     if trouble.instances.is_fencing:
-        return "correct the device or its settings"
+        return _CORRECT_DEVICE
     if (
         trouble.failures
         and effective_exit_code(trouble.failures[0]) == NO_PERMISSION
@@ -196,19 +213,6 @@ def _correction(trouble: ResourceTrouble) -> str:
     ):
         path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
         return f"on {trouble.failures[0].node}, correct the mode and owner of {path} or its files"
-    if trouble.failures and agent[0] == "systemd":
-        return f"correct the cause (on {trouble.failures[0].node}: {sh('journalctl -u {} -n 20', agent[-1])})"
-    if trouble.failures and timed_out(trouble.failures[0]):
-        return f"correct the cause, or raise its {trouble.failures[0].task} timeout"
-    if lead and lead.task == "start" and not headline:
-        return f"correct the cause (on {lead.node}: {_start_log_command(trouble.instances.id)})"
-    return "correct the cause"
-
-
-def _start_log_command(resource: str) -> str:
-    """Returns the command that shows what an agent has logged, and what it printed during its starts."""
-    return sh(
-        "grep -F -e {} -e {} /var/log/pacemaker/pacemaker.log",
-        f"({resource})",
-        f"{resource}_start_0[",
-    )
+    if timed_out(lead) and agent[0] != "systemd":
+        return f"{unknown}; if it only needs more time, raise its {lead.task} timeout"
+    return unknown

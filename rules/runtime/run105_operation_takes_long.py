@@ -60,7 +60,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
             message, notes = f"{unfinished} after {operation.seconds} s", []
             if operation.awaited:
                 message += f"; it waits for {operation.awaited}"
-                step = f"on {operation.node}, find out why that does not finish"
+                step = f"on {operation.node}, check the server, lock or disk that this needs"
                 notes.append(Note(evidence("ps axf", operation.awaited), f"on {operation.node}"))
             for seen in operation.observed[:1]:
                 message, step = f"{message}; {seen.text}", seen.advice

@@ -177,7 +177,7 @@ def _judge_replica(
     elif report.state is CopyState.BROKEN or all_vetoed:
         primaries = listed(replication.primaries)
         problem = "cannot be promoted" if all_vetoed else "does not follow the primary"
-        correct = f"correct the cause (see the service's log on {copy.node})"
+        correct = f"see why in the service's log on {copy.node}"
         meanwhile = f"until then keep '{name}' promoted on {primaries}"
         finding = Finding(
             f"the replica of '{name}' on {copy.node} {problem}: {copy.why_not_promotable}",

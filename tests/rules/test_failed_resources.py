@@ -3,12 +3,13 @@
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
-from hadoctor.facts.node.cluster import FailCount, Failure
+from hadoctor.facts.node.cluster import FailCount, Failure, NodeState, Observation
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
 from hadoctor.facts.node.instances import INFINITY
 from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.start_obstacles import StartObstacle
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
@@ -114,5 +115,97 @@ def test_the_advice_for_a_status_page_needs_no_running_server():
 def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_reason():
     logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
     advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
-    assert advice.startswith("correct what was logged; if that is not the cause, on node2, read")
-    assert advice_for_failed_start(**logged).startswith("on node2, correct what was logged")
+    assert advice.startswith("hadoctor has no fix for this error")
+    assert "; or else on node2, read" in advice
+    assert advice_for_failed_start(**logged).startswith("hadoctor has no fix for this error")
+
+
+STOPPED = WEB._replace(role="Stopped", nodes=())
+CLEANUP = "crm_resource --cleanup --resource=web --node=a"
+EXISTS = Observation("/srv/db exists now", is_gone=True)
+
+
+def finding(code, *facts):
+    (only,) = (entry.finding for entry in found(*facts) if entry.code == code)
+    return only
+
+
+def test_a_cause_that_is_gone_leaves_only_the_cleanup_of_its_node():
+    failures = (
+        Failure("web", "start", "b", 1),
+        Failure("web", "start", "a", 1, observed=(EXISTS,)),
+    )
+    stopped = finding("RUN044", resources(STOPPED, failures=failures))
+    assert stopped.message.endswith("on a, /srv/db exists now")
+    assert stopped.fix.title == CLEANUP
+
+
+UNKNOWN_CAUSES = {
+    "a monitor without a reason": (
+        Failure("web", "monitor", "a", 7),
+        "the cause is not known",
+        "grep -F",
+    ),
+    "only a last line": (
+        Failure("web", "start", "a", 1, last_line="no licence"),
+        "the cause is not known",
+        "grep -F",
+    ),
+    "an error without a known fix": (
+        Failure(
+            "web", "start", "a", 1, logged=("too many tariffs",), log="/a.log", by_service=True
+        ),
+        "hadoctor has no fix",
+        "tail -n 30 /a.log",
+    ),
+}
+
+
+@pytest.mark.parametrize(
+    ("failure", "words", "command"), UNKNOWN_CAUSES.values(), ids=UNKNOWN_CAUSES
+)
+def test_without_a_fix_it_says_so_and_shows_more(failure, words, command):
+    stopped = finding("RUN044", resources(STOPPED, failures=(failure,)))
+    assert stopped.fix.title.startswith(words)
+    assert f"to see more, on a: {command}" in stopped.fix.title
+    assert failure.last_line in stopped.message
+
+
+STANDBYS = {
+    "unknown": ((), "it is not known whether"),
+    "gone": ((EXISTS,), "/srv/db exists now; to end it"),
+    "still there": ((Observation("masked", "unmask it", True),), "still there; unmask it; then"),
+}
+
+
+@pytest.mark.parametrize(("observed", "words"), STANDBYS.values(), ids=STANDBYS)
+def test_a_standby_names_the_failure_that_has_set_it(observed, words):
+    failure = Failure("web", "monitor", "a", 7, observed=observed)
+    nodes = (NodeState("a", True, standby=True, standby_on_fail=True),)
+    advice = finding("RUN110", resources(STOPPED, failures=(failure,), nodes=nodes)).fix.title
+    assert advice.startswith("it was set when the monitor of 'web' failed")
+    assert words in advice
+
+
+AGENT = '<primitive id="disk" class="ocf" provider="pacemaker" type="HealthSMART"/>'
+HEALTH = {
+    "set by hand": ("", (), "a person or a script has set it"),
+    "its agent has left the node": (AGENT, ("b",), "'disk' no longer runs on a"),
+    "its agent still runs": (AGENT, ("a",), "'disk' still measures a"),
+}
+
+
+@pytest.mark.parametrize(("primitive", "runs_on", "words"), HEALTH.values(), ids=HEALTH)
+def test_a_health_attribute_says_whether_it_is_still_measured(primitive, runs_on, words):
+    cib = f"""<cib><configuration><crm_config><cluster_property_set id="o">
+      <nvpair id="s" name="node-health-strategy" value="only-green"/></cluster_property_set></crm_config>
+      <nodes><node id="1" uname="a"/></nodes><resources>{primitive}</resources><constraints/></configuration>
+      <status><node_state id="1" uname="a"><transient_attributes id="1"><instance_attributes id="t">
+      <nvpair id="h" name="#health-disk" value="red"/>
+      </instance_attributes></transient_attributes></node_state></status></cib>"""
+    facts = pacemaker_subject(Source("cib.xml", cib.encode()), "cib", DEFAULT_TARGETS).facts
+    cluster = resources(
+        WEB._replace(id="disk", nodes=runs_on), nodes=(NodeState("a", True, health="red"),)
+    )
+    advice = finding("RUN065", cluster, facts.get(Pacemaker), facts.get(PacemakerFile)).fix.title
+    assert words in advice

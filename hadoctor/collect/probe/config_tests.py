@@ -33,6 +33,14 @@ CONFIG_ERROR = re.compile(
 """Matches the errors that only the text of a configuration can cause."""
 
 
+def is_only_about_text(line: str) -> bool:
+    """Returns whether an error lasts until a configuration changes, whatever the host and the network do."""
+    is_about_text = CONFIG_ERROR.search(line) or re.search(
+        r"(?i)\b(?:missing|expected) ['\"]", line
+    )
+    return bool(is_about_text) and not _SANDBOX_ERROR.search(line)
+
+
 class ServiceTest(NamedTuple):
     """The test of a service, with the files that exist on a node."""
 

@@ -32,6 +32,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.services import Services
 
@@ -97,7 +98,7 @@ def probe_node(
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: _final_state(world, state, before))
         facts[ClusterState] = _with_look_ups(
-            FailureRecordingWorld(world, shared), facts[ClusterState]
+            FailureRecordingWorld(world, shared), facts[ClusterState], facts.get(Readiness)
         )
     facts[Stack] = _tested_stack(world, facts)
     facts[Services] = _explained_services(world, facts)
@@ -110,7 +111,11 @@ def probe_node(
     return ProbedNode(node, dict(gathered.seconds))
 
 
-def _with_look_ups(world: FailureRecordingWorld, state: ClusterState | Unknown) -> Any:
+def _with_look_ups(
+    world: FailureRecordingWorld,
+    state: ClusterState | Unknown,
+    readiness: Readiness | Unknown | None,
+) -> Any:
     """Returns the state with what the node shows about failed and hanging actions."""
     if isinstance(state, Unknown):
         return state
@@ -119,7 +124,10 @@ def _with_look_ups(world: FailureRecordingWorld, state: ClusterState | Unknown) 
         return state
     from hadoctor.collect.probe.log.look_ups import with_look_ups
 
-    return _refined(world, lambda asked: with_look_ups(ignoring_failures(asked), state), state)
+    needs = readiness.needs if isinstance(readiness, Readiness) else {}
+    return _refined(
+        world, lambda asked: with_look_ups(ignoring_failures(asked), state, needs), state
+    )
 
 
 def _tested_stack(world: World, facts: Mapping[type, Any]) -> Any:

@@ -44,7 +44,8 @@ def with_service(action: FailedAction, agent: str) -> FailedAction:
 
 def masked_log(log: ActionLog) -> ActionLog:
     return log._replace(
-        lines=tuple(line._replace(text=shorten_and_mask(line.text)) for line in log.lines)
+        lines=tuple(line._replace(text=shorten_and_mask(line.text)) for line in log.lines),
+        last_line=shorten_and_mask(log.last_line),
     )
 
 

@@ -30,6 +30,7 @@ _AGENT_LOG = re.compile(
     r"\w\(([\w.-]{1,200})(?::\d+)?\)(?:\[(\d+)\])?:\s+(?:2[\d/]{9}_[\d:]{8} )?"
     r"(ERROR|CRIT|WARNING): *([\s\S]*)"
 )
+_ANY_AGENT_LOG = re.compile(_AGENT_LOG.pattern.replace("ERROR|", "INFO|NOTICE|ERROR|"))
 _STDERR_LOG = re.compile(
     r"(?<![\w.-])([\w.-]{1,200})(?::\d+)?_([a-z]+|migrate_\w{2,4})_\d+"
     r"(?:\[(\w+)\] error output|:(\w+):stderr) \[ (.*) \]"
@@ -219,6 +220,13 @@ def telling_agent_lines(
     return [*relayed, *rank_agent_lines([*own, *best])]
 
 
+def last_agent_line(run: Execution, records: Sequence[Record], runs: Sequence[Execution]) -> str:
+    """Returns what the agent logged last during a run. Many agents report their reason as information."""
+    own = [*_records_of(run, records, runs)]
+    matches = filter(None, (_ANY_AGENT_LOG.search(record.line) for record in reversed(own)))
+    return next((match[4].strip() for match in matches if match[1] == run.resource), "")
+
+
 def _records_of(
     run: Execution, records: Sequence[Record], runs: Sequence[Execution]
 ) -> Iterable[Record]:
@@ -238,7 +246,7 @@ def _records_of(
     # Pacemaker logs the output of this action after its result. But lines that the agent itself logs at that
     # point belong to the next action.
     after = records[run.position : last + 1]
-    return [*during, *(record for record in after if not _AGENT_LOG.search(record.line))]
+    return [*during, *(record for record in after if not _ANY_AGENT_LOG.search(record.line))]
 
 
 _EMBEDDED_LINE = re.compile(

@@ -77,6 +77,8 @@ class ActionLog(NamedTuple):
     """STOPPED or CRASHED, if the logs show it. With STOPPED, the first of `lines` is the request to stop."""
     node: str = ""
     """The node that Pacemaker names in its result."""
+    last_line: str = ""
+    """If there are no `lines`: what the agent logged last during the action, at whatever level."""
 
 
 class LogRecords(NamedTuple):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from hadoctor.facts.logs.agent_output import telling_agent_lines
+from hadoctor.facts.logs.agent_output import last_agent_line, telling_agent_lines
 from hadoctor.facts.logs.denials import blocking_denials
 from hadoctor.facts.logs.executions import Execution, executions, find_execution
 from hadoctor.facts.logs.failed_actions import (
@@ -113,7 +113,8 @@ def read_action(
         ending = CRASHED
     distinct = {line.text: line for line in reversed(lines)}
     best = tuple(line for line in lines if distinct[line.text] is line)[:MAX_QUOTED_LINES]
-    return ActionLog(action.resource, action.task, ended, best, bool(specific), ending, node)
+    last = last_agent_line(run, cluster.records, runs) if run and has_agent and not best else ""
+    return ActionLog(action.resource, action.task, ended, best, bool(specific), ending, node, last)
 
 
 def _local_requests(log: LogRecords, ended: float) -> LogRecords:

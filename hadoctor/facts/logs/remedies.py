@@ -57,6 +57,10 @@ _NETWORK_REMEDIES = {
     ),
 }
 _MISSING = re.compile(r"(?i)no such file|(?:does not|doesn't) exist|(?:errno|errcode):? 2\b")
+_NOT_FOUND = re.compile(
+    rf"(?i)(?:not|n't|to) find (?:\w+ +){{0,3}}\W?({_PATH})|({_PATH})\W? (?:is |was )?(?:not found|missing)"
+)
+"""These words also have other subjects, such as a command, so the path must be next to them."""
 _DENIED = re.compile(r"(?i)permission denied|(?:errno|errcode):? 13\b")
 _CREATES = re.compile(r"(?i)\b(?:bind|creat|writ|mkdir|touch)|\.(?:pid|sock|lock|log)\b")
 
@@ -98,7 +102,9 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
         if any(re.search(rf"[\"']{re.escape(path)}", line) for path in _paths(line)):
             return f"{place}check the file that {where} refers to, or correct that line"
         return f"{place}correct {where}"
-    return f"find out why the service died on {node}" if ending == CRASHED else ""
+    if ending == CRASHED:
+        return f"it is not known why the service died; to see more, {place}run: journalctl -p warning -n 50"
+    return ""
 
 
 def named_setting(line: str) -> re.Match[str] | None:
@@ -117,6 +123,8 @@ def _paths(line: str) -> list[str]:
 
 def missing_path(line: str) -> str:
     """Returns the path that a line reports as missing, if any. For a file to create, that is its folder."""
+    if not _MISSING.search(line) and (named := _NOT_FOUND.search(line)):
+        return "" if _CREATES.search(named[0]) else named[1] or named[2]
     paths = _paths(line) if _MISSING.search(line) else []
     return "".join(map(posixpath.dirname, paths[-1:]) if _CREATES.search(line) else paths[-1:])
 

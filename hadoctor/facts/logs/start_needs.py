@@ -49,6 +49,7 @@ _PATTERNS = (
     (Lack.WRITING, rf"\b(?:create|write|bind|log ?file|pid ?file)\b.{{0,60}}?{_PATH}{_MISSING}"),
     (Lack.FILE, _PATH + _MISSING),
     (Lack.PORT, r"(?:port |[\d*\]]:)(?P<subject>\d{2,5})\b.{0,60}(?:already|is) in use"),
+    (Lack.PORT, r"(?:already|is) in use.{0,80}?(?:port |(?:\.\d+|[*\]]):)(?P<subject>\d{2,5})\b"),
     (Lack.PORT, r"(?P<subject>)Address (?:already|is) in use"),
     (Lack.ADDRESS, f"{_ADDRESS}.{{0,60}}Cannot assign requested address"),
     (Lack.NAME, f"{_HOST}.{{0,60}}(?:Name or service not known|failure in name resolution)"),

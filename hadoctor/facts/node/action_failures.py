@@ -6,12 +6,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
 from hadoctor.facts.logs.remedies import named_setting
 from hadoctor.facts.logs.timestamps import wall_time
 from hadoctor.facts.node.cluster import Failure, Observation, without_instance_number
 from hadoctor.facts.node.instances import Instances
+from hadoctor.finding import Finding
 from hadoctor.phrase import listed
 
 EXIT_CODE_NAMES = {
@@ -74,7 +76,7 @@ def timed_out(failure: Failure) -> bool:
 def with_action_log(failure: Failure, log: ActionLog) -> Failure:
     """Returns a failure with the log lines that `logs.failures.read_action` has found about it."""
     if not log.lines:
-        return failure
+        return failure._replace(last_line=log.last_line)
     return failure._replace(
         logged=tuple(line.text for line in log.lines),
         log=log.lines[0].origin,
@@ -136,13 +138,44 @@ def advice_for(failure: Failure, instances: Instances, agent: str) -> str:
     return headline.advice
 
 
+def advice_without_cause(failure: Failure, agent: str) -> str:
+    """Returns that no correction is known for a failure, and a command that only reads and shows more."""
+    name, headline = without_instance_number(failure.resource), headline_of(failure)
+    class_, _, unit = agent.partition(":")
+    if failure.by_service and failure.log.startswith("/"):
+        command = sh("tail -n 30 -- {}", failure.log)
+    elif class_ == "systemd":
+        command = sh("journalctl -u {} -n 20", unit)
+    else:
+        output = f"{name}_{failure.task.replace('probe', 'monitor')}_{failure.interval}["
+        command = sh("grep -F -e {} -e {} /var/log/pacemaker/pacemaker.log", f"({name})", output)
+    gap = "the cause is not known"
+    if headline and headline.is_specific:
+        gap = "hadoctor has no fix for this error"
+        if failure.by_service:
+            gap += " (a setting that you change is needed on every node)"
+    return f"{gap}; to see more, on {failure.node}: {command}"
+
+
+def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
+    """Returns what to do about one failure before its cleanup; empty if its cause is gone."""
+    if is_corrected([failure]):
+        return ""
+    seen = next((item.advice for item in failure.observed if item.advice), "")
+    return seen or advice_for(failure, instances, agent) or advice_without_cause(failure, agent)
+
+
 def leading_failure(failures: Iterable[Failure]) -> Failure | None:
     """Returns the failure of a resource whose headline explains the others: the first for which the service
     has logged an error, or else the first with log lines, or else the first. A failed stop often only follows
     from a failed start, whose log has the cause."""
     return min(
         failures,
-        key=lambda failure: (not failure.by_service, not failure.logged, not failure.observed),
+        key=lambda failure: (
+            not failure.by_service,
+            not failure.logged,
+            not (failure.observed or failure.last_line),
+        ),
         default=None,
     )
 
@@ -190,6 +223,14 @@ class FailedOn(NamedTuple):
     nodes: tuple[str, ...]
     actions: tuple[Failure, ...] = ()
     """The failed actions of a pasted status that the message names."""
+    seen_on: str = ""
+    """The node whose logs and present state the message has, if any."""
+    corrected: str = ""
+    """If that node shows the cause to be gone: that, as a clause with the node's name."""
+    explained_nodes: tuple[str, ...] = ()
+    """If it is a cause for some nodes only: the others, each of which lacks something for the start."""
+    versions: tuple[Finding, ...] = ()
+    """If several nodes have examined their own failure: the finding as each of them has reported it."""
 
 
 class ListedInStatus(NamedTuple):

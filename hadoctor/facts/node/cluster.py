@@ -144,6 +144,8 @@ class Failure(NamedTuple):
     """If the action was part of the recovery from a failed monitor: the lines that explain that monitor."""
     observed: tuple[Observation, ...] = ()
     """What the node shows beyond these lines, the most telling first. Only that node has them."""
+    last_line: str = ""
+    """If nothing is `logged`: what its agent logged last, at whatever level."""
 
 
 class Operation(NamedTuple):

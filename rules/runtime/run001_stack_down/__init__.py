@@ -144,7 +144,7 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
             "the start continues when that job ends; see why it hangs: systemctl status -- {}", unit
         )
     first = {
-        "failed": sh("correct the cause (journalctl -u {} -n 20)", unit),
+        "failed": sh("see why it has failed: journalctl -u {} -n 20", unit),
         "masked": sh("find out who masked it, and run systemctl unmask -- {}", unit),
         "not-found": "install that unit, or remove the requirement",
         "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
@@ -178,7 +178,13 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.unmet_condition:
         return f"meet the condition or remove it{then_start}"
     if unit is not None and unit.result == "start-limit-hit":
-        return sh("correct the cause, and run systemctl reset-failed -- {}", name) + then_start
+        return (
+            sh(
+                "see why it keeps failing: journalctl -u {0} -n 20; systemctl reset-failed -- {0}",
+                name,
+            )
+            + then_start
+        )
     if unit is not None and unit.crashed:
         return sh("keep the core dump (coredumpctl info -- {})", program) + then_start
     if unit is not None and unit.out_of_memory:
@@ -196,7 +202,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         )
     elif unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
         return f"start it: {start_command(start)}"
-    return sh("correct the cause (journalctl -u {} -n 20)", name) + then_start
+    return sh("see why it has failed: journalctl -u {} -n 20", name) + then_start
 
 
 def _describe_state(unit: Service, *, cause_logged: bool) -> str:

@@ -47,16 +47,21 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.down_explainer import DownExplainer
-from hadoctor.facts.node.action_failures import explain_exit_code, summarize_failure
+from hadoctor.facts.node.action_failures import (
+    explain_exit_code,
+    leading_failure,
+    summarize_failure,
+)
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._agent_errors import with_agent_error
 from .._status_evidence import crm_mon_evidence, waiting_note
+from .._trouble_wording import failure_fix
 from ._standing_still import StoppedResource, find_not_started, why_command_fix
 
 INTENDED = "this may be on purpose"
@@ -129,7 +134,11 @@ def _stopped_finding(
             ),
         ),
         why=why,
-        fix=guided(sh("correct that; then: crm_resource --refresh --resource={}", instances.id))
+        fix=failure_fix(
+            leading_failure(failed_probes) or failed_probes[0],
+            instances,
+            sh("crm_resource --refresh --resource={}", instances.id),
+        )
         if failed_probes
         else why_command_fix(reasons, instances.id),
         severity=Severity.ERROR if failed_probes else stopped.severity,

@@ -55,10 +55,10 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.facts.node.action_failures import advice_for, explain_exit_code
+from hadoctor.facts.node.action_failures import explain_exit_code
 from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.instances import by_resource
-from hadoctor.finding import Finding, Severity, cure_and_cleanup
+from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -67,7 +67,7 @@ from hadoctor.thing import node, resources
 from .._agent_errors import with_agent_error
 from .._status_evidence import crm_mon_evidence
 from .._trouble import TroubleKind, find_troubles
-from .._trouble_wording import describe_failure
+from .._trouble_wording import describe_failure, failure_fix
 
 
 @rule(
@@ -76,7 +76,6 @@ from .._trouble_wording import describe_failure
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="fix the cause on that node, then: crm_resource --cleanup",
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     probes = (*cluster.failed_probes, *_probes_among_failures(cluster))
@@ -106,10 +105,8 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
                 if failure in cluster.failed_probes
                 else (node(failure.node),),
             )
-            seen = next((item.advice for item in failure.observed if item.advice), "")
-            if correction := seen or advice_for(failure, instances, instances.first.agent):
-                cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
-                finding = finding._replace(fix=cure_and_cleanup(correction, cleanup))
+            cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
+            finding = finding._replace(fix=failure_fix(failure, instances, cleanup))
             yield with_agent_error(finding, (failure,), failure.node)
 
 

@@ -36,13 +36,14 @@ from hadoctor.facts.node.action_failures import FailedOn, explain_exit_code, sum
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import Instances, by_resource, can_start_resources
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._status_evidence import crm_mon_evidence
+from .._trouble_wording import failure_fix
 from ._status_only import cluster_obstacle, find_idle
 
 
@@ -84,7 +85,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         down = [name for name in unavailable[:5] if name != resource.instances.id]
         if failure := next(failed_promotes, failed_probes.get(resource.instances.id)):
             cleanup = sh("crm_resource --refresh --resource={}", resource.instances.id)
-            fix = guided(f"correct that; then: {cleanup}")
+            fix = failure_fix(failure, resource.instances, cleanup)
             message = f"{resource.description}: {summarize_failure(failure)}"
             yield Finding(
                 message,

@@ -6,7 +6,10 @@ The cluster runs no resources on a node, as its health attributes are red or yel
 
 Agents such as `ocf:heartbeat:HealthSMART`, or a person, set attributes whose names begin with `#health`. With
 `node-health-strategy` the cluster moves everything away from a node that is red, and with `only-green` also from one
-that is yellow. `crm_mon -1 -A` shows the attributes.
+that is yellow. `crm_mon` hides these attributes; `cibadmin --query` shows them.
+
+The agent is moved away too, unless it has `allow-unhealthy-nodes`. Nothing measures the node then, so the attribute stays
+as it is after a repair.
 
 ## When to ignore it
 
@@ -46,14 +49,18 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 * Pacemaker's scheduler, with each colour and node-health-strategy
 """
 
+import re
+
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -79,14 +86,41 @@ def node_unhealthy(
                 ),
                 why=f"node-health-strategy is '{health_strategy(pacemaker)}'",
                 severity=None if usable else Severity.ERROR,
-                fix=guided(
-                    f"correct what has set {listed(names)} to {node.health}; if a person did: "
-                    + sh("attrd_updater --node={} --name={} --update=green", node.name, names[0])
-                    if names
-                    else "see which attribute #health… is set (crm_mon -1 -A), and correct the cause"
-                ),
+                fix=guided(_advice(cluster, pacemaker, node, names)),
                 about=(thing.node(node.name),),
             )
+
+
+def _advice(cluster: ClusterState, pacemaker: Pacemaker, node: NodeState, names: list[str]) -> str:
+    """Says what has set the attributes, and whether that still measures the node."""
+    if not names:
+        return "see which attribute is set: cibadmin --query | grep '#health'"
+    reset = " && ".join(
+        sh("attrd_updater --node={} --name={} --update=green", node.name, name) for name in names
+    )
+    setters = [resource.id for resource in pacemaker.primitives if _may_set_health(resource, names)]
+    if not setters:
+        return f"no health agent is configured, so a person or a script has set it; if the node is well: {reset}"
+    running = [
+        item.id for item in by_resource(cluster) if item.id in setters and node.name in item.nodes
+    ]
+    if running:
+        shown = sh("crm_resource --resource={} --query-xml", running[0])
+        return (
+            f"{listed(map(repr, running))} still measures {node.name}, and ends this when the node is"
+            f" within its limits; to see them: {shown}"
+        )
+    return (
+        f"{listed(map(repr, setters))} no longer runs on {node.name}, so the value may be outdated;"
+        f" to have it measured again: {reset}"
+    )
+
+
+def _may_set_health(resource: Resource, names: list[str]) -> bool:
+    """Returns whether a resource is a health agent by its name, or has an attribute as a parameter."""
+    values = {setting.value for setting in resource.own_params.all}
+    is_named = resource.agent and re.search(r"(?i)health|sysinfo", resource.agent.type)
+    return bool(is_named) or not values.isdisjoint(names)
 
 
 def _health_attributes(file: PacemakerFile | Unknown, node: NodeState) -> list[str]:

@@ -37,10 +37,11 @@ Until the cause on that node is corrected.
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.action_failures import summarize_failure
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.facts.node.action_failures import is_corrected, observations, summarize_failure
+from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
+from hadoctor.finding import Finding, Fix, Note, Severity, cure_and_cleanup, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._status_evidence import crm_mon_evidence
@@ -65,7 +66,7 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                 ),
                 why="the cluster runs no resources there until the failure is cleaned up",
                 severity=None if usable else Severity.ERROR,
-                fix=guided(f"correct the cause; then: {cleanup}"),
+                fix=_fix(failures, cleanup),
                 about=(
                     thing.node(node.name),
                     *thing.resources(
@@ -73,3 +74,17 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                     ),
                 ),
             )
+
+
+def _fix(failures: list[Failure], cleanup: str) -> Fix:
+    """Says which failure has set the standby, and whether its cause is still there."""
+    actions = listed(f"the {failure.task} of '{failure.resource}'" for failure in failures)
+    origin = f"it was set when {actions or 'an action'} failed"
+    seen = observations(failures)
+    for lasting in (item for item in seen if item.is_lasting):
+        cure = lasting.advice or f"correct this first: {lasting.text}"
+        return cure_and_cleanup(f"{origin}, and the cause is still there; {cure}", cleanup)
+    state = "it is not known whether that would fail again"
+    if is_corrected(failures):
+        state = listed(item.text for item in seen)
+    return guided(f"{origin}; {state}; to end it: {cleanup}")

@@ -13,17 +13,20 @@ from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.log import look_ups
 from hadoctor.collect.probe.tasks import action_logs, failure_traces
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting
-from hadoctor.collect.probe.tasks.paths import FILE, FOLDER, HIDDEN, MISSING, PathState
+from hadoctor.collect.probe.tasks.failure_traces import MainProcess
+from hadoctor.collect.probe.tasks.paths import FILE, FOLDER, HIDDEN, MISSING, PathState, is_below
 from hadoctor.collect.probe.tasks.processes import Process
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import with_service
-from hadoctor.facts.logs.failed_actions import FailedAction
+from hadoctor.facts.logs.failed_actions import FailedAction, LogRecords
+from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.unit_runs import unit_run
+from hadoctor.facts.node.action_failures import with_action_log
 from hadoctor.facts.node.cluster import ClusterState, Failure, Observation, Operation, ResourceState
-from hadoctor.facts.node.readiness import BoundPort
+from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind
 from hadoctor.facts.node.services import Blocker, Service
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
@@ -42,6 +45,8 @@ LOG = "/var/log/redis/redis.log"
 READ_ONLY = PathState(FILE, "r", f"{LOG} has the owner root:root and the mode 644")
 WITH_LOG = {"read_settings": ((ConfigSetting("logfile", LOG, "redis.conf:1"),),)}
 APACHE = BoundPort("*", 80, "apache2", 7)
+FAILED_AT, BEFORE, AFTER = 1000.0, 900.0, 1100.0
+HOLDER = MainProcess("apache2", "7", BEFORE, "apache2.service", False)
 SILENCE = "neither its agent nor the logs give a reason"
 
 
@@ -60,10 +65,11 @@ def observed(monkeypatch):
     def observe(
         primitive, failure, paths=(), unit=None, runs=False, mounts=(), port=APACHE, **answers
     ):
-        text = f"primitive app {primitive.replace(' ', ' params ', 1)}\n"
+        answers = {"epoch_times": (FAILED_AT,), "main_processes": (HOLDER,), **answers}
+        text = f"primitive app {primitive.replace(' ', ' params ', 1)}\n{answers.get('crm', '')}"
         subject = pacemaker_subject(Source("a.crm", text.encode()), "crm", DEFAULT_TARGETS)
         app = ResourceState("app", "", "Started", ("n1",) if runs else ())
-        state = ClusterState("n1", resources=(app,), failures=(failure,))
+        state = ClusterState("n1", resources=(app,), failures=(failure, *answers.get("others", ())))
         local = LocalCluster(subject.facts.get(Pacemaker), state, "n1")
         monkeypatch.setattr(look_ups, "local_cluster", lambda *_: local)
         monkeypatch.setattr(look_ups, "bound_ports", lambda _: (port,))
@@ -71,14 +77,22 @@ def observed(monkeypatch):
 
         def on_node(task, *arguments):
             if task.__name__ == "inspect_paths":
+                if is_below(arguments[0][0][0], arguments[1]):
+                    return (PathState(HIDDEN),)
                 return (dict(paths).get(arguments[0][0][0], PathState(FILE, "rwx")),)
             if task.__name__ == "unit_settings":
                 return tuple(answers[name] for name in arguments[1] if name in answers)
+            if task.__name__ == "main_processes" and not arguments[0]:
+                return ()
             return answers.get(task.__name__, Unknown("no answer"))
 
         machine = world(measures=[Mounts(dict(mounts))])
         machine.on_node = on_node
-        return look_ups.with_look_ups(machine, state).failures[0].observed
+        return (
+            look_ups.with_look_ups(machine, state, {"app": answers.get("tests", ())})
+            .failures[0]
+            .observed
+        )
 
     return observe
 
@@ -125,7 +139,7 @@ SEEN = [
     (f"{OWN} user=a logfile={LOG}", START, {"paths": {LOG: READ_ONLY}}, "a cannot write", False),
     (OWN, logged("cannot bind /run/app/a.sock: No such file"), {}, "/run/app exists now", False),
     (REDIS, logged(f"open {LOG}: Permission denied"), {"paths": {LOG: READ_ONLY}}, "644", False),
-    (OWN, logged("bind() to 0.0.0.0:80 failed: Address already in use"), {}, "apache2", False),
+    (OWN, logged("bind() to 0.0.0.0:80 failed: Address already in use"), {}, "apache2", True),
     (OWN, TIMEOUT, {"left_processes": ("appd (PID 7)",)}, "left appd (PID 7) running", False),
     (DISK, STOP, MOUNTED | {"folder_users": ("vi (PID 7)",)}, "in use by vi (PID 7)", True),
     (DISK, STOP, {"mounts": {"/srv/app": "xfs", "/srv/app/a": "xfs"}}, "mount /srv/app/a", True),
@@ -147,7 +161,6 @@ def test_what_the_node_shows(observed, primitive, failure, answers, words, is_la
     ("primitive", "failure", "answers"),
     [
         (OWN, logged("cannot parse the tariffs"), {}),
-        (OWN, logged("cannot open /opt/app: No such file"), GONE),
         (
             OWN,
             logged(
@@ -176,23 +189,232 @@ def test_nothing_is_added_without_need_or_evidence(observed, primitive, failure,
     assert observed(primitive, failure, **answers) == ()
 
 
-@pytest.mark.parametrize(
-    ("port", "configured", "is_lasting"),
-    [
-        (APACHE, "80", True),
-        (APACHE, "8080", False),
-        (APACHE._replace(address="127.0.0.1"), "80", False),
-        (APACHE._replace(process="nginx"), "80", False),
-    ],
+NGINX, CONF = "ocf:heartbeat:nginx", "/etc/nginx/nginx.conf"
+NO_FILE = logged("cannot open /opt/app: No such file")
+NO_FOLDER = logged('could not create lock file "/run/db/.s.lock": No such file or directory')
+NO_SOCKET = logged("cannot connect to /run/db/db.sock: No such file or directory")
+NO_MOUNT_POINT = START._replace(
+    reason="Couldn't find directory  [/srv/app] to use as a mount point"
 )
-def test_a_port_stays_taken_while_the_service_still_wants_it(
-    observed, port, configured, is_lasting
-):
-    failure = logged("bind() to 0.0.0.0:80 failed (98: Address already in use)")
-    settings = ((ConfigSetting("port", configured, "nginx.conf:1"),),)
-    (seen,) = observed("ocf:heartbeat:nginx", failure, port=port, read_settings=settings)
-    assert seen.text == f"{port.process} (PID 7) listens on port 80"
-    assert seen.is_lasting is is_lasting
+DENIED = logged(f"open {LOG}: Permission denied")
+IN_USE = logged("bind() to 0.0.0.0:80 failed (98: Address already in use)")
+PORT_LAST = logged("cannot bind socket (Address already in use) for [10.10.0.100:80]")
+TYPO = logged(f'nginx: [emerg] unknown directive "lisen" in {CONF}:84')
+NO_HOST = logged(f'nginx: [emerg] host not found in upstream "shop" in {CONF}:84')
+PASSES = Need(NeedKind.TEST, "nginx -t")
+FAILS = PASSES._replace(problem="fails", prevents_start=True, lines=(f"bad in {CONF}:90",))
+COPY = HOLDER._replace(name="nginx", unit="", is_from_agent=True)
+AFTER_VOLUME = {"crm": "primitive lv ocf:heartbeat:LVM-activate\ngroup g lv app\n"}
+LASTING, CORRECTED, OPEN = (True, False), (False, True), (False, False)
+
+
+def missing(path):
+    return {"paths": {path: PathState(MISSING)}}
+
+
+def made(path, time):
+    return {"paths": {path: PathState(FILE, "rw", changed=time)}}
+
+
+def settings(changed, *pairs):
+    pairs = (*pairs, ("changed", str(changed)))
+    return {"read_settings": (tuple(ConfigSetting(*pair, CONF) for pair in pairs),)}
+
+
+def held_by(process):
+    return {"main_processes": (process,)}
+
+
+RETESTS = {
+    "a file is still missing": (OWN, NO_FILE, GONE, "/opt/app is still missing", LASTING),
+    "a folder in /run": (OWN, NO_FOLDER, missing("/run/db"), "/run/db is still missing", LASTING),
+    "it was created": (OWN, NO_FILE, made("/opt/app", AFTER), "/opt/app exists now", CORRECTED),
+    "it was always there": (OWN, NO_FILE, made("/opt/app", BEFORE), "exists now", OPEN),
+    "the time of the failure is unknown": (
+        OWN,
+        NO_FILE,
+        made("/opt/app", AFTER) | {"epoch_times": (0,)},
+        "exists now",
+        OPEN,
+    ),
+    "a start may create it": (OWN, NO_FILE._replace(task="monitor"), GONE, "still missing", OPEN),
+    "the service may have another file now": (
+        NGINX,
+        NO_FILE,
+        GONE | settings(AFTER),
+        "has changed since",
+        OPEN,
+    ),
+    "the changed settings still name it": (
+        NGINX,
+        NO_FILE,
+        GONE | settings(AFTER, ("include", "/opt/app")),
+        "still missing",
+        LASTING,
+    ),
+    "a mount point is missing": (
+        DISK,
+        NO_MOUNT_POINT,
+        missing("/srv/app"),
+        "/srv/app is still",
+        LASTING,
+    ),
+    "it is back": (DISK, NO_MOUNT_POINT, made("/srv/app", AFTER), "/srv/app exists now", CORRECTED),
+    "access is still denied": (
+        REDIS,
+        DENIED,
+        {"paths": {LOG: READ_ONLY._replace(access="")}},
+        "has the owner",
+        LASTING,
+    ),
+    "access was granted": (REDIS, DENIED, made(LOG, AFTER), "has access", CORRECTED),
+    "a port is held": (NGINX, IN_USE, {}, "apache2 (PID 7) listens on port 80", LASTING),
+    "the error names it last": (OWN, PORT_LAST, {}, "apache2 (PID 7) listens on port 80", LASTING),
+    "a copy was left": (NGINX, IN_USE, held_by(COPY), "nginx (PID 7) listens", LASTING),
+    "a copy was started since": (
+        NGINX,
+        IN_USE,
+        held_by(COPY._replace(started=AFTER)),
+        "nginx (PID 7)",
+        OPEN,
+    ),
+    "its own unit has the port": (
+        UNIT,
+        IN_USE,
+        held_by(HOLDER._replace(unit="app.service")),
+        "listens",
+        OPEN,
+    ),
+    "the service may have another port now": (
+        NGINX,
+        IN_USE,
+        settings(AFTER, ("port", "8080")),
+        "has changed since",
+        OPEN,
+    ),
+    "the changed settings still name the port": (
+        NGINX,
+        IN_USE,
+        settings(AFTER, ("port", "80")),
+        "listens",
+        LASTING,
+    ),
+    "the port is free": (
+        NGINX,
+        IN_USE,
+        {"port": APACHE._replace(port=22)},
+        "port 80 is free now",
+        CORRECTED,
+    ),
+    "a rejected file is unchanged": (NGINX, TYPO, made(CONF, BEFORE), "has not changed", LASTING),
+    "it was edited, but not tested": (NGINX, TYPO, made(CONF, AFTER), "has changed since", OPEN),
+    "its test passes": (
+        NGINX,
+        TYPO,
+        made(CONF, AFTER) | {"tests": (PASSES,)},
+        "test passes now",
+        CORRECTED,
+    ),
+    "the test outranks the edit": (
+        NGINX,
+        TYPO,
+        made(CONF, AFTER) | {"tests": (FAILS,)},
+        "test still fails",
+        LASTING,
+    ),
+}
+
+
+@pytest.mark.parametrize(
+    ("primitive", "failure", "answers", "words", "state"), RETESTS.values(), ids=RETESTS
+)
+def test_the_present_state_decides(observed, primitive, failure, answers, words, state):
+    (seen,) = observed(primitive, failure, **answers)
+    assert words in seen.text
+    assert (seen.is_lasting, seen.is_gone) == state
+
+
+UNDECIDED = {
+    "an earlier resource may create the path": (OWN, NO_FILE, GONE | AFTER_VOLUME),
+    "an earlier resource may take the port": (
+        OWN,
+        IN_USE,
+        AFTER_VOLUME | {"port": APACHE._replace(port=22)},
+    ),
+    "a socket has gone with its server": (OWN, NO_SOCKET, made("/run/db", AFTER)),
+    "the port is held on another address": (
+        OWN,
+        PORT_LAST,
+        {"port": APACHE._replace(address="127.0.0.1")},
+    ),
+    "the line depends on the network": (NGINX, NO_HOST, made(CONF, BEFORE)),
+    "the test does not reach the error": (NGINX, TYPO, made(CONF, BEFORE) | {"tests": (PASSES,)}),
+    "another of its files has changed": (NGINX, TYPO, made(CONF, BEFORE) | settings(AFTER)),
+}
+
+
+@pytest.mark.parametrize(("primitive", "failure", "answers"), UNDECIDED.values(), ids=UNDECIDED)
+def test_a_state_that_proves_nothing_is_not_reported(observed, primitive, failure, answers):
+    assert observed(primitive, failure, **answers) == ()
+
+
+HOLDERS = {
+    "a unit": (HOLDER, "stop and disable apache2.service"),
+    "a copy of the service": (COPY, "end nginx (PID 7), which may be left over from this resource"),
+    "a program that somebody has started": (HOLDER._replace(unit=""), "end apache2 (PID 7), or"),
+    "another resource": (COPY._replace(name="envoy"), "use another port, or end envoy"),
+    "systemd": (HOLDER._replace(name="systemd", pid="1", unit=""), "the socket unit"),
+}
+
+
+@pytest.mark.parametrize(("holder", "advice"), HOLDERS.values(), ids=HOLDERS)
+def test_the_advice_fits_the_process(observed, holder, advice):
+    assert advice in observed(NGINX, IN_USE, **held_by(holder))[0].advice
+
+
+def test_a_worker_stands_for_its_main_process(monkeypatch):
+    processes = [
+        process("3", "1", 1, "sshd", "ssh"),
+        process("4", "1", 2, "nginx", "nginx"),
+        process("5", "4", 3, "nginx", "nginx"),
+        process("6", "3", 4, "nc", "ssh"),
+    ]
+    monkeypatch.setattr(failure_traces, "all_processes", lambda: processes)
+    found = failure_traces.main_processes(world({"/proc/uptime": "100.0 1.0"}), [5, 4, 6])
+    assert [(main.pid, main.unit) for main in found] == [("6", ""), ("4", "nginx.service")]
+
+
+EARLIER = {
+    "a resource that it needs": ("group g db app", "n1", "09:59:50", "'db', which it needs"),
+    "a later member of its group": ("group g app db", "n1", "09:59:50", "'db', in its group"),
+    "an unrelated resource": ("", "n1", "09:59:50", SILENCE),
+    "on another node": ("group g db app", "n2", "09:59:50", SILENCE),
+    "hours before": ("group g db app", "n1", "07:00:00", SILENCE),
+    "afterwards": ("group g db app", "n1", "10:00:10", SILENCE),
+}
+
+
+@pytest.mark.parametrize(("group", "node", "time", "words"), EARLIER.values(), ids=EARLIER)
+def test_an_earlier_failure_is_named(observed, group, node, time, words):
+    other = Failure("db", "monitor", node, 7, when=f"2027-01-04 {time}Z")
+    failure = START._replace(when="2027-01-04 10:00:00Z")
+    (seen,) = observed(OWN, failure, crm=f"primitive db ocf:site:db\n{group}\n", others=(other,))
+    assert words in seen.text
+
+
+def test_an_agent_that_has_logged_anything_is_not_called_silent(observed):
+    lines = (
+        "pacemaker-execd [5] (log_execute) info: executing - rsc:app action:start call_id:7",
+        "app(app)[9]:    INFO: asking the licence server",
+        "app(app)[9]:    INFO: no licence is left",
+        "pacemaker-controld [6] notice: Result of start operation for app on n1: error",
+        "app(app)[10]:    INFO: stopping",
+    )
+    records = LogRecords("pacemaker.log", [Record(100, line) for line in lines])
+    log = read_action(FailedAction("app", "start", 100), records, LogRecords("journal", ()))
+    failure = with_action_log(START, log)
+    assert failure.last_line == "no licence is left"
+    assert observed(OWN, failure) == ()
 
 
 def test_a_new_log_needs_a_writable_folder(observed):
@@ -228,7 +450,9 @@ def test_a_unit_that_hangs_is_not_blamed_for_its_previous_run():
 @pytest.mark.parametrize(("name", "is_asked"), [("sound", False), ("trouble", True)])
 def test_a_sound_cluster_is_asked_nothing_more(monkeypatch, name, is_asked):
     calls = []
-    monkeypatch.setattr(look_ups, "with_look_ups", lambda _, state: calls.append(state) or state)
+    monkeypatch.setattr(
+        look_ups, "with_look_ups", lambda _, state, needs: calls.append(state) or state
+    )
     spy = Spy(json.loads(Path(RECORDED, f"cluster-{name}.json").read_text(encoding="utf-8")))
     node.probe_node(spy)
     assert bool(calls) is is_asked

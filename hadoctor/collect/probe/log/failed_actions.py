@@ -89,7 +89,7 @@ def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterSt
     """Adds the log lines about each action that failed on `node`, which must be that of `world`."""
     here = [failure for failure in (*state.failures, *state.failed_probes) if failure.node == node]
     # The status states the time in the node's zone, which only the node can apply.
-    actions = [(failed_action(failure), _local_stamp(failure.when)) for failure in here]
+    actions = [(failed_action(failure), local_stamp(failure.when)) for failure in here]
     logs = dict(zip(here, read_actions(world, actions), strict=False))
 
     monitors = {
@@ -116,7 +116,8 @@ def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterSt
     )
 
 
-def _local_stamp(when: str) -> str:
+def local_stamp(when: str) -> str:
+    """Returns a time of the status as a log line would begin with it."""
     wall = wall_time(when)
     return time.strftime("%Y-%m-%dT%H:%M:%S ", time.gmtime(wall)) if wall else ""
 

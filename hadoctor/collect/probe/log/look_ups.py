@@ -4,25 +4,30 @@ It only reads, and asks nothing unless an action has failed or hangs on this nod
 
 from __future__ import annotations
 
+import math
 import posixpath
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
+from hadoctor.collect.probe.config_tests import is_only_about_text
 from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
-from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX
+from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX, local_stamp
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.systemd.unit_failures import explain_unit
 from hadoctor.collect.probe.takeover import agent_path, bound_ports, provided_folders, resource_unit
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
 from hadoctor.collect.probe.tasks.failure_traces import (
+    MainProcess,
     awaited_command,
+    epoch_times,
     folder_users,
     left_processes,
+    main_processes,
     masked_commands,
     masked_settings,
     unit_settings,
@@ -41,9 +46,17 @@ from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, Mounts, World
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.quoting import quote_best_line
-from hadoctor.facts.logs.remedies import denied_path, missing_path
+from hadoctor.facts.logs.failed_actions import MAX_FAILURE_DELAY
+from hadoctor.facts.logs.headline import Headline
+from hadoctor.facts.logs.quoting import quote_best_line, quote_line
+from hadoctor.facts.logs.remedies import (
+    advice_for_service_error,
+    denied_path,
+    missing_path,
+    named_setting,
+)
 from hadoctor.facts.logs.start_needs import Lack, logged_need
+from hadoctor.facts.logs.timestamps import wall_time
 from hadoctor.facts.node.action_failures import headline_of, lacks_agent, timed_out
 from hadoctor.facts.node.cluster import (
     ClusterState,
@@ -52,7 +65,10 @@ from hadoctor.facts.node.cluster import (
     Operation,
     without_instance_number,
 )
+from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.services import Service
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent
+from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.model.pacemaker.settings import setting_text
@@ -78,8 +94,27 @@ _SETTINGS_BY_LINE = {
 """The settings that systemd means by a line, which names neither them nor their values."""
 
 
-def with_look_ups(world: World, state: ClusterState) -> ClusterState:
-    """Returns the state with what this node shows about its failed and its pending actions."""
+class _Error(NamedTuple):
+    """The reason that a failed action has given."""
+
+    headline: Headline
+    task: str
+    time: float
+    """In seconds since the epoch; 0 if it is not known."""
+
+    @property
+    def line(self) -> str:
+        return self.headline.line
+
+    def precedes(self, time: float) -> bool:
+        return 0 < self.time <= time
+
+
+def with_look_ups(
+    world: World, state: ClusterState, needs: Mapping[str, Sequence[Need]] | None = None
+) -> ClusterState:
+    """Returns the state with what this node shows about its failed and its pending actions. `needs` are
+    those of `Readiness`, if they were checked."""
     queried, measured = local_cluster(world, b"<primitive "), world.measure(Mounts)
     if not isinstance(queried, LocalCluster) or isinstance(measured, Unknown):
         return state
@@ -98,7 +133,9 @@ def with_look_ups(world: World, state: ClusterState) -> ClusterState:
     pending = inspectors(state.pending_operations)
 
     def observed(failure: Failure) -> Failure:
-        seen = failed[failure].observe(failure) if failure in failed else ()
+        own = (needs or {}).get(without_instance_number(failure.resource), ())
+        test = next((need for need in own if need.kind is NeedKind.TEST), None)
+        seen = failed[failure].observe(failure, test) if failure in failed else ()
         return failure._replace(observed=seen)
 
     return state._replace(
@@ -134,9 +171,16 @@ class _Inspector:
         return configuration_masks([] if isinstance(cib, Unknown) else [cib.data])
 
     def _path(self, path: str, user: str = "") -> PathState:
-        return (*self._ask(inspect_paths, [(path, user)], self.hidden_folders), PathState(HIDDEN))[
-            0
+        # A mount point is needed before the mount, so it can be looked at while nothing is mounted there.
+        is_mount_point = path == self._directory and path not in self.mounts.types
+        hidden = [
+            folder for folder in self.hidden_folders if not (is_mount_point and folder == path)
         ]
+        return next(iter(self._ask(inspect_paths, [(path, user)], hidden)), PathState(HIDDEN))
+
+    @property
+    def _directory(self) -> str:
+        return posixpath.normpath(setting_text(self.resource.param("directory")))
 
     def _settings(self) -> Iterator[ConfigSetting]:
         """Yields the settings of the service's configuration file, and of the files that it includes."""
@@ -163,13 +207,18 @@ class _Inspector:
         is_silent = action.task == "start" and not action.logged
         return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
 
-    def observe(self, failure: Failure) -> tuple[Observation, ...]:
-        """Returns what the node shows about a failure, the most telling first."""
+    def observe(self, failure: Failure, test: Need | None) -> tuple[Observation, ...]:
+        """Returns what the node shows about a failure, the most telling first. `test` is the result of the
+        service's own test, if that was run."""
         if lacks_agent(failure) and self.script:
-            is_missing = self._path(self.script).kind == MISSING
-            return (Observation(f"{self.script} is missing", "", True),) if is_missing else ()
-        headline = headline_of(failure)
-        line = headline.line if headline and headline.is_specific else ""
+            state = self._path(self.script)
+            if state.kind == FILE:
+                return (Observation(f"{self.script} exists now", is_gone=True),)
+            return (
+                (Observation(f"{self.script} is missing", "", True),)
+                if state.kind == MISSING
+                else ()
+            )
         if failure.task == "stop":
             seen = [*self._mount_users()]
         elif self.resource.id in self._working:
@@ -178,20 +227,56 @@ class _Inspector:
         else:
             seen = [*self._unit_obstacles(), *self._missing_program()]
             seen = seen or ([] if failure.by_service else [*self._unwritable_logs()])
-            seen = seen or [*self._unit_settings(failure), *self._subject_of(line, failure)]
-            seen += self._left_processes(failure)
-        if seen or failure.ending or failure.by_service or (headline and headline.advice):
+            seen = seen or self._retested(failure, test) or [*self._unit_settings(failure)]
+            if not any(item.is_lasting for item in seen):
+                seen += self._left_processes(failure)
+        if any(item.is_lasting or item.is_gone for item in seen):
             return tuple(seen)
+        seen += self._earlier_failures(failure)
+        return tuple(seen or self._silence(failure))
+
+    def _silence(self, failure: Failure) -> Iterator[Observation]:
+        """Yields that no reason was found, if that is so."""
+        headline = headline_of(failure)
+        has_line = bool(headline and headline.is_specific)
+        if failure.ending or failure.by_service or (headline and headline.advice):
+            return
         # hadoctor has read the log of a service that it knows, so the agent's line is all there is.
-        if line and self._is_known:
-            return ()
+        if has_line and self._is_known:
+            return
         if self._output_advice and failure.task != "stop":
-            text = "no log has an error of its program"
-        elif self.script and not line and failure.task != "monitor":
-            text = "neither its agent nor the logs give a reason"
-        else:
-            return ()
-        return (Observation(text, self._advice_without_reason(failure), is_silence=True),)
+            advice = f"the cause is not known; {self._output_advice}"
+            yield Observation("no log has an error of its program", advice, is_silence=True)
+        elif self.script and not (has_line or failure.last_line) and failure.task != "monitor":
+            agent = sh("cat -- {}", self.script)
+            step = f"{self.here} see what its agent does for '{failure.task}': {agent}"
+            advice = f"the cause is not known; {step}"
+            if timed_out(failure):
+                advice += (
+                    "; or raise that timeout; during a retry, hadoctor shows what it waits for"
+                )
+            yield Observation(
+                "neither its agent nor the logs give a reason", advice, is_silence=True
+            )
+
+    def _earlier_failures(self, failure: Failure) -> Iterator[Observation]:
+        """Yields what has failed here just before, in the resource's group or among the resources that it
+        needs. The cluster may have recovered that, so no warning shows it."""
+        needed = {item.id for item in prerequisites(self.local.pacemaker, self.resource)}
+        related = needed | {item.id for item in self.resource.outermost.primitives()}
+        moment = wall_time(failure.when) or 0
+        for other in self.local.cluster.failures:
+            name = without_instance_number(other.resource)
+            age = moment - (wall_time(other.when) or math.inf)
+            # Within one second, only a resource that is needed can have come first.
+            is_earlier = (age > 0 or (age == 0 and name in needed)) and age <= MAX_FAILURE_DELAY
+            if name in related - {self.resource.id} and other.node == failure.node and is_earlier:
+                relation = "which it needs" if name in needed else "in its group"
+                headline = headline_of(other)
+                quote = f" ({quote_line(headline.line)})" if headline else ""
+                yield Observation(
+                    f"just before, the {other.task} of '{name}', {relation}, failed{quote}"
+                )
 
     @property
     def _is_known(self) -> bool:
@@ -259,7 +344,8 @@ class _Inspector:
             if self.unit and (settings := self._ask(unit_settings, self.unit, names.split())):
                 settings = masked_settings(settings, self._masks)
                 keys = listed(dict.fromkeys(setting.partition("=")[0] for setting in settings))
-                advice = f"{self.here} find out why {self.unit} fails with this {keys}"
+                log = sh("journalctl -u {} -n 20", self.unit)
+                advice = f"{self.here} check this {keys} of {self.unit}; to see more: {log}"
                 yield Observation(f"its unit has {listed(settings, NAMED_MAX)}", advice)
                 return
 
@@ -294,39 +380,166 @@ class _Inspector:
                     is_lasting=self._is_known,
                 )
 
-    def _subject_of(self, line: str, failure: Failure) -> Iterator[Observation]:
-        """Yields the present state of the file or port in a line. A file never counts as a lasting cause, as
-        the service may have been given another one since."""
-        need = logged_need([line])
-        path = missing_path(line)
-        # /run itself was never missing.
-        if path and path not in _VOLATILE and self._path(path).kind not in (MISSING, HIDDEN):
-            advice = f"unless that was the cause, {self._advice_without_reason(failure)}"
-            yield Observation(f"{path} exists now", advice)
-        elif (path := denied_path(line)) and (user := next(iter(self.service.user), "")):
-            state = self._path(path, user)
-            state = self._path(posixpath.dirname(path), user) if state.kind == MISSING else state
-            if state.detail and not state.access.startswith("rw"):
-                yield Observation(state.detail, f"{self.here} give {user} access to {path}")
-        elif need and need.lack is Lack.PORT and need.subject:
-            yield from self._port_users(need.subject)
-
-    def _port_users(self, number: str) -> Iterator[Observation]:
-        bound = [
-            port for port in bound_ports(self.world) if str(port.port) == number and port.process
+    def _retested(self, failure: Failure, test: Need | None) -> list[Observation]:
+        """Returns the present state of what the error names: a port, a line of a file, or a path."""
+        headline = headline_of(failure)
+        if not (headline and headline.is_specific):
+            return []
+        failed_at = sum(self._ask(epoch_times, [local_stamp(failure.when)]))
+        # The status has whole seconds.
+        error = _Error(headline, failure.task, failed_at and failed_at + 1)
+        need = logged_need([headline.line])
+        if need and need.lack is Lack.PORT:
+            return [*self._port(need.subject, error)] if need.subject else []
+        return [*self._tested(error, test)] or [
+            *self._missing_path(error),
+            *self._denied_path(error),
+            *([] if test and not test.why_unchecked else self._rejected_line(error)),
         ]
-        if not bound:
-            return
-        users = listed(dict.fromkeys(port.user for port in bound), NAMED_MAX)
-        # Pacemaker would adopt a copy of the service itself.
-        own = {name[:PROCESS_NAME_MAX] for name in self.service.processes}
-        is_taken = any(port.is_on_all_addresses and port.process not in own for port in bound)
-        settings = self._settings() if is_taken else ()
-        yield Observation(
-            f"{users} listens on port {number}",
-            f"{self.here} stop and disable {users}, or use another port",
-            is_lasting=any((item.keyword, item.value) == ("port", number) for item in settings),
+
+    @cached_property
+    def _all_settings(self) -> list[ConfigSetting]:
+        """Returns the settings of the service's configuration and of its unit."""
+        shown = (
+            self.world.on_node(read_units, [self.unit], self.hidden_folders) if self.unit else {}
         )
+        return [
+            *self._settings(),
+            *(() if isinstance(shown, Unknown) else shown.get(self.unit, ())),
+        ]
+
+    def _is_reconfigured(self, error: _Error) -> bool:
+        """Returns whether the configuration, the unit or the agent has changed since the failure."""
+        settings, named = self._all_settings, named_setting(error.line)
+        paths = [item.place for item in settings if item.keyword == "unitfile"]
+        paths += filter(None, (self.script, named and named["path"]))
+        times = [float(item.value) for item in settings if item.keyword == "changed"]
+        return any(map(error.precedes, (*times, *(self._path(path).changed for path in paths))))
+
+    @cached_property
+    def _has_all_prerequisites(self) -> bool:
+        """Returns whether the node is as a start would find it. A resource that starts earlier may create a
+        path or take a port, but an address does not, and the folder of a file system is hidden."""
+        return all(
+            other.id in self._working
+            or is_address(other)
+            or is_agent(other, "ocf:heartbeat:Filesystem")
+            for other in prerequisites(self.local.pacemaker, self.resource)[1:]
+        )
+
+    def _obstacle(self, error: _Error, text: str, advice: str, *, is_named: bool) -> Observation:
+        """Returns a state that is as the error has found it. It only does no harm any more if the service
+        was told to use something else. `is_named` says that its settings still name the port or path."""
+        if not is_named and self._is_reconfigured(error):
+            advice = advice and f"unless that change was the correction, {advice}"
+            return Observation(f"{text}, but its configuration has changed since", advice)
+        # A start may create what a monitor has missed.
+        return Observation(text, advice, is_lasting=error.task != "monitor")
+
+    def _tested(self, error: _Error, test: Need | None) -> Iterator[Observation]:
+        """Yields the result of the service's own test, if the error was about a line that it reads."""
+        if not test or test.why_unchecked or not named_setting(error.line):
+            return
+        if test.prevents_start:
+            advice = advice_for_service_error("".join(test.lines[:1]), "", self.local.node)
+            yield Observation("its configuration test still fails", advice, is_lasting=True)
+        # Without a change, the test passes only because it does not reach the error.
+        elif not test.problem and self._is_reconfigured(error):
+            yield Observation("its configuration test passes now", is_gone=True)
+
+    def _rejected_line(self, error: _Error) -> Iterator[Observation]:
+        """Yields whether a file has changed whose line was rejected, for a service that was not tested."""
+        named = named_setting(error.line)
+        if not (named and error.time and is_only_about_text(error.line)):
+            return
+        state = self._path(named["path"])
+        if error.precedes(state.changed):
+            advice = f"unless that change was the correction, {error.headline.advice}"
+            yield Observation(f"{named['path']} has changed since", advice)
+        elif state.kind == FILE and not self._is_reconfigured(error):
+            yield Observation(f"{named['path']} has not changed since", is_lasting=True)
+
+    def _missing_path(self, error: _Error) -> Iterator[Observation]:
+        path = missing_path(error.line)
+        # /run itself was never missing.
+        if not path or path in _VOLATILE:
+            return
+        state = self._path(path)
+        if state.kind == MISSING and self._has_all_prerequisites:
+            advice = f"{self.here} provide {path}, or correct the setting that names it"
+            if is_below(path, _VOLATILE):
+                advice = (
+                    f"{self.here} create {path}; /run is emptied at boot, so let tmpfiles.d do that"
+                )
+            if error.headline.meaning and error.headline.meaning.next_step:
+                advice = ""
+            is_named = any(is_below(item.value, [path]) for item in self._all_settings)
+            yield self._obstacle(error, f"{path} is still missing", advice, is_named=is_named)
+        elif state.kind not in (MISSING, HIDDEN) and not _lacks_only_its_server(error.line, path):
+            if error.precedes(state.changed):
+                yield Observation(f"{path} exists now", is_gone=True)
+            else:
+                # It may have come with a folder above it, or the service cannot see it.
+                advice = f"unless that was the cause, check that the service can see {path}"
+                yield Observation(f"{path} exists now", advice)
+
+    def _denied_path(self, error: _Error) -> Iterator[Observation]:
+        path, user = denied_path(error.line), next(iter(self.service.user), "")
+        if not (path and user):
+            return
+        state = self._path(path, user)
+        state = self._path(posixpath.dirname(path), user) if state.kind == MISSING else state
+        if state.access.startswith("rw"):
+            if state.kind == FILE and error.precedes(state.changed):
+                yield Observation(f"{user} has access to {path} now", is_gone=True)
+        elif state.detail:
+            advice = f"{self.here} give {user} access to {path}"
+            # It is not known whether the service only wants to read.
+            is_kept_out = "r" not in state.access and not self._is_reconfigured(error)
+            yield Observation(state.detail, advice, is_lasting=is_kept_out and self._is_known)
+
+    def _port(self, number: str, error: _Error) -> Iterator[Observation]:
+        ports = bound_ports(self.world)
+        named = re.search(rf"(?<![\w.])(\d+(?:\.\d+){{3}}):{number}\b", error.line)
+        bound = [port for port in ports if port.blocks(named[1] if named else "*", number)]
+        holders = self._ask(main_processes, [port.pid for port in bound])
+        # A node without any listener has not answered, and only TCP ports are listed.
+        is_listed = ports and not re.search(r"(?i)udp", error.line)
+        if (
+            is_listed
+            and self._has_all_prerequisites
+            and number not in (str(port.port) for port in ports)
+        ):
+            yield Observation(f"port {number} is free now", is_gone=True)
+        for holder in holders[:1]:
+            process = f"{holder.name} (PID {holder.pid})"
+            text = f"{process} listens on port {number}"
+            is_copy = holder.name in {name[:PROCESS_NAME_MAX] for name in self.service.processes}
+            advice = f"{self.here} {self._advice_for_holder(holder, process, is_copy=is_copy)}"
+            # Pacemaker adopts a copy that has started meanwhile.
+            may_be_adopted = (is_copy and error.precedes(holder.started)) or self._is_in_own_unit(
+                holder
+            )
+            if may_be_adopted or not (named or any(port.is_on_all_addresses for port in bound)):
+                yield Observation(text, advice)
+            else:
+                is_named = any(item[:2] == ("port", number) for item in self._all_settings)
+                yield self._obstacle(error, text, advice, is_named=is_named)
+
+    def _is_in_own_unit(self, process: MainProcess) -> bool:
+        return bool(self.unit) and process.unit == self.unit
+
+    def _advice_for_holder(self, holder: MainProcess, process: str, *, is_copy: bool) -> str:
+        managed = {resource_unit(other) for other in self.local.pacemaker.primitives} - {""}
+        if holder.pid == "1":
+            return "stop and disable the socket unit that has this port: systemctl list-sockets"
+        if holder.unit and holder.unit not in managed:
+            return f"stop and disable {holder.unit}, or use another port"
+        if is_copy or self._is_in_own_unit(holder):
+            return f"end {process}, which may be left over from this resource"
+        if holder.unit or holder.is_from_agent:
+            return f"use another port, or end {process} if no resource of the cluster needs it"
+        return f"end {process}, or use another port"
 
     def _left_processes(self, failure: Failure) -> Iterator[Observation]:
         states = (state for state in self.local.cluster.resources if self.local.node in state.nodes)
@@ -338,7 +551,7 @@ class _Inspector:
         names = {*self.service.processes}.difference(*(service_of(o).processes for o in others))
         short_names = sorted(name[:PROCESS_NAME_MAX] for name in names)
         if left := self._ask(left_processes, self.resource.id, short_names):
-            remedy = "find out why its agent does not recognise it, e.g. by the pid file"
+            remedy = "check that its agent looks for the right pid file"
             if timed_out(failure):
                 remedy = "raise the start timeout if the service only needs more time"
             yield Observation(
@@ -348,7 +561,7 @@ class _Inspector:
 
     def _mount_users(self) -> Iterator[Observation]:
         """Yields what keeps a file system busy that the resource should have unmounted."""
-        folder = posixpath.normpath(setting_text(self.resource.param("directory")))
+        folder = self._directory
         if folder not in {*provided_folders(self.local.pacemaker)} & {*self.mounts.types}:
             return
         inner = [f"the mount {path}" for path in self.mounts.types if path.startswith(f"{folder}/")]
@@ -365,10 +578,9 @@ class _Inspector:
             return f"{self.here} read the output of its program in {path}"
         return f"set its parameter {known[-1]} to keep the output of its program" if known else ""
 
-    def _advice_without_reason(self, failure: Failure) -> str:
-        if self.unit:
-            return f"{self.here} see how it starts: " + sh("systemctl cat -- {}", self.unit)
-        advice = f"{self.here} read what {self.script} does for '{failure.task}'"
-        if timed_out(failure):
-            advice += ", or raise that timeout; during a retry, hadoctor shows what it waits for"
-        return f"{self._output_advice}, or {advice}" if self._output_advice else advice
+
+def _lacks_only_its_server(line: str, folder: str) -> bool:
+    """Returns whether a line misses a pid file or a socket in a folder. These go with their server, so the
+    folder need not have been missing."""
+    misses_file = re.search(rf"{re.escape(folder)}/[^/\s]*\.(?:pid|sock|lock)\b", line)
+    return bool(misses_file) and not re.search(r"(?i)\b(?:bind|creat|writ|mkdir|touch)", line)

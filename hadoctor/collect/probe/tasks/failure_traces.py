@@ -1,17 +1,20 @@
 """Finds on the node what a failed or hanging action has to do with its processes and its unit. Command lines
-can have secrets, so whoever asks for one must apply `masked_commands`. This module also runs under Python 3.6."""
+can have secrets, so whoever asks for one must apply `masked_commands`. This module also runs under
+Python 3.6."""
 
 from __future__ import annotations
 
 import os
 import re
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.probe.tasks.local_files import LocalFiles
 from hadoctor.collect.probe.tasks.paths import folders_in_use
 from hadoctor.collect.probe.tasks.processes import Process, all_processes
 from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.collect.probe.tasks.resource_processes import (
+    CLUSTER_UNITS,
     EXECUTORS,
     ResourceProcesses,
     arguments_of,
@@ -22,8 +25,45 @@ from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, Servic
 from hadoctor.collect.probe.tasks.unit_arguments import EXEC_COMMAND
 from hadoctor.collect.probe.tasks.units import show_properties
 from hadoctor.collect.probe.world import World
+from hadoctor.facts.logs.timestamps import line_time
 from hadoctor.util.masks import Masks
 from hadoctor.util.secrets import mask_command
+
+
+class MainProcess(NamedTuple):
+    """The process that has started the workers of a server."""
+
+    name: str
+    pid: str
+    started: float
+    """In seconds since the epoch."""
+    unit: str
+    """The unit whose first process it is. A unit such as sshd's also has what people start by hand."""
+    is_from_agent: bool
+    """Whether it is in Pacemaker's unit, as all that an agent starts."""
+
+
+def main_processes(world: World, pids: list[int]) -> tuple[MainProcess, ...]:
+    """Returns the main process of each of these processes, each once."""
+    uptime, processes = world.read("/proc/uptime", 100), all_processes()
+    if not isinstance(uptime, bytes):
+        return ()
+    booted, by_pid = world.now() - float(uptime.split()[0]), {item.pid: item for item in processes}
+    found = []
+    for process in (by_pid[str(pid)] for pid in pids if str(pid) in by_pid):
+        main = process
+        while main.parent in by_pid and by_pid[main.parent].name == main.name:
+            main = by_pid[main.parent]
+        unit = unit_of(main)
+        is_first = main == next(item for item in processes if unit_of(item) == unit)
+        origin = unit if is_first else "", unit in CLUSTER_UNITS
+        found.append(MainProcess(main.name, main.pid, booted + main.started, *origin))
+    return tuple(sorted(set(found)))
+
+
+def epoch_times(world: World, stamps: list[str]) -> tuple[float, ...]:
+    """Returns local times in seconds since the epoch. Only the node knows its time zone."""
+    return tuple(line_time(stamp, world.now(), None) for stamp in stamps)
 
 
 def awaited_command(

@@ -37,6 +37,8 @@ class PathState(NamedTuple):
     """Whether nobody but root can change it and the folders that lead to it."""
     real_path: str = ""
     """The path after following the links."""
+    changed: float = 0.0
+    """When it, or a link that leads to it, was created or last changed."""
 
 
 def is_below(path: str, folders: Iterable[str]) -> bool:
@@ -55,6 +57,7 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
     ids = user_and_group_ids(user)
     todo, current, links = path.split("/")[::-1], "/", 0
     info, barrier, is_trusted = os.stat("/"), "", True
+    linked = 0.0
     while todo:
         name = todo.pop()
         following = os.path.normpath(os.path.join(current, name))
@@ -75,6 +78,7 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
         if links > LINKS_MAX:
             return PathState(MISSING)
         if target:
+            linked = max(linked, entry.st_ctime)
             todo += target.split("/")[::-1]
             current, info = ("/", os.stat("/")) if target.startswith("/") else (current, info)
         else:
@@ -89,6 +93,7 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
         is_empty=kind == FILE and not info.st_size,
         is_trusted=is_trusted,
         real_path=current,
+        changed=max(linked, info.st_ctime),
     )
 
 

@@ -19,7 +19,7 @@ from hadoctor.collect.probe.tasks.processes import (
 from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, ServiceSources
 
 EXECUTORS = ("pacemaker-execd", "lrmd", "pacemaker-remot", "pacemakerd")
-_CLUSTER_UNITS = ("pacemaker.service", "pacemaker_remote.service")
+CLUSTER_UNITS = ("pacemaker.service", "pacemaker_remote.service")
 _PROXIES = ("docker-proxy", "conmon", "rootlessport")
 """The programs that listen on behalf of a container, which an agent may start."""
 _INSTANCE = re.compile(r"(?:^|\0)OCF_RESOURCE_INSTANCE=([^\0:]+)")
@@ -71,7 +71,7 @@ class ResourceProcesses:
 
     def _owner(self, process: Process, parent_owner: str) -> str:
         unit = unit_of(process)
-        if unit and unit not in _CLUSTER_UNITS:
+        if unit and unit not in CLUSTER_UNITS:
             return self._by_unit.get(unit, "")
         if parent_owner in self._agents or not self._agents:
             return parent_owner if self._agents else ""

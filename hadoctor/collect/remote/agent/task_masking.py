@@ -14,8 +14,10 @@ from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.tasks.failure_traces import (
     awaited_command,
+    epoch_times,
     folder_users,
     left_processes,
+    main_processes,
     masked_commands,
     masked_settings,
     unit_settings,
@@ -71,7 +73,10 @@ def _logged_lines(lines: Sequence[LoggedLine], masks: Masks) -> tuple[LoggedLine
 
 
 def _action_logs(logs: Sequence[ActionLog], masks: Masks) -> tuple[ActionLog, ...]:
-    return tuple(log._replace(lines=_logged_lines(log.lines, masks)) for log in logs)
+    return tuple(
+        log._replace(lines=_logged_lines(log.lines, masks), last_line=masks.line(log.last_line))
+        for log in logs
+    )
 
 
 def _log_excerpt(excerpt: LogExcerpt, masks: Masks) -> LogExcerpt:
@@ -106,6 +111,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     check_footprints: _ONLY_NAMES,
     diff_with_copy: _lines,
     digest_settings: _MASKS_ITSELF,
+    epoch_times: _NO_TEXT,
     file_digests: _ONLY_NAMES,
     file_excerpts: _files,
     find_changed_files: _ONLY_NAMES,
@@ -116,6 +122,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     inspect_services: _MASKS_ITSELF,
     key_summary: _NO_TEXT,
     left_processes: _ONLY_NAMES,
+    main_processes: _ONLY_NAMES,
     monotonic_origin: _NO_TEXT,
     mysql_replica_status: _mysql_answer,
     possible_units: _ONLY_NAMES,
