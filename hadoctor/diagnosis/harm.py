@@ -14,6 +14,7 @@ from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.services import ServiceOverview, ServiceState
 from hadoctor.diagnosis.urgency import is_current_problem, may_be_deliberate
 from hadoctor.engine import Cause
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.thing import resources
@@ -34,10 +35,23 @@ def outages_first(causes: Sequence[Cause], overview: ServiceOverview) -> list[Ca
     cause keeps its place, as it may be the real reason for the outage."""
     outages = [number for number, cause in enumerate(causes) if is_outage(cause, overview)]
     end = outages[-1] + 1 if outages else 0
-    ahead = sorted(
-        causes[:end], key=lambda cause: not is_outage(cause, overview) and is_harmless(cause)
-    )
-    return [*ahead, *causes[end:]]
+    has_failed = any(_is_failure(causes[number]) for number in outages)
+
+    def can_wait(cause: Cause) -> bool:
+        is_bystander = is_harmless(cause) or (has_failed and _is_only_absence(cause))
+        return is_bystander and not is_outage(cause, overview)
+
+    return [*sorted(causes[:end], key=can_wait), *causes[end:]]
+
+
+def _is_failure(cause: Cause) -> bool:
+    return any(isinstance(reported.finding.data, FailedOn) for reported in cause.findings)
+
+
+def _is_only_absence(cause: Cause) -> bool:
+    """Returns whether a node is absent, while the others may run the services. That lets no action fail."""
+    shown = reduce(or_, (causal_role(reported).shows for reported in cause.findings))
+    return bool(shown & Condition.NODE_ABSENT) and not shown & _STOPS_SERVICES
 
 
 def standby_first(

@@ -43,12 +43,14 @@ def group_by_cause(
     ):
         consequences_by_root.setdefault(located[tree.root(parent)].key, []).append(located[parent])
     scored = []
-    for root in _merge_across_nodes(
+    explained = {located[n].key: nodes for n, nodes in tree.explained_nodes.items()}
+    for merged in _merge_across_nodes(
         finding
         for n, finding in enumerate(located)
         if finding.is_warning_or_error and n not in tree.parents
     ):
-        consequences = consequences_by_root.pop(root.key, [])
+        consequences = consequences_by_root.pop(merged.key, [])
+        root = _without_nodes(merged, explained.get(merged.key, frozenset()))
         cause = _build_cause(root, consequences, roster)
         scored.append(
             (cause_sort_key(cause, _indirectness(root, consequences, cause, roster)), root, cause)
@@ -58,6 +60,22 @@ def group_by_cause(
     return (
         defects_first(ranked, roster.examined_names),
         [info.reported._replace(on=roster.ordered(_defect_nodes(info))) for info in infos],
+    )
+
+
+def _without_nodes(failure: LocatedFinding, explained: frozenset[str]) -> LocatedFinding:
+    """Returns a failure as the cause only for those of its nodes on which no other finding explains it."""
+    finding = failure.reported.finding
+    if not (explained and isinstance(finding.data, FailedOn)):
+        return failure
+    data = finding.data._replace(explained_nodes=tuple(sorted(explained)))
+    for version in finding.data.versions:
+        if isinstance(version.data, FailedOn) and version.data.seen_on not in explained:
+            finding = version
+            break
+    return failure._replace(
+        reported=failure.reported._replace(finding=finding._replace(data=data)),
+        named_nodes=failure.named_nodes - explained,
     )
 
 

@@ -17,6 +17,7 @@ from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.root_causes.network_paths import causes_on_paths
 from hadoctor.diagnosis.urgency import finding_sort_key
 from hadoctor.engine.registry import is_selected
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.votequorum import DecisiveVote
 from hadoctor.thing import ThingKind, related
 
@@ -31,6 +32,8 @@ class CauseTree:
         self.parents: dict[int, int] = {}
         """The position of the best explanation for each finding that has one, the most urgent finding
         first."""
+        self.explained_nodes: dict[int, frozenset[str]] = {}
+        """For each failure that is explained only on some of its nodes: those nodes. It has no parent."""
         ranks = {
             n: finding_sort_key(finding.reported)
             for n, finding in enumerate(findings)
@@ -61,7 +64,10 @@ class CauseTree:
                 self._fencing_blockers.get(number, ()), self._candidates(findings[number])
             )
             best = next((n for n in candidates if self.root(n) != number), -1)
-            if best >= 0:
+            lacking = self._nodes_lacking_needs(findings[number], best)
+            if lacking and not findings[number].named_nodes <= lacking:
+                self.explained_nodes[number] = lacking
+            elif best >= 0:
                 self.parents[number] = best
 
     def root(self, number: int) -> int:
@@ -69,6 +75,21 @@ class CauseTree:
         while number in self.parents:
             number = self.parents[number]
         return number
+
+    def _nodes_lacking_needs(self, symptom: LocatedFinding, best: int) -> frozenset[str]:
+        """If the best explanation of a failure is something that a node lacks for this resource, returns
+        all nodes that lack something. It explains nothing on the others."""
+        if best < 0 or not isinstance(symptom.reported.finding.data, FailedOn):
+            return frozenset()
+        cause = self.findings[best]
+        if not (cause.named_nodes and self._resources[best] and cause.reported.finding.causes):
+            return frozenset()
+        return frozenset(
+            name
+            for other, resources in zip(self.findings, self._resources, strict=True)
+            if other.reported.code == cause.reported.code and resources == self._resources[best]
+            for name in other.named_nodes
+        )
 
     def _candidates(self, symptom: LocatedFinding) -> Iterator[int]:
         """Yields the positions of the findings that can explain `symptom`, the best one first."""
