@@ -94,14 +94,13 @@ class PacemakerFile(NamedTuple):
                 )
 
     def _may_be_abbreviated(self, refusal: ConfigRefusal) -> bool:
-        """The crm shell runs a command that only lacks letters, as in `crm configure primtive`."""
+        """The crm shell runs a command that only lacks letters, such as `primtive` on its standard input."""
         if self.pasted_session_at is None or refusal.stage is not RefusalStage.SYNTAX:
             return False
+        from hadoctor.model.crm.levels import lacks_letters
         from hadoctor.model.crm.session import KEYWORDS
 
-        letters = iter(refusal.suggestion)
-        lacks_letters = all(letter in letters for letter in refusal.at.text.lower())
-        return refusal.suggestion in KEYWORDS and lacks_letters
+        return refusal.suggestion in KEYWORDS and lacks_letters(refusal.at.text, refusal.suggestion)
 
     def rejected_span_predicate(self) -> Callable[[Span], bool]:
         """Returns a function that tells whether something at a place is already rejected, so that

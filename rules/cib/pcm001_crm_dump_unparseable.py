@@ -13,6 +13,8 @@ If the whole text is affected (UTF-16, colours, line numbers, a template), one f
 shell script, `$role` and `#uname` need a backslash, or they never reach the crm shell. A blank
 after a backslash, CRLF or a typographic dash also keeps a script from running as it was meant.
 
+In scripts and playbooks, a misspelt command such as `crm resource migarte` is reported too.
+
 ## When to ignore it
 
 Never: the shell stores nothing of the file.
@@ -52,5 +54,6 @@ def crm_dump_unparseable(file: PacemakerFile) -> Findings:
         # If the text is a script, these are the mistakes that keep a shell from running it.
         yield from file.shell_syntax_findings
         yield from file.findings(RefusalTopic.SYNTAX)
+        yield from file.not_understood
         for at in file.statements_with_variables:
             yield Unchecked("the statement contains a variable of the script", at)

@@ -79,14 +79,20 @@ def _corosync_subjects(file: PacemakerFile) -> Iterator[Subject]:
 
 
 def from_crm(source: Source, targets: Targets) -> ReadResult:
+    from hadoctor.model.crm.levels import misspelt_commands
     from hadoctor.model.crm.load import load
 
     targets = targets_for_crm(source.data, targets)
     loaded = load(source, targets)
+    # In a guide or in notes, such a line may be prose: "crm resources are …".
+    is_run = loaded.session_at and (
+        is_script(source.file) or container_kind(source.file) == "playbook"
+    )
+    misspelt = islice(misspelt_commands(loaded.source), MAX_REFUSALS) if is_run else ()
     file = PacemakerFile(
         loaded.source,
         "crm",
-        loaded.refusals,
+        (*loaded.refusals, *misspelt),
         targets,
         accepted=loaded.accepted,
         pasted_session_at=loaded.session_at,
@@ -95,6 +101,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         is_batch_input=loaded.is_batch,
         undefined_names=loaded.undefined_names,
         unread_statements=loaded.unread_statements,
+        not_understood=loaded.not_understood,
     )
     partial = _is_partial(loaded.configuration)
     has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))

@@ -2,7 +2,8 @@
 
 * `load` builds the configuration that `crm configure load` would store, and reports what it would
   reject.
-* `session` extracts the statements from pasted terminal sessions.
+* `session` extracts the statements from pasted terminal sessions. `levels` checks the words of
+  the other commands.
 * `reading` turns each statement into a CIB element. `dialect` has the differences between releases.
 * `assembly` combines these elements into `objects`, whose kinds are in `object_kinds`. It uses
   `statement_ids`, `ids`, `members`, `merging` and `parameter_names`.

@@ -8,15 +8,23 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple
 
+from hadoctor.finding import Unchecked
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.crm.assembly import Assembly, assemble
 from hadoctor.model.crm.dialect import Dialect, schema_values
+from hadoctor.model.crm.levels import full_words
 from hadoctor.model.crm.misread_keywords import misread_keywords
-from hadoctor.model.crm.reading import read_statement, script_errors
-from hadoctor.model.crm.session import Unwrapped, check_shell_quoting, group_changes, unwrap
+from hadoctor.model.crm.reading import KEYWORDS, read_statement, script_errors
+from hadoctor.model.crm.session import (
+    COMMANDS,
+    Unwrapped,
+    check_shell_quoting,
+    group_changes,
+    unwrap,
+)
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError
-from hadoctor.syntax.crm import CrmScript, parse
+from hadoctor.syntax.crm import CrmScript, Statement, parse
 from hadoctor.syntax.element import Element, Value
 from hadoctor.syntax.size_budget import SizeBudget
 from hadoctor.target import DEFAULT_TARGETS, Targets
@@ -45,6 +53,8 @@ class LoadedCrm(NamedTuple):
     unread_statements: tuple[Span, ...] = ()
     """The statements that were not read. A rejected one comes with the statement before it, whose last line
     it may be. This is empty if more than these may be missing."""
+    not_understood: tuple[Unchecked, ...] = ()
+    """The command lines whose first word lacks letters. The shell accepts them; they are not read."""
 
     @property
     def accepted(self) -> bool:
@@ -56,7 +66,8 @@ class LoadedCrm(NamedTuple):
     @property
     def is_fully_parsed(self) -> bool:
         """Returns whether every statement was read, so that `configuration` has everything in the text."""
-        return not self.statements_with_variables and not any(map(_loses_text, self.refusals))
+        has_skipped = self.statements_with_variables or self.not_understood
+        return not has_skipped and not any(map(_loses_text, self.refusals))
 
 
 def _loses_text(refusal: ConfigRefusal) -> bool:
@@ -82,6 +93,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
     unread: list[str] = []
     variables: list[Span] = []
     rejected: list[Span] = []
+    shortened: list[Unchecked] = []
     budget, shell_lines = SizeBudget(source), dict(unwrapped.shell_lines)
     for number, statement in enumerate(script.statements):
         if statement.comments:
@@ -93,6 +105,10 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
             and _SHELL_EXPANSION.search(" ".join(word.text for word in statement.words))
         ):
             variables.append(statement.span)
+            continue
+        if skipped := _shortened_command(statement, shell_lines):
+            shortened.append(skipped)
+            rejected.append(statement.span)
             continue
         parsed = _find_lost_word(statement.span, shell_lines) or read_statement(statement, dialect)
         if isinstance(parsed, ConfigRefusal):
@@ -143,6 +159,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         is_batch=unwrapped.is_batch,
         undefined_names=undefined_names,
         unread_statements=(*variables, *rejected) if is_damage_local else (),
+        not_understood=tuple(shortened),
     )
 
 
@@ -179,6 +196,22 @@ def _charge_budget(statement: Element, budget: SizeBudget) -> None:
     for element in todo:
         budget.spend(element.tag, len(element.attributes) - ("id" in element.attributes) + id_cost)
         todo += element.children
+
+
+def _shortened_command(statement: Statement, shell_lines: dict[int, bool]) -> Unchecked | None:
+    """Returns why a command line such as `crm configure primtive …` is not read. A here-document does not
+    count, as it may be loaded like a file, where the word is an error."""
+    is_command_line = bool(shell_lines) and shell_lines.get(statement.span.line) is False
+    if not is_command_line or statement.fault or not statement.words:
+        return None
+    word = statement.words[0].text
+    meant = full_words(word, {*KEYWORDS, *COMMANDS})
+    # `normalise_typed` completes the beginning of a keyword.
+    if len(meant) != 1 or (meant[0] in KEYWORDS and meant[0].startswith(word.lower())):
+        return None
+    return Unchecked(
+        f"the crm shell takes '{word}' for '{meant[0]}'; write it in full", statement.span
+    )
 
 
 def _find_lost_word(statement: Span, shell_lines: dict[int, bool]) -> ConfigRefusal | None:

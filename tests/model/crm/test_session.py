@@ -76,10 +76,10 @@ def test_a_comment_is_no_session() -> None:
 
 
 def test_places_stay_where_they_are() -> None:
-    found = loaded("$ sudo crm configure primitve vip IPaddr2\n")
+    found = loaded("$ sudo crm configure primitvie vip IPaddr2\n")
     (refusal,) = found.refusals
     assert original_span(refusal.at).first == (1, 22)
-    assert refusal.at.text == "primitve"
+    assert refusal.at.text == "primitvie"
 
 
 def test_colours_are_left_out_and_said() -> None:

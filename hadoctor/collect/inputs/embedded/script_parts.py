@@ -23,6 +23,7 @@ from hadoctor.collect.inputs.embedded.shell_flow import (
 )
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
 from hadoctor.facts.script_commands import DEFINES, DELETES, Guards, ScriptCommand, separate_step
+from hadoctor.model.crm.levels import misspelt_commands
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, statement_of
 from hadoctor.source import Source
 from hadoctor.spelling import suggest
@@ -254,17 +255,19 @@ class PartCollector:
             changes = is_misspelt or bool(has_topic and _PCS_CHANGES.match(words))
             self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
 
+    @property
+    def _is_run(self) -> bool:
+        """In a guide or in notes, a misspelt command may be prose: "pcs resources are …"."""
+        return bool(self.tasks) or is_script(self.source.file)
+
     def _runs_misspelt_topic(self, words: str) -> bool:
-        """In a guide or in notes, such a line may be prose: "pcs resources are …"."""
-        is_run = bool(self.tasks) or is_script(self.source.file)
-        return is_run and suggest(words.partition(" ")[0], _PCS_TOPICS) is not None
+        return self._is_run and suggest(words.partition(" ")[0], _PCS_TOPICS) is not None
 
     def _crm(self, call: Call) -> None:
         self.runs_crm = True
         pieces = list(self._line(CRM, call, call.text_with_prompt.start))
-        words = statement_of(
-            " ".join((CRM, *(argument.text for argument in call.program.arguments)))
-        )
+        line = " ".join((CRM, *(argument.text for argument in call.program.arguments)))
+        words = statement_of(line)
         if words.startswith("- "):
             # A line such as `crm configure - enters the configuration level` only describes a command.
             return
@@ -274,7 +277,9 @@ class PartCollector:
         asks = call.input and (
             re.match(CRM_STATEMENT_START, words) or re.fullmatch(_ANSWERS, call.input.content.text)
         )
-        if call.input and not asks:
+        if self._is_run and any(misspelt_commands(Source("", line.encode("latin-1")))):
+            self._write(CRM, _MAIN, pieces, changes=True)
+        elif call.input and not asks:
             if call.input.line.start < call.text_with_prompt.start:
                 # The input comes from a pipe, so the place of the command is the whole pipeline.
                 pieces = [Piece(CRM, call.input.line.start, call.text_with_prompt.end)]

@@ -1,0 +1,69 @@
+"""Knows the levels of the crm shell, such as `node`, and how the shell looks up a word in a level."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage
+from hadoctor.source import Source
+from hadoctor.spelling import suggest
+
+_EVERYWHERE = "back bye cd end exit help ls quit up".split()
+_TOP_LEVEL = (
+    "cib cibstatus cluster configure corosync history maintenance node options ra report resource"
+    " sbd script site status verify"
+).split()
+_COMMANDS_BY_LEVEL = {
+    "cluster": (
+        "copy crash_test delete diff disable enable geo-init geo-init-arbitrator geo-join geo_init"
+        " geo_init_arbitrator geo_join health init join remove rename restart run start status stop"
+        " wait_for_startup"
+    ).split(),
+    "node": (
+        "attribute clearstate delete fence list maintenance online ready server show standby"
+        " status-attr utilization"
+    ).split(),
+    "resource": (
+        "ban cleanup clear constraints demote failcount list locate maintenance manage meta migrate"
+        " move operations param promote refresh reprobe restart scores secret show start status stop"
+        " trace unban unmanage unmigrate unmove untrace utilization"
+    ).split(),
+}
+"""The commands of crmsh 4.4 and 5. Other releases may have more, so only a misspelling is reported."""
+_WORD = r"[A-Za-z][\w-]{0,40}(?!\S)"
+_COMMAND_LINE = (
+    r"(?m)^[ \t]*crm(?:[ \t]+(?:-[Fwdn]+|--force|--wait))*"
+    rf"[ \t]+(?P<level>{_WORD})(?:[ \t]+(?P<command>{_WORD}))?"
+)
+
+
+def full_words(word: str, known: Collection[str]) -> list[str]:
+    """Returns the known words that the shell may take a typed word for. It accepts the word if there is
+    exactly one."""
+    word = word.lower()
+    if word in known:
+        return [word]
+    longer = [name for name in known if name.startswith(word)]
+    return longer if len(longer) == 1 else [name for name in known if lacks_letters(word, name)]
+
+
+def lacks_letters(word: str, full: str) -> bool:
+    """Returns whether a word is `full` with some letters after the first left out, as `primtive` is."""
+    letters = iter(full)
+    return word[:1].lower() == full[:1] and all(letter in letters for letter in word.lower())
+
+
+def misspelt_commands(source: Source) -> Iterator[ConfigRefusal]:
+    """Yields an error for each command line that misspells a level, or a command outside `configure`."""
+    # `unwrap` has blanked out these lines in `source.text`.
+    for line in re.finditer(_COMMAND_LINE, source.data.decode("latin-1")):
+        group, known = "level", _TOP_LEVEL
+        levels = full_words(line["level"], known)
+        if line["command"] and len(levels) == 1 and levels[0] in _COMMANDS_BY_LEVEL:
+            group, known = "command", _COMMANDS_BY_LEVEL[levels[0]]
+        word = line[group]
+        if not full_words(word, (*known, *_EVERYWHERE)) and (meant := suggest(word, known)):
+            message = f"unknown word '{word}' in a crm command"
+            at = source.span(*line.span(group))
+            yield ConfigRefusal(RefusalStage.SYNTAX, message, at, suggestion=meant)
