@@ -43,7 +43,8 @@ _CONFIGURATION = (
 """The beginning of a corosync.conf or of crm text."""
 _ENCLOSED = r"""\{.*?\}|\$\(.*?\)|<\S.*?>|'.*?'|".*?\""""
 """A variable or a string within one line."""
-_OPERATOR = r"""[;&|<>'"]"""
+_OPERATOR = r"""[;&|<>'"]|\\\\$"""
+"""An operator, a quote, or two backslashes at the end, which Ruby and other languages turn into one."""
 
 
 def has_language_name(name: str) -> bool:
