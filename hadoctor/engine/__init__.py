@@ -15,7 +15,8 @@ The steps of `pipeline`, in their order:
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
    findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `upgrade_marks`
    marks those that need a newer release.
-3. `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts`.
+3. `idle_commands` drops the findings about commands that are not meant to run.
+   `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts`.
    `host_findings` adds those about the hosts, which `host_inputs` has found.
 4. `invariants` evaluates the invariants of a healthy cluster.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.

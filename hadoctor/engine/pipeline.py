@@ -187,6 +187,10 @@ def _check_groups(
             duplicate_inputs.append(group)
             continue
         results = run_on_readings(runner, group)
+        if results.findings and group.members and group.members[0].commands:
+            from hadoctor.engine.idle_commands import without_idle_commands
+
+            results.findings = without_idle_commands(results.findings, group.members[0])
         results.findings, accepted = weigher.weigh(results.findings, group)
         if on_final_findings and _has_final_findings(group):
             on_final_findings(suppressions.remaining(deduplicate(results.findings, ())))

@@ -22,6 +22,11 @@ REJECTED = {
     "pcs resource create $A ocf:lsb:shop": "lsb:shop",
     "crm configure primitvie $A Dummy": "primitive",
     "crm configure order $A Mandatroy: $B a": "Mandatory",
+    'crm resource migarte "$A" "$B"': "migrate",
+    "crm -w res stpo $A": "stop",
+    "crm node stnadby $A": "standby",
+    "crm cluster strat $A": "start",
+    "crm cofnigure property maintenance-mode=$A": "configure",
 }
 """Each command, and the word that was meant."""
 MAY_BE_ACCEPTED = (
@@ -31,12 +36,40 @@ MAY_BE_ACCEPTED = (
     "pcs constraint order net $A",
     "pcs constraint order net $A web",
     "crm configure primtive $A Dummy",
+    "crm configure primtive v ocf:heartbeat:Dummy",
+    "crm configure primtive $A IPaddr2 params ip=10.0.0.300",
+    "crm configure primitive v Dummy; crm configure comit",
+    "crm configure primitive v Dummy; crm node stanby $A",
+    "crm configure primitive v Dummy; crm resorce mig $A",
+    "crm configure primitive v Dummy; crm resource stpo$A",
+    "crm configure primitive v Dummy; crm --cib nodes status",
     "pcs host $A n1",
     "pcs host auth $A -u hacluster",
     "pcs host deauth $A",
     "pcs resource create $A ocf:shop:nginx",
     "crm configure primitive $A stonith:fence_xvm op monitor interval=60s pcmk_delay_max=10",
 )
+SHELL = "#!/bin/bash\n"
+TASK = "- hosts: all\n  tasks:\n  - shell: "
+SURROUNDINGS = {
+    "a Jinja comment": ("a.sh.j2", SHELL + "{# Old:\nCOMMAND\n#}", 0),
+    "a long Jinja comment": ("a.sh.j2", SHELL + "{#" + " old\n" * 500 + "COMMAND\n#}", 0),
+    "after a Jinja comment": ("a.sh.j2", SHELL + "{# Old:\n#}\nCOMMAND\n{# End #}", 1),
+    "a Jinja comment in a task": ("a.yml", TASK + "|\n      {#\n      COMMAND\n      #}", 0),
+    "an ERB comment": ("a.sh.erb", SHELL + "<%#\nCOMMAND\n%>", 0),
+    "Jinja's if false": ("a.sh.j2", SHELL + "{% if false %}\nCOMMAND\n{% endif %}", 0),
+    "Jinja's else": ("a.sh.j2", SHELL + "{% if false %}\n{% else %}\nCOMMAND\n{% endif %}", 1),
+    "when: false": ("a.yml", TASK + "COMMAND\n    when: false", 0),
+    "if false": ("a.sh", SHELL + "if false; then\nCOMMAND\nfi", 0),
+    "else": ("a.sh", SHELL + "if false; then\n:\nelse\nCOMMAND\nfi", 1),
+    "a here-document": ("a.sh", SHELL + ": <<'END'\nCOMMAND\nEND", 0),
+    "a help text": ("a.sh", SHELL + "cat <<END\nCOMMAND\nEND", 0),
+    "a negative test": ("a.sh", SHELL + "! COMMAND", 0),
+    "a handled error": ("a.sh", SHELL + "if ! COMMAND; then exit 1; fi", 1),
+    "an error that && handles": ("a.sh", SHELL + "! COMMAND && exit 1", 1),
+    "Bats": ("a.bats", '#!/usr/bin/env bats\n@test "typo" {\n  run COMMAND\n}', 0),
+}
+"""The name and the text of a file with a misspelt command, and the exit code of the hook."""
 NO_FENCE_DEVICE = "property stonith-enabled=true\nprimitive a IPaddr2 params ip=<%= @address %>\n"
 ADDS_DEVICE = "crm configure primitive fence stonith:external/sbd"
 OTHER_FILES = {
@@ -91,6 +124,36 @@ def test_a_command_that_may_be_right_stops_no_commit(cli, write, command, form):
     name, text = form(command)
     write({name: text})
     assert cli(f"check --pre-commit {name}").code == 0
+
+
+@pytest.mark.parametrize("command", ["pcs resource creat $A Dummy", "crm node stnadby $A"])
+@pytest.mark.parametrize(("name", "text", "code"), SURROUNDINGS.values(), ids=SURROUNDINGS)
+def test_only_a_command_that_is_meant_to_work_counts(cli, write, command, name, text, code):
+    write({name: text.replace("COMMAND", command) + "\n"})
+    assert cli(f"check --pre-commit {name}").code == code
+
+
+def test_a_crm_command_that_lacks_letters_is_not_passed_in_silence(cli, write):
+    write(dict([as_script("crm configure primtive v Dummy")]))
+    assert "not checked: line 2" in cli("check --pre-commit setup.sh").out
+
+
+def test_a_keyword_that_lacks_letters_is_an_error_in_loaded_text(cli, write):
+    write(dict([as_script("crm configure load update - <<END\nprimtive v Dummy\ngroup g v\nEND")]))
+    assert "did you mean 'primitive'?" in cli("check --pre-commit setup.sh").out
+
+
+def test_prose_in_a_guide_is_no_misspelt_crm_command(cli, write):
+    write({"a.md": "```\ncrm configure primitive v Dummy\ncrm resources are listed below\n```\n"})
+    assert "unknown word" not in cli("check a.md").out
+
+
+def test_a_command_that_ruby_continues_is_listed_as_not_read(cli, write):
+    command = "pcs resource create vip IPaddr2 ip=10.0.0.9 \\\\\n  cidr_netmask=24"
+    write({"Vagrantfile": f'config.vm.provision "shell", inline: <<-SHELL\n{command}\nSHELL\n'})
+    done = cli("check --pre-commit Vagrantfile")
+    assert done.code == 0
+    assert "not read: Vagrantfile" in done.out
 
 
 def test_a_login_without_the_word_host_is_not_passed_in_silence(cli, write):
