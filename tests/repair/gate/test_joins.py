@@ -315,3 +315,13 @@ def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_s
     assert ("edited" in job.intent) is is_edited
     assert is_edited or not any("edited" in risk.sentence for risk in job.prediction.risks)
     assert bool(for_scripts(planned_alone(cluster, can_ask=False)).jobs) is is_for_scripts
+
+
+@table("client, is_risk", {
+    "an old Pacemaker": ("crmd", False),
+    "a current one": ("hacluster", True),
+})  # fmt: skip
+def test_a_script_takes_a_write_as_hacluster_for_an_edit_that_may_win(client, is_risk):
+    older = cib(8, option="batch-limit")
+    gate = stopped([older, cib(9), cib(10, quorum=0, by=client, option="dc-version")], [older]).gate
+    assert ("was edited while cut off" in gate.preconditions(start("12")).risk) is is_risk
