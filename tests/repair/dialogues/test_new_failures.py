@@ -11,6 +11,7 @@ from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
 from tests.repair.decisions.fakes import FakePlanner
 from tests.repair.fake_clock import fake_clock
+from tests.repair.tables import table
 
 from .site import Site, Stage, cleanup, starts, state
 from .test_dialogues import screen
@@ -100,13 +101,17 @@ def test_a_new_pid_is_no_other_error(monkeypatch, reason, error):
     assert f"with {error} error" in run(monkeypatch, site)
 
 
-@pytest.mark.parametrize(("task", "is_worse"), [("start", False), ("stop", True)])
-def test_a_failed_start_is_the_answer_of_a_trial(monkeypatch, task, is_worse):
+@table("tasks, is_worse", {
+    "a failed start": (["start"], False),
+    "a failed stop": (["stop"], True),
+    "a failed stop after a failed start": (["start", "stop"], True),
+})  # fmt: skip
+def test_a_failed_start_is_the_answer_of_a_trial(monkeypatch, tasks, is_worse):
     again = state(failed=["n1"], minute=1)
-    again = again._replace(failures=tuple(item._replace(task=task) for item in again.failures))
+    again = again._replace(failures=tuple(again.failures[0]._replace(task=task) for task in tasks))
     trial = cleanup("n1", starts("n1"), is_trial=True)
     site = Site(Stage(after_monitor(state(failed=["n1"]), 10), (trial,)), Stage(again))
-    loss = LiveLoss(LossKind.FAILURE, "nginx", f"the {task} of nginx on n1 has failed")
+    loss = LiveLoss(LossKind.FAILURE, "nginx", f"the {tasks[-1]} of nginx on n1 has failed")
     site.faults[0] = site.faults[0]._replace(losses=(loss,), scars=(loss,))
     shown = screen(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "y"
