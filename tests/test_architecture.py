@@ -230,15 +230,21 @@ def test_files_are_short() -> None:
     assert [str(path) for path in FILES + RULE_FILES if code_lines(path) > 600] == []
 
 
+TRUTH_NAME = re.compile(r"_?(?:is|are|was|were|has|had|can|may|must|needs|uses|with)_")
+
+
 def is_empty(node: ast.expr) -> bool:
     return ast.unparse(node) in ("()", "[]", "{}", "''")
 
 
 def is_truth_value(node: ast.expr) -> bool:
     if isinstance(node, ast.Call):
-        return ast.unparse(node.func) in ("bool", "any", "all", "isinstance")
+        is_builtin = ast.unparse(node.func) in ("bool", "any", "all", "isinstance")
+        return is_builtin or is_truth_value(node.func)
     if isinstance(node, ast.BoolOp):
         return all(map(is_truth_value, node.values))
+    if isinstance(node, ast.Name | ast.Attribute):
+        return bool(TRUTH_NAME.match(node.id if isinstance(node, ast.Name) else node.attr))
     return isinstance(node, ast.Compare) or isinstance(getattr(node, "op", None), ast.Not)
 
 
@@ -260,6 +266,9 @@ def hidden_conditions(tree: ast.AST) -> Iterator[ast.expr]:
         "[x for x in ([] if bad else xs)]",
         "text * bool(ok)",
         "'s' * (count != 1)",
+        "'; then run this again' * is_refused",
+        "plan.has_jobs * lines",
+        "text * can_ask()",
     ],
 )
 def test_a_hidden_condition_is_noticed(text: str) -> None:
