@@ -2,7 +2,6 @@
 
 `recorded/` has them. HADOCTOR_RECORD=1 rewrites it; read the difference aloud."""
 
-import os
 import re
 from pathlib import Path
 
@@ -22,6 +21,7 @@ from tests.repair.states.model import Model
 from tests.repair.states.state import CLOSED_PORT, RESTARTS, RUNS, STOPS, State
 from tests.repair.tables import table
 
+from .records import assert_recorded, record_name
 from .site import Site, Stage, cleanup, end_of_standby, moves, starts, state
 
 __all__ = ["fake_clock"]
@@ -39,13 +39,6 @@ def screen(monkeypatch, make_planner, operations, options, answers):
     text = re.sub(r"\d{8}T\d{6}Z-all-\w+", "20270103T030000Z-all-5c1b", done.stdout + done.stderr)
     text = re.sub(r"'n1:id-.*'", f"n1:{runs.REPAIR_ID}", text)
     return f"$ hadoctor diagnose {options}\n{text}[exit code {done.returncode:d}]\n"
-
-
-def assert_recorded(request, shown):
-    path = RECORDED / f"{request.node.callspec.id.replace(' ', '-')}.txt"
-    if os.environ.get("HADOCTOR_RECORD"):
-        path.write_text(shown)
-    assert shown == path.read_text(), "if this is intended, run the test with HADOCTOR_RECORD=1"
 
 
 def on_n2(*faults, others=RUNS, n2=RESTARTS):
@@ -79,7 +72,9 @@ def test_a_fault_of_corosync(monkeypatch, request, faults, here, options, answer
         return runs.planner(model, here, scope, can_ask=bool(answers))
 
     operations = runs.operations_of(model)
-    assert_recorded(request, screen(monkeypatch, make_planner, operations, options, answers))
+    assert_recorded(
+        RECORDED, request, screen(monkeypatch, make_planner, operations, options, answers)
+    )
 
 
 RETRY = cleanup("n1", starts("n1"), is_trial=True)
@@ -146,7 +141,7 @@ def test_a_failed_resource(monkeypatch, request, make_site, options, answers):
     shown = screen(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, options, answers
     )
-    assert_recorded(request, shown)
+    assert_recorded(RECORDED, request, shown)
 
 
 def test_no_login_is_offered_once_a_retry_has_ended_the_outage(monkeypatch):
@@ -160,8 +155,8 @@ def test_no_login_is_offered_once_a_retry_has_ended_the_outage(monkeypatch):
 
 
 def test_each_record_has_its_dialogue():
-    names = {name.replace(" ", "-") for name in (*COROSYNC_FAULTS, *FAILED_RESOURCES)}
-    assert {path.stem for path in RECORDED.iterdir()} == names
+    names = {record_name(name) for name in (*COROSYNC_FAULTS, *FAILED_RESOURCES)}
+    assert {path.stem for path in RECORDED.glob("*.txt")} == names
 
 
 def test_the_manual_shows_a_recorded_dialogue():
