@@ -16,9 +16,6 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
 
 WORKS = "the cluster works"
-_NOT_SERVING = [state for state in ServiceState if state.is_outage] + [
-    ServiceState.NOT_IN_PARTITION
-]
 MAX_NAMES = 6
 """The maximum number of services or nodes in a list."""
 MAX_PLACES = 4
@@ -105,7 +102,7 @@ def state_sentences(
     diagnosis before its first change. `problem` replaces the general sentence that something is wrong."""
     overview = service_overview(diagnosis.snapshots)
     earlier = service_overview(before.snapshots) if before else overview
-    was_down = {service.name for service in earlier.services if service.state in _NOT_SERVING}
+    was_down = {service.name for service in earlier.services if service.state.is_outage}
     running = [service for service in overview.services if service.state is ServiceState.RUNNING]
     back = [service for service in running if earlier.is_stack_down or service.name in was_down]
     sentences = [
