@@ -13,6 +13,8 @@ TO_KNET = "switch to knet on all nodes at once, with the cluster stopped"
 INTENTIONAL = "this may be intentional"
 EVERY_NODE = "make the same change on every node"
 SAME_FILE = "all nodes need the same file"
+LIVE_CIB = "cibadmin --query"
+"""The suffix of `Source.name` for a CIB that was read from a running cluster."""
 FIX_COMMAND = "hadoctor diagnose --fix"
 WITH_FIX = f"with '{FIX_COMMAND}'"
 """Follows the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced

@@ -266,7 +266,9 @@ class RepairDialogue(Dialogue):
         return bool(self._causes)
 
     def has_shown(self, reported: Reported) -> bool:
-        return _identity(reported) in self._causes
+        """After a login, the same message begins with the name of its node."""
+        code, message = _identity(reported)
+        return any(code == known and message.endswith(text) for known, text in self._causes)
 
     def has_explained(self, resources: Collection[str]) -> bool:
         return self._explained.issuperset(resources)

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.facts.node.action_failures import FailedOn, timed_out
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported
-from hadoctor.phrase import listed
+from hadoctor.phrase import LIVE_CIB, listed
 from hadoctor.thing import Thing, ThingKind
 
 BY_HAND = "next, by hand"
@@ -42,8 +44,17 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     same = (
         item for item in alike if item.finding.fix and _advice(item, is_local=is_local) == advice
     )
-    nodes = () if is_local else tuple(dict.fromkeys(node for item in same for node in item.on))
-    return Cure(advice, nodes) if advice else None
+    nodes = tuple(dict.fromkeys(node for item in same for node in item.on))
+    needs_place = not is_local and _is_fault_of_its_node(root)
+    return Cure(advice, nodes if needs_place else ()) if advice else None
+
+
+def _is_fault_of_its_node(root: Reported) -> bool:
+    """A node also reports what it sees of the others, and the settings that all of them share."""
+    role = causal_role(root)
+    if role.is_peer_symptom or compares_nodes(root.code) or prevents_fencing(root, role):
+        return False
+    return not (may_be_deliberate(root) or root.finding.at.source.name.endswith(LIVE_CIB))
 
 
 def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
+from hadoctor.phrase import LIVE_CIB
 from hadoctor.report.entry import has_lines, labelled, labelled_alternatives
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.source import Evidence
@@ -19,8 +20,6 @@ if TYPE_CHECKING:
 
 PATH_KINDS = (ThingKind.NODE, ThingKind.LINK, ThingKind.PORT, ThingKind.ADDRESS)
 """The kinds of `Thing` that tell one network path between nodes from another."""
-LIVE_CIB = "cibadmin --query"
-"""The suffix of `Source.name` for a CIB that was read from a running cluster."""
 
 
 def group_by_defect(findings: Sequence[Reported]) -> list[list[int]]:

@@ -20,7 +20,7 @@ NAME = 'Undo the change "open the port"'
 
 @table("planned, asked", {
     "nothing is at stake": (PlannedUndo(ITEM, Prediction()), f"{NAME}?"),
-    "a fencing": (PlannedUndo(ITEM, FENCES), f"{NAME}, although it may get n1 fenced?"),
+    "a fencing": (PlannedUndo(ITEM, FENCES), f"{NAME}, although n1 will be fenced?"),
     "a move": (PlannedUndo(ITEM, MOVE), f"{NAME}, with a short outage of web?"),
     "a risk": (PlannedUndo(ITEM, FENCING), f"{NAME}, although it may get a node fenced?"),
     "a restart": (PlannedUndo(ITEM, Prediction(), disruption=Disruption.RESTART), f"{NAME}?"),

@@ -59,7 +59,7 @@ def test_an_archive_is_opened_and_read_once(names, diagnose, tmp_path, monkeypat
         return CountedFile(io.FileIO(path))
 
     monkeypatch.setattr(builtins, "open", counting_open)
-    assert "hadoctor history" in diagnose(*paths, format_="human")[1]
+    assert "hadoctor history" in diagnose(*paths, format_="json-summary")[1]
     assert opened == list(map(str, paths))
     # A little more than the first MiB is also read to tell what kind of file it is.
     assert 4 * MIB < sum(sizes) <= sum(path.stat().st_size + MIB + 100 for path in paths)
