@@ -12,6 +12,7 @@ from .silent_failures import DUMMY, configured
 
 UNITS = "/run/systemd/system"
 PASSWORD = "Tr0ub4dor"
+BROKEN_AGENT = f"! cmp -s {DUMMY} {DUMMY}2"
 RUN = "start-stop-daemon --start --make-pidfile --pidfile /run/shop.pid --startas"
 END = "kill $(cat /run/shop.pid); rm /run/shop.pid"
 PLAIN_AGENT = f"cp {DUMMY} {DUMMY}2"
@@ -47,12 +48,13 @@ MOUNT_POINT = "mkdir -p /srv/shop; command -v modprobe || ln -s /bin/true /usr/s
 
 class Fault(NamedTuple):
     """`script` runs on n1, and lets the resource `shop` fail or hang there. `cure` removes the cause, which
-    the first of the `words` names."""
+    the first of the `words` names. The command `is_there` succeeds on n1 for as long as that cause lasts."""
 
     name: str
     script: str
     words: tuple[str, ...]
     cure: str
+    is_there: str
     typical: bool = False
 
 
@@ -86,6 +88,10 @@ def parameter(name: str, value: str) -> str:
     return f"crm_resource --resource shop --set-parameter {name} --parameter-value {value}"
 
 
+def has_parameter(name: str, value: str) -> str:
+    return f"crm_resource --resource shop --get-parameter {name} | grep -qx {value}"
+
+
 SLEEPS = "[Service]\\nExecStart=/bin/sleep infinity"
 MOUNT = (
     "printf '[Mount]\\nWhat=tmpfs\\nWhere=/srv/shop\\nType=tmpfs\\nOptions=uid=maps\\n'"
@@ -98,6 +104,7 @@ FAULTS = (
             unit(f"[Unit]\\nRequires=srv-shop.mount\\nAfter=srv-shop.mount\\n{SLEEPS}", MOUNT),
             ("requires srv-shop.mount, which has failed", "get srv-shop.mount to start"),
             f"sed -i /Options/d {UNITS}/srv-shop.mount; systemctl daemon-reload",
+            f"grep -q Options {UNITS}/srv-shop.mount",
         )
     ),
     Fault(
@@ -105,24 +112,28 @@ FAULTS = (
         unit(f"{SLEEPS}\\nExecStartPre=/usr/bin/test -d /srv/spool"),
         ("ExecStartPre=/usr/bin/test -d /srv/spool",),
         "mkdir /srv/spool",
+        "! test -d /srv/spool",
     ),
     Fault(
         "unit-without-its-folder",
         unit(f"{SLEEPS}\\nWorkingDirectory=/srv/gone"),
         ("/srv/gone is missing", "but WorkingDirectory of shop.service names it"),
         "mkdir /srv/gone",
+        "! test -d /srv/gone",
     ),
     Fault(
         "unit-hangs",
         unit(f"{SLEEPS}\\nExecStartPre=/bin/sleep 611") + "; sleep 20",
         ('it waits for "/bin/sleep 611"',),
         unit_file(SLEEPS) + "systemctl kill shop",
+        f"grep -q ExecStartPre {UNITS}/shop.service",
     ),
     Fault(
         "program-logs-to-the-journal",
         agent("logger -t ledgerd -p err cannot parse the tariffs"),
         ("cannot parse the tariffs",),
         PLAIN_AGENT,
+        BROKEN_AGENT,
     ),
     Fault(
         "agent-hangs",
@@ -133,18 +144,28 @@ FAULTS = (
         + "; sleep 20",
         ('it waits for "/usr/bin/tail -f /dev/null',),
         f"{END}; sleep 1; {PLAIN_AGENT}",
+        BROKEN_AGENT,
     ),
     Fault(
         "start-leaves-a-process",
         agent(f"{RUN} /bin/sleep --background 612; sleep 60", "op start timeout=3s"),
         ("it has left sleep (PID", "raise the start timeout"),
         f"{END}; {PLAIN_AGENT}",
+        BROKEN_AGENT,
     ),
     Fault(
         "silent-agent",
         agent(":"),
         ("neither its agent nor the logs give a reason", f"{DUMMY}2"),
         PLAIN_AGENT,
+        BROKEN_AGENT,
+    ),
+    Fault(
+        "agent-gives-its-reason-as-information",
+        agent("ocf_log info no licence is left"),
+        ("no licence is left", "the cause is not known"),
+        PLAIN_AGENT,
+        BROKEN_AGENT,
     ),
     Fault(
         "silent-program",
@@ -153,6 +174,7 @@ FAULTS = (
         ),
         ("its parameter logfile",),
         parameter("cmdline_options", "infinity") + "; " + parameter("binfile", "/bin/sleep"),
+        has_parameter("binfile", "/bin/false"),
     ),
     Fault(
         "busy-mount",
@@ -166,12 +188,14 @@ FAULTS = (
         " crm_resource -r shop --meta -p target-role -v Stopped",
         ("/srv/shop is in use by sleep (PID",),
         END,
+        "ls -l /proc/[0-9]*/cwd | grep -q /srv/shop$",
     ),
     Fault(
         "python-agent-raises",
         python_agent("os.environ['TILL_HOME']") + only_on_n1("ocf:heartbeat:Dummy2"),
         ("TILL_HOME",),
         python_agent("pass"),
+        f"grep -q TILL_HOME {DUMMY}2",
     ),
     Fault(
         "mount-rejects-an-option",
@@ -181,6 +205,7 @@ FAULTS = (
         ),
         ("bad option",),
         parameter("options", "size=1m"),
+        has_parameter("options", "sise=1m"),
     ),
     Fault(
         "missing-device",
@@ -188,12 +213,14 @@ FAULTS = (
         + only_on_n1("Filesystem params device=/dev/vg0/shop fstype=ext4 directory=/srv/shop"),
         ("/dev/vg0/shop",),
         "crm configure set shop.fstype tmpfs; " + parameter("device", "tmpfs"),
+        has_parameter("device", "/dev/vg0/shop"),
     ),
     Fault(
         "gateway-in-no-subnet",
         only_on_n1("Route params destination=10.77.0.0/24 gateway=10.66.0.1"),
         ("10.66.0.1",),
         "ip address add 10.66.0.2/24 dev eth0",
+        "! ip route | grep -q ^10.66.0.0/24",
     ),
     Fault(
         "init-script-without-its-variable",
@@ -201,12 +228,14 @@ FAULTS = (
         + only_on_n1("lsb:till"),
         ("JAVA_HOME is not set",),
         "echo JAVA_HOME=/opt/java > /etc/default/till",
+        "! test -f /etc/default/till",
     ),
     Fault(
         "masked-unit",
         unit(SLEEPS, "ln -s /dev/null /etc/systemd/system/shop.service; "),
         ("masked",),
         "systemctl unmask shop",
+        "test -L /etc/systemd/system/shop.service",
     ),
     Fault(
         "unit-with-a-wrong-pid-file",
@@ -216,6 +245,7 @@ FAULTS = (
         ),
         ("/run/other.pid",),
         f"sed -i s/other.pid/shop.pid/ {UNITS}/shop.service; systemctl daemon-reload",
+        f"grep -q other.pid {UNITS}/shop.service",
     ),
 )
 SHOP_CONF = "/etc/nginx/shop.conf"
@@ -229,6 +259,18 @@ SERVICE_FAULTS = (
         f" mv {CERTIFICATE} /root; " + only_on_n1(f"nginx params configfile={SHOP_CONF}"),
         (CERTIFICATE,),
         f"mv /root/shop.pem {CERTIFICATE}",
+        f"! test -f {CERTIFICATE}",
+    ),
+    Fault(
+        "nginx-finds-its-port-taken",
+        f"{RUN} /usr/bin/python3 --background -- -m http.server 8444; sleep 1;"
+        " mv /run/shop.pid /run/holder.pid;"
+        " printf 'pid /run/shop.pid;\\nerror_log /var/log/nginx/shop.log;\\n"
+        f"events {{}} http {{ server {{ listen 8444; }} }}' > {SHOP_CONF}; "
+        + only_on_n1(f"nginx params configfile={SHOP_CONF}"),
+        ("listens on port 8444", "end python3 (PID"),
+        "kill $(cat /run/holder.pid)",
+        "ss -Hltnp sport = 8444 | grep -q python3",
     ),
     Fault(
         "redis-cannot-write-its-log",
@@ -236,6 +278,7 @@ SERVICE_FAULTS = (
         + only_on_n1("redis op start timeout=10s"),
         (f"redis cannot write its log: {REDIS.log} has the owner root",),
         f"chown redis: {REDIS.log}",
+        f"stat -c %U {REDIS.log} | grep -qx root",
     ),
     Fault(
         "postgresql-asks-for-a-password",
@@ -246,6 +289,7 @@ SERVICE_FAULTS = (
         ),
         ("no password supplied",),
         f"sed -i 1d {PGSQL.hba}",
+        f"head -n 1 {PGSQL.hba} | grep -q scram",
     ),
     Fault(
         "mariadb-rejects-its-test-user",
@@ -258,5 +302,6 @@ SERVICE_FAULTS = (
         ),
         ("Access denied",),
         parameter("test_passwd", "new"),
+        has_parameter("test_passwd", PASSWORD),
     ),
 )

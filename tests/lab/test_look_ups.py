@@ -58,22 +58,27 @@ def with_servers(lab: Lab) -> Iterator[Cluster]:
 
 
 def show_and_end(cluster: Cluster, fault: Fault) -> None:
-    node, cured = cluster["n1"], []
+    node = cluster["n1"]
 
     def cure(_: object) -> None:
-        cured.append(node.sh(fault.cure, timeout=LIMIT, check=True))
+        node.sh(fault.cure, timeout=LIMIT, check=True)
+
+    def is_there() -> bool:
+        return node.sh(fault.is_there).code == 0
 
     def works() -> bool:
-        return bool(cured and ENDED.search(node.sh("crm_mon -1 --inactive").out))
+        return bool(ENDED.search(node.sh("crm_mon -1 --inactive").out))
 
     try:
         node.sh(fault.script, timeout=LIMIT, check=True)
         assert_shown(cluster, node, fault.words)
+        assert is_there()
         name = re.escape(fault.words[0])
-        cause = Cause(name, lambda: not cured)
+        cause = Cause(name, is_there)
         obey(cluster, node, works, InWords(name, cure), cause=cause, first=FIX, patience=5)
+        assert not is_there()
     finally:
-        node.sh(f"{'' if cured else fault.cure}\n{REMOVE}", timeout=LIMIT)
+        node.sh(f"{fault.cure if is_there() else ''}\n{REMOVE}", timeout=LIMIT)
 
 
 @pytest.mark.parametrize("fault", by_tier(FAULTS), ids=lambda fault: fault.name)
