@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.finding import Finding, Note, Reported, guided
+from hadoctor.finding import Finding, Note, Reported
 from hadoctor.source import Span
 
 _KeyAcrossNodes = tuple[str, str, str, str]
@@ -91,42 +90,18 @@ def best_informed(first: Reported, *others: Reported) -> Reported:
 
     For example, each node knows that an action failed, but only one has its log. The result also gets the
     notes of `first` that it lacks, as some things are asked only on the first node."""
-    best = max((first, *others), key=lambda reported: _information(reported.finding))
+    # A check of files has no failures, and starts faster without their modules.
+    from hadoctor.engine.failure_versions import is_open, with_versions
+
+    reports = (first, *others)
+    best = max(reports, key=lambda item: (is_open(item.finding), _information(item.finding)))
     known_texts = {note.text for note in best.finding.notes}
     extra_notes = (note for note in first.finding.notes if note.text not in known_texts)
     finding = best.finding._replace(notes=(*best.finding.notes, *extra_notes))
-    return best._replace(finding=_with_versions(finding, [first, *others]))
+    return best._replace(finding=with_versions(finding, reports))
 
 
-def _with_versions(best: Finding, reports: list[Reported]) -> Finding:
-    """Returns the finding about a failure with the news of the other nodes on which its cause is gone."""
-    findings = (reported.finding for reported in reports)
-    versions = {
-        finding.data.seen_on: finding
-        for finding in findings
-        if isinstance(finding.data, FailedOn) and finding.data.seen_on
-    }
-    if len(versions) < 2 or not isinstance(best.data, FailedOn):
-        return best
-    news = [_corrected(finding) for node, finding in versions.items() if node != best.data.seen_on]
-    cleanups = (finding.fix.title for finding in versions.values() if finding.fix)
-    return best._replace(
-        fix=guided(" && ".join(cleanups)) if _corrected(best) and all(news) else best.fix,
-        message="; ".join(filter(None, (best.message, *news))),
-        common=best.common or best.message,
-        data=best.data._replace(versions=tuple(versions.values())),
-    )
-
-
-def _corrected(finding: Finding) -> str:
-    return finding.data.corrected if isinstance(finding.data, FailedOn) else ""
-
-
-def _information(finding: Finding) -> tuple[bool, int, bool]:
-    """Returns whether the message has a part that only its node knows and that still needs a correction, the
-    number of sources, and whether it has such a part at all."""
+def _information(finding: Finding) -> tuple[int, bool]:
+    """Returns the number of sources, and whether the message has a part that only its node knows."""
     places = (finding.at, *(note.at for note in finding.notes))
-    is_open = (
-        isinstance(finding.data, FailedOn) and bool(finding.common) and not _corrected(finding)
-    )
-    return is_open, len({at.source.name for at in places}), bool(finding.common)
+    return len({at.source.name for at in places}), bool(finding.common)
