@@ -14,6 +14,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
@@ -307,9 +308,15 @@ class RepairPlanner:
         return *findings, *self._proposals.get(tuple(state), ())
 
     def _is_shown(self, finding: Reported) -> bool:
-        return self._is_selected(finding) and (
+        return self._may_plan_for(finding) and (
             self._request.with_infos or finding.severity > Severity.INFO
         )
+
+    def _may_plan_for(self, finding: Reported) -> bool:
+        """A script's cleanup clears all nodes, so it waits while one of them lacks a need of the resource."""
+        data = finding.finding.data
+        is_held_back = isinstance(data, FailedOn) and bool(data.explained_nodes)
+        return self._is_selected(finding) and (self._request.is_dialogue or not is_held_back)
 
     def causes(self) -> dict[str, set[str]]:
         """Returns for each node the codes of the selected root causes on it, and those of info findings if
@@ -319,7 +326,7 @@ class RepairPlanner:
         if self._request.with_infos:
             shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
         codes: dict[str, set[str]] = {}
-        for cause in filter(self._is_selected, shown):
+        for cause in filter(self._may_plan_for, shown):
             for name in cause.on or [
                 result.name for result in self.diagnosis.snapshots.ssh_results
             ]:

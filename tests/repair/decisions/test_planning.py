@@ -18,6 +18,7 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity, proposed
 from hadoctor.repair import offer, planning, remote_plan
@@ -253,6 +254,29 @@ def test_only_selected_rules_are_repaired(scene, scope, select, expected):
 def test_an_info_is_only_repaired_on_request(scene, scope, options, is_repaired):
     scene.findings = [finding("SEC003", Severity.INFO)]
     assert bool(scene.jobs(scope, **options)) == is_repaired
+
+
+@pytest.mark.parametrize("scope", [Scope.NODE, Scope.CLUSTER])
+@table(
+    "explained, is_dialogue, is_planned",
+    {
+        "a script, and no node lacks a need": ((), False, True),
+        "a script, and n2 lacks one": (("n2",), False, False),
+        "a person, and n2 lacks one": (("n2",), True, True),
+    },
+)
+def test_a_need_of_one_node_holds_back_only_a_script(
+    scene, scope, explained, is_dialogue, is_planned
+):
+    failure = finding("SEC003")
+    data = FailedOn(("n1", "n2"), explained_nodes=explained)
+    scene.findings = [failure._replace(finding=failure.finding._replace(data=data))]
+    collector = FakeCollector(scene, Options(), ())
+    request = planning.PlanRequest(scope, DEFAULT_TARGETS, is_dialogue=is_dialogue)
+    operator = RepairDialogue(Options(), scope, (), Consent(yes=True))
+    planner = planning.RepairPlanner(request, collector.poll(), collector, collector, operator)
+    assert bool(planner.causes()) == is_planned
+    assert planner.has_faults() == is_planned
 
 
 def test_a_cause_without_a_node_is_planned_on_all_nodes(scene):
