@@ -97,7 +97,18 @@ def step_for_a_person(
     ]
     if step and step.node not in off:
         return step
-    return cure_of(root, diagnosis) or step or _command_that_shows_more(diagnosis)
+    is_symptom_of_incident = (
+        diagnosis.report.causes[0].incident and causal_role(root).is_peer_symptom
+    )
+    if is_symptom_of_incident and bundle_paths(diagnosis.snapshots):
+        # Its fix is to read a log, and the bundle has that log.
+        return _command_that_shows_more(diagnosis)
+    cure = cure_of(root, diagnosis)
+    ways = root.finding.fix.alternatives if root.finding.fix else ()
+    if cure and ways[1:] and cure.advice.startswith(ways[0]) and not after_fix:
+        # The report has just listed the others.
+        return cure._replace(advice=ways[0])
+    return cure or step or _command_that_shows_more(diagnosis)
 
 
 def _leading_command(

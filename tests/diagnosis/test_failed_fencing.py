@@ -206,6 +206,6 @@ def test_the_report_fits_a_small_screen(node, tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("hadoctor.report.diagnosis.page_width", lambda: 80)
     rows = printed(node, tmp_path, capsys).splitlines()
     # A real agent's error and the hint for ssh need the other rows.
-    assert len(rows) <= 19
+    assert len(rows) <= 19, "\n".join(rows)
     assert max(map(len, rows)) <= 80
-    assert rows[-1] == "next: hadoctor rule RUN056"
+    assert rows[-3].startswith("next, by hand: switch n1 off by hand and make sure of it")

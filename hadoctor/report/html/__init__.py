@@ -13,9 +13,10 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TextIO
 
+from hadoctor.diagnosis.cures import Cure
 from hadoctor.diagnosis.current_transition import headline_without_results
 from hadoctor.diagnosis.health import judge_health
-from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.next_command import NextCommand, step_for_a_person
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
@@ -98,14 +99,14 @@ def document(
     )
     about = (f"hadoctor {report.version}", describe_targets(report), when)
     recent = report.related_incident
-    step = next_command(diagnosis) if diagnosis else None
+    step = step_for_a_person(diagnosis) if diagnosis else None
     header = tag(
         "header",
         _services(diagnosis),
         tag("h1", headline, class_=tone),
         *(tag("p", styled([piece])) for piece in others),
         bullets([*gaps, prose(recent)] if recent else gaps, "warning"),
-        tag("p", styled(next_line(step)[:-1]), code(step.command)) if step else "",
+        _next_step(step) if step else "",
         bullets(filter(None, [uncounted_total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
@@ -129,6 +130,12 @@ def document(
         main = [drawn, tag("section", cards, appendix, id="findings")]
     name = clusters[0].name if len(clusters) == 1 else "hadoctor"
     return page(f"{name}: {headline}", header, *main)
+
+
+def _next_step(step: NextCommand | Cure) -> Html:
+    if isinstance(step, Cure):
+        return tag("p", styled(next_line(step)[1:]))
+    return tag("p", styled(next_line(step)[:-1]), code(step.command))
 
 
 def _services(diagnosis: Diagnosis | None) -> Html:
