@@ -578,7 +578,7 @@ def test_what_is_known_about_the_time(code, facts, expected):
     "it is stopped": (clock(stopped(service=Service("chrony"))), "systemctl enable"),
     "it is masked": (clock(masked_units=("chrony",)), "systemctl unmask"),
     "another is masked": (clock(stopped(), masked_units=("ntpsec",)), "systemctl enable"),
-    "it has failed": (clock(stopped(failed=True, service=Service("chrony"))), "correct the cause"),
+    "it has failed": (clock(stopped(failed=True, service=Service("chrony"))), "see why it has failed"),
     "systemd skips it": (clock(skipped("ConditionPathExists=/a")), "meet the condition"),
 })  # fmt: skip
 def test_what_comes_before_the_start_of_a_time_service(fact, first_step):

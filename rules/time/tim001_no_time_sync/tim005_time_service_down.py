@@ -101,7 +101,7 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         start = f"meet the condition or remove it, then {start}"
     elif unit and first.failed:
         reason = f" ({unit.ending})" if unit.ending else ""
-        start = sh("correct the cause (journalctl -u {} -n 20), then ", unit.name) + start
+        start = sh("see why it has failed: journalctl -u {} -n 20; then ", unit.name) + start
     finding = Finding(
         f"no time service is running: {listed(names)} {state}{reason}",
         at=evidence(
