@@ -12,6 +12,8 @@ _DOWN_STATES = (
     "StandAlone Disconnecting Unconnected Timeout BrokenPipe NetworkFailure ProtocolError TearDown"
     " Connecting WFConnection WFReportParams"
 ).split()
+RESYNC_STATES = ("Sync", "PausedSync", "StartingSync", "WFBitMap", "WFSyncUUID", "Ahead", "Behind")
+"""How the states begin in which a resynchronization runs, is paused, or is about to start."""
 
 
 @compared("peer {name}", role=NOT_COMPARED, disks="disk {}")
@@ -27,8 +29,12 @@ class DrbdPeer(NamedTuple):
     def is_connected(self) -> bool:
         return self.connection not in _DOWN_STATES
 
+    @property
+    def is_resyncing(self) -> bool:
+        return self.connection.startswith(RESYNC_STATES)
 
-@compared("DRBD resource {name}", role=NOT_COMPARED, disks="disk {}")
+
+@compared("DRBD resource {name}", role=NOT_COMPARED, disks="disk {}", minors=NOT_COMPARED)
 class DrbdResource(NamedTuple):
     name: str
     role: str
@@ -36,10 +42,46 @@ class DrbdResource(NamedTuple):
     disks: tuple[str, ...] = ()
     """The state of the local disk for each volume."""
     peers: tuple[DrbdPeer, ...] = ()
+    minors: tuple[str, ...] = ()
+    """The numbers of its devices, by which the log messages of DRBD 8.4 name it."""
+    has_quorum: bool = True
+    is_suspended: bool = False
+    """Whether DRBD holds back all reads and writes."""
+
+    @property
+    def is_in_sync(self) -> bool:
+        """Returns whether all copies are known to be equal. The disk states alone do not show that: two
+        disconnected nodes each call their own disk UpToDate."""
+        return (
+            {*self.disks} == {"UpToDate"}
+            and bool(self.peers)
+            and all(peer.is_connected and not peer.is_resyncing for peer in self.peers)
+            and all({*peer.disks} in ({"UpToDate"}, {DRBD_CLIENT}) for peer in self.peers)
+        )
 
 
-@compared(topic=SymptomTopic.RESOURCES, command=NOT_COMPARED, other_fields=STATE)
+class DrbdLink(NamedTuple):
+    """A configured connection, as seen from one of its two ends."""
+
+    resource: str
+    """Empty if it is not known."""
+    address: str
+    port: int
+    peer: str
+    peer_address: str
+    peer_port: int
+
+
+@compared(
+    topic=SymptomTopic.RESOURCES, command=NOT_COMPARED, links=NOT_COMPARED, other_fields=STATE
+)
 class Drbd(NamedTuple):
     resources: tuple[DrbdResource, ...] = ()
+    """The resources that are up."""
     command: str = "drbdsetup status --json"
     """The command that shows this state."""
+    links: tuple[DrbdLink, ...] | None = None
+    """The connections between all nodes, also of resources that are down; None if they were not read."""
+
+    def named(self, name: str) -> DrbdResource | None:
+        return next((resource for resource in self.resources if resource.name == name), None)

@@ -1,10 +1,14 @@
 """# RUN053 drbd-disk-unusable
 
-The disk of a DRBD resource on this node has failed, is detached or has incomplete data.
+The disk of a DRBD resource on this node has failed, is detached, has incomplete data or is blocked.
 
 ## Why
 
 DRBD then reads and writes over the network, on the disk of the peer. If the peer fails, the data is gone.
+Incomplete data is not reported during a resynchronization.
+
+A node that has lost DRBD's quorum cannot be promoted. On a primary, reads and writes then fail or hang. They also hang
+while DRBD has suspended its I/O for another reason. Pacemaker may still show the service as running.
 
 ## When to ignore it
 
@@ -33,9 +37,11 @@ While you replace the disk.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
-from hadoctor.facts.node.drbd_status import Drbd
+from hadoctor.command import sh
+from hadoctor.facts.node.drbd_status import Drbd, DrbdResource
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 BAD_STATES = {
@@ -58,7 +64,9 @@ complete."""
 )
 def drbd_disk_unusable(drbd: Drbd) -> Findings:
     for resource in drbd.resources:
-        syncing = any(peer.connection.startswith("Sync") for peer in resource.peers)
+        if resource.is_suspended or not resource.has_quorum:
+            yield _blocked(resource, drbd.command)
+        syncing = any(peer.is_resyncing for peer in resource.peers)
         for volume, state in enumerate(resource.disks):
             if state in BAD_STATES and not (state == "Inconsistent" and syncing):
                 yield Finding(
@@ -67,3 +75,20 @@ def drbd_disk_unusable(drbd: Drbd) -> Findings:
                     why=f"{BAD_STATES[state]}: only the peer has the data",
                     severity=Severity.ERROR if state == "Failed" else None,
                 )
+
+
+def _blocked(resource: DrbdResource, command: str) -> Finding:
+    states = {"lost quorum": not resource.has_quorum, "suspended its I/O": resource.is_suspended}
+    problem = listed(text for text, applies in states.items() if applies)
+    is_primary = resource.role == "Primary"
+    return Finding(
+        f"DRBD resource '{resource.name}' has {problem}",
+        at=evidence(command, "suspended" if resource.has_quorum else "quorum"),
+        why="the service cannot use its data" if is_primary else "this node cannot take over",
+        severity=Severity.ERROR if is_primary else None,
+        fix=guided(
+            "see why DRBD waits, for example for its fence handler: journalctl -k | grep -i drbd"
+            if resource.has_quorum
+            else sh("bring back or reconnect its peers: drbdadm status {}", resource.name)
+        ),
+    )

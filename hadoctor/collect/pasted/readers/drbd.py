@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.probe.applications.drbd_status import read_proc_drbd
-from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.drbd_status import DRBD_CLIENT, RESYNC_STATES, Drbd, DrbdPeer, DrbdResource
 
 _DRBD_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
 _LOCAL_AND_PEER = r"\s{1,40}(\w{1,20})/(\w{1,20})"
@@ -46,7 +46,8 @@ def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:
         if disks := _values(words, "disk"):
             resources.append((DrbdResource(name, role, disks), [], words))
         elif resources:
-            syncing = [value for value in _values(words, "replication") if value.startswith("Sync")]
+            states = _values(words, "replication")
+            syncing = [state for state in states if state.startswith(RESYNC_STATES)]
             state = (*syncing, *_values(words, "connection"), "Connected")[0]
             peer = "" if name == "peer" else name
             resources[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
@@ -60,7 +61,12 @@ def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:
         # DRBD 8.4 omits a peer in the state StandAlone. Only DRBD 9 has these two fields.
         if not peers and not _values(words, "node-id") and not _values(words, "open"):
             peers.append(DrbdPeer("", "StandAlone"))
-        yield resource._replace(disks=disks, peers=tuple(peers))
+        yield resource._replace(
+            disks=disks,
+            peers=tuple(peers),
+            has_quorum="quorum:no" not in words,
+            is_suspended=_values(words, "suspended") not in ((), ("no",)),
+        )
 
 
 def _values(words: list[str], key: str) -> tuple[str, ...]:
@@ -77,7 +83,7 @@ DRBD_READERS = (
         ),
         later_line_pattern=(
             rf"{_DRBD_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
-            r"|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})"
+            r"|quorum|suspended|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})"
         ),
         read=_read_drbd,
         command_pattern=r"drbd(?:adm|setup) status|cat /proc/drbd|drbd-overview",

@@ -12,9 +12,10 @@ import re
 from hadoctor.collect.probe.applications.agents import installed_agents
 from hadoctor.collect.probe.applications.binds import service_binds
 from hadoctor.collect.probe.applications.config_digests import service_configs
-from hadoctor.collect.probe.applications.drbd_status import drbd
+from hadoctor.collect.probe.applications.drbd_status import drbd_with_links
 from hadoctor.collect.probe.applications.hana import HOOK_LINES, HOOK_SCRIPT, hana_databases
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.tasks.drbd_config import DRBD_DUMP
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.hana_hooks import HanaDatabase, HanaDatabases
 from hadoctor.facts.node.installed_agents import InstalledAgents
@@ -29,7 +30,7 @@ _GREP_ARGUMENTS = f"{re.escape(HOOK_LINES)} {HanaDatabase('[A-Z0-9]{3}').global_
 
 PROBES = (
     Probe(InstalledAgents, "agents", installed_agents),
-    Probe(Drbd, "DRBD", drbd, runs_on_bundles=True),
+    Probe(Drbd, "DRBD", drbd_with_links, runs_on_bundles=True),
     Probe(HanaDatabases, "HANA's hooks", hana_databases),
     Probe(ServiceBinds, "addresses of services", service_binds),
     Probe(ServiceConfigs, "services' files", service_configs),
@@ -40,6 +41,7 @@ READS = (
     "/proc/drbd",
     "drbdsetup status --json",
     "drbdsetup events2 --now",
+    DRBD_DUMP,
     f"grep -a -i -E {_GREP_ARGUMENTS}",
     f"ls -L {HOOK_SCRIPT} {HOOK_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",

@@ -6,16 +6,37 @@ import re
 from typing import Any
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.failed_queries import best_effort, is_unanswered
+from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures, is_unanswered
+from hadoctor.collect.probe.tasks.drbd_config import drbd_links
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.drbd_status import (
+    DRBD_CLIENT,
+    RESYNC_STATES,
+    Drbd,
+    DrbdLink,
+    DrbdPeer,
+    DrbdResource,
+)
 from hadoctor.facts.node.inapplicable import NO_DRBD
 
-_MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
+_MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)( . s)?")
 """A device in /proc/drbd. The groups are: 1 minor number, 2 connection state, 3 and 4 the roles of this
-node and its peer, 5 and 6 their disk states."""
+node and its peer, 5 and 6 their disk states, 7 the flag for suspended I/O."""
 _DEVICE = re.compile(r"(?m)^exists device name:(\S+) volume:\d+ minor:(\d+) ")
+
+
+def drbd_with_links(world: World) -> Drbd | Unknown:
+    """Returns the state with the configured connections. A node has those even without DRBD's module."""
+    status, quiet = drbd(world), ignoring_failures(world)
+    if isinstance(quiet.stat("/etc/drbd.conf"), Unknown):
+        return status
+    rows = quiet.on_node(drbd_links)
+    if isinstance(rows, Unknown) or not rows:
+        return status
+    status = Drbd() if status == NO_DRBD else status
+    links = tuple(DrbdLink(*row) for row in rows)
+    return status if isinstance(status, Unknown) else status._replace(links=links)
 
 
 def drbd(world: World) -> Drbd | Unknown:
@@ -39,7 +60,12 @@ def read_proc_drbd(text: str) -> Drbd:
     return Drbd(
         tuple(
             DrbdResource(
-                f"drbd{row[1]}", row[3], (row[5],), (DrbdPeer("", row[2], row[4], (row[6],)),)
+                name=f"drbd{row[1]}",
+                role=row[3],
+                disks=(row[5],),
+                peers=(DrbdPeer("", row[2], row[4], (row[6],)),),
+                minors=(row[1],),
+                is_suspended=bool(row[7]),
             )
             for row in map(_MINOR.match, text.splitlines())
             if row
@@ -59,7 +85,8 @@ def _with_names(status: Drbd, events: str) -> Drbd:
         peer = next((peer for peer in peers if peer.connection != "Connected"), peers[0])
         peer = peer._replace(disks=tuple(other.disks[0] for other in peers))
         disks = tuple(device.disks[0] for device in devices)
-        resources.append(DrbdResource(name, devices[0].role, disks, (peer,)))
+        minors = tuple(device.minors[0] for device in devices)
+        resources.append(devices[0]._replace(name=name, disks=disks, peers=(peer,), minors=minors))
     return status._replace(resources=tuple(resources))
 
 
@@ -83,11 +110,14 @@ def _json_string(value: Any) -> str:
 
 
 def _read_drbd_resource(resource: dict[str, Any]) -> DrbdResource:
+    devices = _json_objects(resource.get("devices"))
     return DrbdResource(
         _json_string(resource.get("name")),
         _json_string(resource.get("role")),
-        tuple(_disk_state(device) for device in _json_objects(resource.get("devices"))),
+        tuple(_disk_state(device) for device in devices),
         tuple(_read_drbd_peer(peer) for peer in _json_objects(resource.get("connections"))),
+        has_quorum=all(device.get("quorum") is not False for device in devices),
+        is_suspended=resource.get("suspended") is True,
     )
 
 
@@ -107,7 +137,7 @@ def _read_drbd_peer(connection: dict[str, Any]) -> DrbdPeer:
         # A running resynchronization replaces the connection state, as in 8.4, which has a single state for
         # both.
         next(
-            (state for state in states if state.startswith("Sync")),
+            (state for state in states if state.startswith(RESYNC_STATES)),
             _json_string(connection.get("connection-state")),
         ),
         _json_string(connection.get("peer-role")),

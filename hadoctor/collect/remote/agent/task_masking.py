@@ -11,6 +11,7 @@ from hadoctor.collect.probe.tasks.changed_files import diff_with_copy, find_chan
 from hadoctor.collect.probe.tasks.cib_backups import StoredCib, heads_since_split, stored_cibs
 from hadoctor.collect.probe.tasks.config_settings import read_settings
 from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
+from hadoctor.collect.probe.tasks.drbd_config import drbd_links
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.tasks.failure_traces import (
     awaited_command,
@@ -111,6 +112,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     check_footprints: _ONLY_NAMES,
     diff_with_copy: _lines,
     digest_settings: _MASKS_ITSELF,
+    drbd_links: _MASKS_ITSELF,
     epoch_times: _NO_TEXT,
     file_digests: _ONLY_NAMES,
     file_excerpts: _files,
