@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.drbd_ports import with_links_from_sockets
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import ReplicaReports
@@ -62,6 +63,7 @@ def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Fact
         else facts
         for facts in nodes
     ]
+    nodes = [with_links_from_sockets(facts, nodes) for facts in nodes]
     examined = [facts.get(Readiness) for facts in nodes]
     readiness = {fact.node: fact for fact in examined if isinstance(fact, Readiness) and fact.needs}
     takeovers: Takeovers | Unknown = Takeovers()

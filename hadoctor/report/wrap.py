@@ -17,12 +17,12 @@ _UNAMBIGUOUS_PROGRAMS = r"""
     modprobe firewall-cmd fail2ban-client cscli apt-get zypper dnf
 """.split()
 _AMBIGUOUS_PROGRAMS = (
-    r"(?:sbd|ping|mount|kill|ps|ss|ssh|test|install|ip6?tables|nft|ip)(?= -)",
+    r"(?:sbd|ping|mount|kill|ps|ss|ssh|test|install|ip6?tables(?:-legacy)?|nft|ip)(?= -)",
     r"(?<!cannot )(?:ssh|ping)(?= (?:root@|\{\}|\$?'))",
     r"ip(?= (?:addr|address|link|neigh|route|rule) (?:add|del|get|set|show) )",
     r"echo(?= '[^']*' \|)",
     r"nft(?= (?:add|delete|insert|list|replace) )",
-    r"ufw(?= (?:allow|delete|insert) )",
+    r"ufw(?= (?:allow|delete|insert|prepend) )",
     r"(?:crm|pcs)(?= (?:configure|resource|node|cluster|property|constraint|stonith) )",
     r"hadoctor(?= (?:check|diagnose|drill|undo|generate|rule trust) )",
 )

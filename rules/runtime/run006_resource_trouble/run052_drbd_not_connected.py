@@ -7,6 +7,10 @@ A DRBD resource has no connection to its peer.
 New data is only on one node. If that node fails, it is lost or not available. DRBD keeps trying to connect: the peer
 is down, its DRBD resource is not started, or the network or a firewall blocks the port.
 
+hadoctor takes the ports from DRBD's configuration, and judges this node's firewall for each peer's address. It also does
+so while a resource of the cluster is down: a node that joins with that port closed can be promoted with old data.
+The fix opens the port for that peer alone. `diagnose --fix` never opens it.
+
 ## When to ignore it
 
 While the other node is down on purpose.
@@ -34,9 +38,15 @@ While the other node is down on purpose.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.drbd_ports import ClosedDrbdPort, closed_drbd_ports
 from hadoctor.facts.node.drbd_status import Drbd
+from hadoctor.facts.node.firewall import Firewall, FirewallUnits
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, Unchecked, guided
+from hadoctor.model.firewall.passage import Passage
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
 
@@ -49,7 +59,15 @@ from hadoctor.rule import Condition, Findings, When, rule
     shows=Condition.DIVERGING | Condition.RESOURCE_FAULTY,
     advice="check the replication link, and on the peer: drbdadm status",
 )
-def drbd_not_connected(drbd: Drbd) -> Findings:
+def drbd_not_connected(
+    drbd: Drbd,
+    firewall: Firewall | Unknown,
+    interfaces: Interfaces | Unknown,
+    units: FirewallUnits | Unknown,
+    pacemaker: Pacemaker | Unknown,
+) -> Findings:
+    if isinstance(firewall, Firewall) and isinstance(interfaces, Interfaces):
+        yield from map(_closed, closed_drbd_ports(drbd, firewall, interfaces, units, pacemaker))
     for resource in drbd.resources:
         for peer in resource.peers:
             if not peer.is_connected and peer.connection != "StandAlone":
@@ -59,3 +77,20 @@ def drbd_not_connected(drbd: Drbd) -> Findings:
                     at=evidence(drbd.command, peer.connection),
                     why="new data is only on one node",
                 )
+
+
+def _closed(port: ClosedDrbdPort) -> Finding | Unchecked:
+    obstacle = port.obstacle
+    at = evidence(obstacle.place or "nft list ruleset", obstacle.text)
+    if obstacle.passage is Passage.UNKNOWN:
+        return Unchecked(f"whether a rule blocks {obstacle.description}: {obstacle.why}", at)
+    return Finding(
+        port.text,
+        at,
+        why="while DRBD is not connected, a failover or a join can lose writes",
+        fix=guided(port.advice),
+        layer="firewall",
+        # Both together make it a cause, which no other fault explains.
+        shows=Condition.DIVERGING,
+        causes=Condition.DIVERGING,
+    )
