@@ -234,13 +234,15 @@ class Predictor:
         template = isinstance(cluster.facts.get(Template), Template)
         state = cluster.state()
         replications = cluster.facts.with_({ClusterState: state} if state else {}).get(Replications)
+        known = replications if isinstance(replications, Replications) else Replications({})
         old = OldCluster(
             text=ConfigurationText(cluster.pacemaker, cluster.file, template),
             corosync=old_corosync if isinstance(old_corosync, Corosync) else None,
             collected_at=cluster.collected_at,
             live=cluster.live,
             route=cluster.route,
-            objections=replications.objections() if isinstance(replications, Replications) else {},
+            objections=known.objections(),
+            leftover_fences=known.leftover_fences,
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:

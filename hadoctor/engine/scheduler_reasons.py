@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.facts.input_facts import CollectionTime
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.instances import by_resource, can_start_resources, stopped_resources
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
@@ -93,6 +94,7 @@ class _ReasonFinder:
                 pacemaker,
                 cib,
                 collected_at=collected.seconds if isinstance(collected, CollectionTime) else 0,
+                drbd=drbd if isinstance(drbd := subject.facts.get(Drbd), Drbd) else None,
             )
             with Scheduler(min(limit, remaining), route) as scheduler:
                 self._cache[key] = find_reasons(scheduler, situation, questions)._replace(

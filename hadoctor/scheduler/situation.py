@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.facts import Facts
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.replication import ReplicaReport, ReplicaReports
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -32,6 +33,7 @@ class Situation(NamedTuple):
     """What the services themselves say about their replicas."""
     failed_fencing: frozenset[str] = frozenset()
     """The nodes whose last fencing has failed. The CIB does not show that."""
+    drbd: Drbd | None = None
 
 
 def has_status(file: PacemakerFile) -> bool:
@@ -63,6 +65,7 @@ def build_situation(
             collected_at=collected_at,
             replicas=replicas,
             failed_fencing=failed,
+            drbd=drbd if isinstance(drbd := facts.get(Drbd), Drbd) else None,
         )
     corosync = facts.get(Corosync)
     simplified = (

@@ -18,7 +18,10 @@ The agent's information can be one monitor interval old. With a bundle or pasted
 After a start or a failover, hadoctor gives a replica 15 s to connect, plus one monitor interval if it relies on the
 agent.
 
-The query of DRBD was tested with DRBD 8.4, but not with DRBD 9.
+This rule also reports a fence constraint of DRBD (`drbd-fence-by-handler-…`) that is left over. That needs DRBD to be
+connected to all its peers, with all disks up to date. In any other state, removing the constraint can lose writes.
+
+The query of DRBD was tested with DRBD 8.4. For DRBD 9, it was only read against the source of drbd-utils.
 
 ## When to ignore it
 
@@ -65,6 +68,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.drbd_status import Drbd
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.replication import (
     CopyState,
@@ -74,6 +78,7 @@ from hadoctor.facts.node.replication import (
     Replication,
     Replications,
 )
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.phrase import listed
@@ -104,6 +109,7 @@ def replication_broken(
     cluster: ClusterState,
     reports: ReplicaReports | Unknown,
     drbd: Drbd | Unknown,
+    identity: Identity | Unknown,
 ) -> Findings:
     clones = {item.id: (*item.first.parents, item.id)[0] for item in by_resource(cluster)}
     failed = {
@@ -112,10 +118,13 @@ def replication_broken(
         if instance.failed and not instance.ignored
         for name in instance.nodes
     }
+    knows_drbd = isinstance(drbd, Drbd) and bool(drbd.resources)
     for replication in replications.by_id.values():
+        if replication.leftover_fence:
+            yield _leftover_fence(replication, identity)
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
         has_own_rule = {
-            "drbd": isinstance(drbd, Drbd) and not _has_only_bad_peer(replication, drbd, reports),
+            "drbd": knows_drbd and not _has_only_bad_peer(replication, drbd, reports),
             "hana": cluster.is_pasted,
         }
         if replication.primaries and not has_own_rule.get(replication.kind):
@@ -130,12 +139,26 @@ def replication_broken(
                     )
 
 
+def _leftover_fence(replication: Replication, identity: Identity | Unknown) -> Finding:
+    fence, primaries = replication.leftover_fence, listed(replication.primaries)
+    removal = shell_of(identity).delete_constraint(fence)
+    return Finding(
+        f"location '{fence}' is left over, although DRBD is connected and all disks are up to date",
+        evidence("cibadmin --query", f'id="{fence}"'),
+        why=f"if {primaries} fails, no node that it bars is promoted" if primaries else "",
+        fix=guided(f"check DRBD's unfence handler, and remove the constraint: {removal}"),
+        about=resources(replication.resource),
+    )
+
+
 def _has_only_bad_peer(
-    replication: Replication, drbd: Drbd, reports: ReplicaReports | Unknown
+    replication: Replication, drbd: Drbd | Unknown, reports: ReplicaReports | Unknown
 ) -> bool:
     """Returns whether this node is the primary, and DRBD says that a connected secondary is not current. The
     rules for DRBD only judge the connections and the local disks."""
-    if isinstance(reports, Unknown) or reports.node not in replication.primaries:
+    if isinstance(drbd, Unknown) or isinstance(reports, Unknown):
+        return False
+    if reports.node not in replication.primaries:
         return False
     peers = (peer for resource in drbd.resources for peer in resource.peers)
     return all(peer.is_connected for peer in peers) and any(

@@ -13,6 +13,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.input_facts import CollectionTime
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.stored_names import stored_as
@@ -38,6 +39,7 @@ POSTGRESQL_KINDS = ("pgsql", "paf")
 """The values of `Replication.kind` for PostgreSQL."""
 DRBD_FENCE_PREFIX = "drbd-fence-by-handler"
 """The start of the ID of the constraint with which DRBD keeps an outdated node from being promoted."""
+VALID_FENCE = "DRBD bars nodes that may have old data, so removing this constraint can lose writes"
 PAF_PRIMARY, _PAF_DISCONNECTED, _PAF_STARTING = 1001, -1000, -1
 """The promotion scores of pgsqlms, the agent of PostgreSQL Automatic Failover (PAF). Any other negative score
 means a lag above the parameter maxlag."""
@@ -142,6 +144,10 @@ class Replication(NamedTuple):
     roles_just_changed: bool = False
     """Whether an instance has started or changed its role so recently that the replicas may not have
     connected yet, or their agent may not have noticed it."""
+    drbd_resource: str = ""
+    """DRBD's own name for it."""
+    leftover_fence: str = ""
+    """The ID of a fence constraint that DRBD should have removed, as all copies are equal again."""
 
     @property
     def primaries(self) -> list[str]:
@@ -173,14 +179,20 @@ class Replications(NamedTuple):
         if isinstance(cluster, Unknown):
             return cluster
         file, asked = facts.get(PacemakerFile), facts.get(ReplicaReports)
-        taken = facts.get(CollectionTime)
+        taken, drbd = facts.get(CollectionTime), facts.get(Drbd)
         return read_replications(
             cluster,
             None if isinstance(pacemaker, Unknown) else pacemaker,
             None if isinstance(file, Unknown) else file.cib,
             () if isinstance(asked, Unknown) else asked.reports,
             0 if isinstance(taken, Unknown) else taken.seconds,
+            drbd=None if isinstance(drbd, Unknown) else drbd,
         )
+
+    @property
+    def leftover_fences(self) -> frozenset[str]:
+        """Returns the IDs of DRBD's fence constraints that are not valid any more."""
+        return frozenset(item.leftover_fence for item in self.by_id.values() if item.leftover_fence)
 
     def objections(self) -> dict[tuple[str, str], str]:
         """Returns why each copy must not be promoted, by resource and node."""
@@ -203,12 +215,13 @@ def read_replications(
     reports: Collection[ReplicaReport] = (),
     now: float = 0,
     attributes: Attributes | None = None,
+    drbd: Drbd | None = None,
 ) -> Replications:
     """Returns the replication of each promotable resource of a cluster.
 
     Without a configuration, as in a pasted status, only attributes with unmistakable names count. `cib` and
     `now` tell how long ago the roles have changed. `attributes`, if given, replaces the node attributes in
-    `cluster` and `pacemaker`."""
+    `cluster` and `pacemaker`. Without `drbd`, any fence constraint counts as valid."""
     replications = {}
     for instances in by_resource(cluster):
         resource = pacemaker.resources.get(instances.id) if pacemaker else None
@@ -217,10 +230,13 @@ def read_replications(
             attributes = attributes or _node_attributes(cluster, pacemaker)
             reader = _CopyReader(instances, resource, attributes, pacemaker)
             asked = {report.node: report for report in reports if report.resource == instances.id}
-            copies = reader.copies([node.name for node in cluster.nodes], asked)
+            leftover = reader.leftover_fence(drbd, asked.values())
+            copies = reader.copies([node.name for node in cluster.nodes], asked, leftover)
             recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
             settling = cluster.in_transition or (recent and now > 0)
-            replications[instances.id] = Replication(instances.id, reader.kind, copies, settling)
+            replications[instances.id] = Replication(
+                instances.id, reader.kind, copies, settling, reader.drbd_resource, leftover
+            )
     return Replications(replications)
 
 
@@ -293,14 +309,24 @@ class _CopyReader:
         self.kind = replication_kind(resource) if resource else ""
         if any(f"{self.id}-data-status" in known for known in attributes.values()):
             self.kind = "pgsql"
+        self.drbd_resource = self._parameter("drbd_resource")
         self.fence = _drbd_fence(pacemaker, resource) if pacemaker and resource else None
 
-    def copies(self, nodes: list[str], asked: Mapping[str, ReplicaReport]) -> tuple[DataCopy, ...]:
+    def leftover_fence(self, drbd: Drbd | None, asked: Collection[ReplicaReport]) -> str:
+        """`asked` may come from another node, which has noticed a lost connection first."""
+        status = drbd.named(self.drbd_resource) if drbd else None
+        all_follow = all(report.state is CopyState.FOLLOWS for report in asked)
+        return self.fence.id if self.fence and status and status.is_in_sync and all_follow else ""
+
+    def copies(
+        self, nodes: list[str], asked: Mapping[str, ReplicaReport], leftover_fence: str
+    ) -> tuple[DataCopy, ...]:
         names = dict.fromkeys((*nodes, *self.running))
-        copies = (self._copy(node, asked.get(node)) for node in names)
+        fence = None if leftover_fence else self.fence
+        copies = (self._copy(node, asked.get(node), fence) for node in names)
         return tuple(copy for copy in copies if copy.running or copy.report.line)
 
-    def _copy(self, node: str, asked: ReplicaReport | None) -> DataCopy:
+    def _copy(self, node: str, asked: ReplicaReport | None, fence: Element | None) -> DataCopy:
         known, promoted = self.attributes.get(node, {}), node in self.primaries
         score = values.score(known.get(score_attribute(self.id), ""))
         state, text, name = self._read(node, known, score)
@@ -323,8 +349,9 @@ class _CopyReader:
             objection = "" if report.state is CopyState.FOLLOWS else report.text
         if not objection and (score or 0) < 0:
             objection = f"its agent forbids that with the score {known[score_attribute(self.id)]}"
-        if self.fence and node != self.fence[1]:
-            objection = f"DRBD has marked its data as outdated (location '{self.fence[0]}')"
+        if fence and _bars(fence, {**known, "#uname": node}):
+            barred = f"location '{fence.id}' bars it ({VALID_FENCE})"
+            objection = f"{objection}, and {barred}" if objection else barred
         running = node in self.running
         return DataCopy(
             node=node,
@@ -415,16 +442,23 @@ def _read_paf(score: int) -> _Reading:
     return CopyState.LATEST if score == PAF_PRIMARY else CopyState.FOLLOWS, "", ""
 
 
-def _drbd_fence(pacemaker: Pacemaker, resource: Resource) -> tuple[str, str] | None:
-    """Returns the ID of DRBD's fencing constraint for a resource, and the only node that it allows."""
+def _drbd_fence(pacemaker: Pacemaker, resource: Resource) -> Element | None:
+    """Returns DRBD's fence constraint for a resource."""
     for location in pacemaker.locations:
         if location.id.startswith(DRBD_FENCE_PREFIX) and (
             location.element.get("rsc") == resource.outermost.id
         ):
-            for expression in location.element.walk():
-                if (expression.get("attribute"), expression.get("operation")) == ("#uname", "ne"):
-                    return location.id, expression.get("value") or ""
+            return location.element
     return None
+
+
+def _bars(fence: Element, attributes: Mapping[str, str]) -> bool:
+    """The constraint has one test with `ne` for each good node, of its name or of another attribute."""
+    return not any(
+        attributes.get(test.get("attribute") or "", "").lower() == (test.get("value") or "").lower()
+        for test in fence.walk()
+        if test.get("operation") == "ne"
+    )
 
 
 def replication_kind(resource: Resource) -> str:

@@ -218,8 +218,10 @@ class _TakeoverChecker:
         failed += (count.resource for count in cluster.fail_counts)
         if not ids.isdisjoint(map(without_instance_number, failed)):
             return OutageCause.FAILURE
+        fences = {replication.leftover_fence for replication in self.replications.values()}
         if any(
-            location.id.startswith("cli-") and location.element.get("rsc") in ids
+            (location.id.startswith("cli-") or location.id in fences)
+            and location.element.get("rsc") in ids
             for location in self.pacemaker.locations
         ):
             return OutageCause.LEFTOVER

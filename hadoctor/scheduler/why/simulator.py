@@ -56,7 +56,12 @@ class CibSimulator:
         self._adapt_to_release()
         self._base = CibDraft(deepcopy(self._root))
         self.cluster = ClusterView(
-            situation.pacemaker, self._base, self.outcome(()), shell, situation.replicas
+            situation.pacemaker,
+            self._base,
+            self.outcome(()),
+            shell,
+            situation.replicas,
+            situation.drbd,
         )
         self._scored = assume_scores(self.cluster, CibDraft(self._root, "assumed"))
         """The resources and nodes for which a promotion score is assumed."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import without_instance_number
-from hadoctor.facts.node.replication import why_not_rejoining
+from hadoctor.facts.node.replication import DRBD_FENCE_PREFIX, VALID_FENCE, why_not_rejoining
 from hadoctor.model.cib.element_copies import deep_copy
 from hadoctor.model.cib.releases import (
     SCHEMA_NAMES,
@@ -81,6 +81,7 @@ class OldCluster(NamedTuple):
     """The route to the node whose scheduler is asked; None for the local one."""
     objections: Mapping[tuple[str, str], str] = {}
     """Why replicas must not be promoted, by resource and node."""
+    leftover_fences: frozenset[str] = frozenset()
 
 
 class PredictionResult(NamedTuple):
@@ -328,6 +329,10 @@ def _switchover_warnings(
 ) -> Iterator[PredictionNote]:
     """Yields what the scheduler does not know about a change of the primary: that the new one lacks data,
     or that the old one does not come back."""
+    harmless = {location.id for location in simulation.pacemaker.locations} | old.leftover_fences
+    for location in old.text.pacemaker.locations:
+        if location.id.startswith(DRBD_FENCE_PREFIX) and location.id not in harmless:
+            yield PredictionNote(f"location '{location.id}' is removed: {VALID_FENCE}")
     actions = [action for effects in (*simulation.commits, deferred) for action in effects.actions]
     for resource in (
         primitive for primitive in old.text.pacemaker.primitives if primitive.promotable

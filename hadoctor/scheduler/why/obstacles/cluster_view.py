@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 
 from hadoctor.facts.node.cluster import NodeState
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.replication import ReplicaReport, Replications, read_replications
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -27,16 +28,19 @@ class ClusterView:
         outcome: TransitionOutcome,
         shell: Shell,
         replicas: Sequence[ReplicaReport] = (),
+        drbd: Drbd | None = None,
     ) -> None:
         self.pacemaker, self.cib, self.outcome, self.shell = pacemaker, cib, outcome, shell
-        self._replicas = replicas
+        self._replicas, self._drbd = replicas, drbd
 
     @cached_property
     def replications(self) -> Replications:
         """Returns the primaries and replicas of each promotable resource, with what is known about their
         data."""
         state = self.outcome.state
-        return read_replications(state, self.pacemaker, None, self._replicas, 0, self.attributes)
+        return read_replications(
+            state, self.pacemaker, None, self._replicas, 0, self.attributes, self._drbd
+        )
 
     @cached_property
     def hosts(self) -> dict[str, NodeState]:

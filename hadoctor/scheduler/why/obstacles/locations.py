@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
+from hadoctor.facts.node.replication import DRBD_FENCE_PREFIX, VALID_FENCE
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
@@ -98,6 +99,14 @@ class LocationObstacle(Obstacle):
         if location.id.startswith(LEFTOVER_PREFIXES):
             self.kind = FactorKind.LEFTOVER
 
+    @property
+    def _is_valid_fence(self) -> bool:
+        id_ = self.location.id
+        return (
+            id_.startswith(DRBD_FENCE_PREFIX)
+            and id_ not in self.cluster.replications.leftover_fences
+        )
+
     def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.location.id)
 
@@ -134,11 +143,17 @@ class LocationObstacle(Obstacle):
         details = []
         if self.kind is FactorKind.LEFTOVER:
             details.append("it is left over from a move or ban")
+        elif self._is_valid_fence:
+            details.append(VALID_FENCE)
+        elif location.id.startswith(DRBD_FENCE_PREFIX):
+            details.append("it is left over: DRBD is connected, and all disks are up to date")
         details += describe_attributes(self.cluster, relevant_rules)
         return self._factor(f"location '{location.id}' {text}", location.span, location.id, details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         cluster, location = self.cluster, self.location
+        if self._is_valid_fence:
+            return
         if self.kind is FactorKind.PREFERENCE and self.goal.resource:
             yield move_options(cluster, self.goal)
         if self.kind is FactorKind.BAN:
