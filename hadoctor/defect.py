@@ -43,6 +43,13 @@ class TransientNodeState(NamedTuple):
     """`standby` or `maintenance`."""
 
 
+class DestructiveFix(NamedTuple):
+    """The finding's fix has a command that destroys data, so no report may end with it."""
+
+    first_step: str
+    """What a report ends with instead."""
+
+
 class Intent(NamedTuple):
     """A state that a person may have set on purpose, such as standby: a value for `Finding.intents`."""
 

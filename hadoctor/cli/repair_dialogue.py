@@ -15,6 +15,7 @@ from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
 from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, sh
+from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.facts.node.action_failures import FailedOn
@@ -313,7 +314,9 @@ class RepairDialogue(Dialogue):
             identity = _identity(cause.reported)
             # The way out of a failed fencing has a condition, and only the ending gives it in full.
             is_new = not (self.has_advised_on(cause.reported) or cause.needs_confirmation)
-            has_advice = needs_fix(cause.reported) and is_new
+            # The ending only refers to steps that destroy data.
+            is_destructive = isinstance(cause.reported.finding.data, DestructiveFix)
+            has_advice = (needs_fix(cause.reported) or is_destructive) and is_new
             if has_advice or cause.reported.code not in known_codes:
                 # A person is offered the cleanup, with its prediction.
                 fix = cause.fix_lines(with_cleanup=not self.asks) if has_advice else ()

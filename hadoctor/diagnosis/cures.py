@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
@@ -61,6 +62,8 @@ def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) ->
     fix = reported.finding.fix
     if fix is None:
         return ""
+    if isinstance(reported.finding.data, DestructiveFix):
+        return reported.finding.data.first_step
     if not with_cleanup and is_corrected(reported):
         return ""
     if not with_cleanup and fix.before_cleanup:

@@ -18,7 +18,7 @@ from hadoctor.collect.probe.tasks.recent_logs import (
 )
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import clues
+from hadoctor.facts.logs.catalogue import clues, message_kinds
 from hadoctor.facts.logs.denials import AUDIT_LOG
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event, read_events
 from hadoctor.facts.node.log import Log
@@ -107,11 +107,10 @@ def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt |
     if runs_systemd(world):
         recent = world.on_node(read_journal, since, 0, MATCHES, LOG_LINES, wanted)
         if isinstance(recent, LogExcerpt):
-            earlier = world.on_node(
-                read_journal, begin, since, EARLIER_MATCHES, EARLIER_LINES, wanted
-            )
-            if isinstance(earlier, LogExcerpt):
-                recent = recent._replace(records=earlier.records + recent.records)
+            for search in _earlier_searches(world, wanted):
+                earlier = world.on_node(read_journal, begin, since, *search)
+                if isinstance(earlier, LogExcerpt):
+                    recent = recent._replace(records=earlier.records + recent.records)
         yield "journalctl", recent
     yield from (
         (path, world.on_node(read_log_file, path, begin, wanted))
@@ -121,6 +120,17 @@ def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt |
     denials = world.on_node(read_audit_log, since)
     if isinstance(denials, LogExcerpt) and denials.records:
         yield AUDIT_LOG, denials
+
+
+def _earlier_searches(
+    world: World, wanted: dict[str, int]
+) -> Iterator[tuple[list[str], int, dict[str, int]]]:
+    """DRBD's messages need the kernel's lines of all levels, as only those show that a refusal is over."""
+    kinds = (kind for kind in message_kinds("node").values() if kind.event.startswith("drbd-"))
+    of_drbd = {wording.clue: 0 for kind in kinds for wording in kind.wordings}
+    yield EARLIER_MATCHES, EARLIER_LINES, {key: wanted[key] for key in wanted if key not in of_drbd}
+    if not isinstance(world.stat("/proc/drbd"), Unknown):
+        yield ["_TRANSPORT=kernel"], LOG_LINES, of_drbd
 
 
 def _latest_events(all_events: Sequence[Event]) -> tuple[Event, ...]:
