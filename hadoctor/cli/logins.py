@@ -52,15 +52,16 @@ class LoginDialogue:
         """Offers to log in to the nodes that have denied a survey. Returns whether any login was tried."""
         if not (self.may_ask and survey.denied) or self._is_declined:
             return False
-        whose = " (tried with root's ssh)" if sudo_account() else ""
-        reasons = {node.name: node.why + whose for node in survey.unreachable}
+        # Under sudo, root's ssh has failed. That says nothing about the user's keys and known hosts.
+        reasons = {} if sudo_account() else {node.name: node.why for node in survey.unreachable}
         pending = dict(survey.denied)
         has_tried = False
         with progress_paused():
             while pending:
                 name, route = next(iter(pending.items()))
                 if self._account is None:
-                    print_text(printable(f"{name}: {reasons[name]}"), flush=True)
+                    if name in reasons:
+                        print_text(printable(f"{name}: {reasons[name]}"), flush=True)
                     self._account = _ask_account(listed(pending), route)
                 if self._account is None:
                     self._is_declined = True
@@ -77,7 +78,8 @@ class LoginDialogue:
 
 def _ask_account(nodes: str, route: SshRoute) -> str | None:
     """Returns the account that the user has typed; an empty string for yes, and None for no."""
-    question = f"Log in to {nodes} as {default_account(route)}, or as another USER? [y/N/USER]"
+    account = default_account(route)
+    question = f"Connect to {nodes} with ssh, as {account} or as another USER? [y/N/USER]"
     while True:
         answer = read_answer(printable(question), sys.stdout)
         if is_yes(answer):

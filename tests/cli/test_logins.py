@@ -69,6 +69,30 @@ def test_one_answer_holds_until_a_login_fails(tried, answers, attempts):
     assert tried(answers, format_="human", wait=None, yes=False) == attempts
 
 
+QUESTION = "Connect to n1 and n2 with ssh, as me or as another USER? [y/N/USER]"
+FOR_N2 = "Connect to n2 and n1 with ssh, as me or as another USER? [y/N/USER]"
+
+
+@pytest.mark.parametrize(
+    ("sudo_user", "answers", "said"),
+    [
+        pytest.param(None, "y\n", f"n1: denied {QUESTION}", id="the user's own ssh was denied"),
+        pytest.param("me", "y\n", QUESTION, id="only root's ssh was denied"),
+        pytest.param(
+            "me",
+            "bad\nbad\nn\n",
+            f"{QUESTION} {FOR_N2} n1: denied {QUESTION}",
+            id="the offered logins are denied",
+        ),
+    ],
+)
+def test_only_a_failure_of_the_users_own_ssh_is_shown(tried, monkeypatch, sudo_user, answers, said):
+    screen = Terminal()
+    monkeypatch.setattr(logins, "sudo_account", lambda: sudo_user)
+    tried(answers, stdout=lambda: screen)
+    assert " ".join(screen.getvalue().split()) == said
+
+
 @pytest.mark.parametrize(
     "how",
     [
@@ -207,4 +231,6 @@ def test_only_root_acts_as_the_user_behind_sudo(monkeypatch):
 def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
     monkeypatch.setattr("hadoctor.collect.sudo_user.sudo_account", lambda: "admin")
     facts = Path(__file__).parents[2] / "fixtures/demo/facts"
+    # Without a fix, the last line is a command.
+    monkeypatch.setattr("hadoctor.diagnosis.next_command.cure_of", lambda *_: None)
     assert "\nnext: sudo hadoctor why nginx " in cli(f"diagnose {facts}").out

@@ -18,7 +18,7 @@ QUESTION_ROWS = 2
 LIMIT = 600.0
 CONNECT = r"Connect to .* with ssh"
 """This matches the question whether hadoctor may examine the other nodes."""
-_ABOUT_NO_CHANGE = re.compile(rf"{CONNECT}|Log in to |Keep it\?|type its name")
+_ABOUT_NO_CHANGE = re.compile(rf"{CONNECT}|Keep it\?|type its name")
 ADMIN = "admin"
 PASSWORD = "quince-Vb27"
 """The administrator's password, on the sites that have this account."""

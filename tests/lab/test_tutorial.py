@@ -23,7 +23,7 @@ from .judge import Observed, harm_on_a_terminal, observe
 from .lab import Lab
 from .layout import everywhere
 from .polling import until
-from .terminal import ADMIN, PASSWORD, always_yes, on_a_terminal
+from .terminal import ADMIN, CONNECT, PASSWORD, always_yes, on_a_terminal
 from .traces import logins
 from .tutorial import tutorial_cluster, tutorial_site
 
@@ -202,7 +202,7 @@ def test_a_signal_leaves_no_login(site: Cluster, signal: str) -> None:
     one, two = site.nodes
 
     def end_after_the_login(question: str) -> bool:
-        if "Log in" in question:
+        if re.search(CONNECT, question):
             return True
         sh(one, "pgrep -x ssh", f"kill -{signal} $(pgrep -n -f '[-]Bm hadoctor')")
         return False
