@@ -112,6 +112,7 @@ def recorded(name):
 CLOSED = {"iptables": dropping()}
 WAITING = resource(peer("WFConnection"))
 DOWN = drbd(links=[link()])
+ZONES = {"runtime": [{"name": "dmz", "interfaces": ["eth1"]}]}
 IPV6 = link("fe80::5054:ff:fe00:102", "fe80::1")
 
 
@@ -151,10 +152,13 @@ IPV6 = link("fe80::5054:ff:fe00:102", "fe80::1")
         {"nft": recorded("firewalld-service.json")}, DOWN,
         ['''--zone=internal '--add-rich-rule=rule family="ipv4" source address="10.10.1.1" port port='''],
     ),
+    "firewalld, whose rules do not name the zone": (
+        {"iptables": recorded("firewalld-2.3-iptables.txt")}, DOWN, ["firewall-cmd --permanent --zone=dmz "],
+    ),
     "nft": ({"nft": recorded("nft-only-ssh.json")}, DOWN, ["ip saddr 10.10.1.1 tcp dport 7789 accept"]),
 })  # fmt: skip
 def test_the_port_is_judged_and_opened_for_the_peer(saved, found, firewall, status, commands):
-    folder = saved("port-blocked", ["n2"], Firewall=firewall, Drbd=status)
+    folder = saved("port-blocked", ["n2"], Firewall=firewall, Drbd=status, FirewallUnits=ZONES)
     fixes = [fix for message, fix in found("RUN052", folder).items() if "firewall" in message]
     assert len(fixes) == len(commands)
     assert all(command in fix for command, fix in zip(commands, fixes, strict=True)), fixes
