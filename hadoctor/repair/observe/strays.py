@@ -165,7 +165,14 @@ def unsearched_services(world: World, pacemaker: Pacemaker, own: OwnPartition) -
 def ruled_out(world: World, pacemaker: Pacemaker) -> set[str]:
     """Returns the services that this host was searched for, and does not run."""
     sightings = examine(world, pacemaker)
-    return {item.resource for item in sightings if not (item.runs or item.why_unknown)}
+    unseen = {item.resource for item in sightings if not (item.runs or item.why_unknown)}
+    return unseen - {service.id for service in pacemaker.services if _evades_its_unit(service)}
+
+
+def _evades_its_unit(service: Resource) -> bool:
+    """An agent starts its service without the unit, so only a known process would show that copy."""
+    has_agent = service.agent is not None and service.agent.class_ not in UNIT_CLASSES
+    return has_agent and bool(service_units(service)) and not service_of(service).processes
 
 
 def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
