@@ -8,8 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.action_failures import effective_exit_code
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.repair.gate.cib_effects import cleanups_of
 from hadoctor.repair.gate.gate import Gate
@@ -23,13 +27,16 @@ from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.observe.strays import ruled_out
+from hadoctor.repair.plan.cib_prediction import predict_cib
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import (
+    OCF_ERR_CONFIGURED,
     cleanup_command,
     cleanup_title,
     may_have_left_copy,
 )
 from hadoctor.repair.work.step import EDITS_CIB, Argv, Disruption, Repair, Run, Stake
+from hadoctor.scheduler.history import without_failures
 
 
 def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
@@ -47,6 +54,8 @@ def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
         if not _serves(resource, snapshots):
             # Many corrections leave no trace, such as a server that answers again.
             turns = _turns(resource, nodes, hopeful, snapshots, access)
+            if not turns and _would_start_elsewhere(resource, nodes, snapshots, access):
+                turns = [nodes]
         elif repair in held_back:
             turns = [[node] for node in hopeful if is_mended(resource, node, snapshots)]
         elif hopeful == nodes:
@@ -93,6 +102,26 @@ def _turns(
     }
     is_safe = all({*empty, node} == {*nodes} for node in hopeful)
     return one_by_one if is_safe else all_at_once
+
+
+def _would_start_elsewhere(
+    resource: str, nodes: Sequence[str], snapshots: Snapshots, access: NodeAccess
+) -> bool:
+    """The error "not configured" on one node keeps a resource off all others too, until its cleanup."""
+    instances, view = instances_of(resource, snapshots), best_member_view(snapshots)
+    if not (
+        instances and view and OCF_ERR_CONFIGURED in map(effective_exit_code, instances.failures)
+    ):
+        return False
+    world = access.world(view.member.name)
+    cib = live_cib(world)
+    if isinstance(cib, Unknown):
+        return False
+    after = predict_cib(cib, without_failures(cib, instances, nodes), world)
+    starts = () if isinstance(after, str) else after.starts
+    return any(
+        without_instance_number(id_) == resource and node not in nodes for id_, node in starts
+    )
 
 
 def _trial(repair: Repair, nodes: Sequence[str]) -> Repair:

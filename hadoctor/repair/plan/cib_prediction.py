@@ -22,6 +22,7 @@ class CibPrediction(NamedTuple):
     touched: frozenset[str] = frozenset()  # the resources that have an action
     affected: frozenset[str] = frozenset()  # those that it stops, moves, demotes or reloads
     start_nodes: frozenset[str] = frozenset()  # the nodes on which it starts a resource
+    starts: frozenset[tuple[str, str]] = frozenset()  # each of those resources, with its node
 
 
 def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibPrediction | str:
@@ -31,12 +32,16 @@ def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibP
             _, transition = preview(scheduler, before, after, max_transitions=1)
     except SchedulerError as error:
         return str(error)
+    starts = frozenset(
+        (action.resource, action.node) for action in transition.actions if action.task == "start"
+    )
     return CibPrediction(
         tuple(dict.fromkeys(map(str, transition.actions))),
         max(map(_disruption, transition.actions), default=Disruption.NONE),
         frozenset(action.resource for action in transition.actions),
         affected_resources(transition.actions),
-        frozenset(action.node for action in transition.actions if action.task == "start"),
+        frozenset(node for _, node in starts),
+        starts,
     )
 
 

@@ -8,17 +8,19 @@ from hadoctor.facts.node.cluster import ClusterState, Observation
 from hadoctor.repair import trials
 from hadoctor.repair.gate.cib_effects import cleanups_of
 from hadoctor.repair.observe.last_primary import DataAges
+from hadoctor.repair.plan.cib_prediction import CibPrediction
 from hadoctor.repair.plan.failed_before import _retry_procedure
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.cib_patch import wait_step
-from hadoctor.repair.work.step import EDITS_CIB, Repair, Run
+from hadoctor.repair.work.step import EDITS_CIB, Disruption, Repair, Run
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_cluster import Cluster, Resource
 from tests.repair.tables import table
 
 SERVER = Resource("app", "", "ocf:heartbeat:nginx")
 UNKNOWN_AGENT = Resource("app", "")
+WITH_UNIT = Resource("app", "", "ocf:heartbeat:asterisk")
 REPLICA = Resource("app", "", promoted="")
 STEPS = tuple(Run(cleanup_command("app", node), EDITS_CIB) for node in ("n1", "n2"))
 CLEANUP = Repair("clear", (), (*STEPS, wait_step()))
@@ -30,7 +32,7 @@ SEEN = {
 ONE_BY_ONE, ALL_AT_ONCE = ["n1", "n2"], ["n1 n2"]
 
 
-def cleared(resource, causes, *, copy_on="", plan=None):
+def cleared(resource, causes, *, copy_on="", plan=None, exit_code=1):
     """`causes` has a word for each node that was examined. The start has failed on both."""
     cluster = Cluster("12").running(resource).on(copy_on, also="nginx")
     cluster.having(failures=(("app", "start", "n1"), ("app", "start", "n2")))
@@ -38,7 +40,7 @@ def cleared(resource, causes, *, copy_on="", plan=None):
     for name, cause in zip(cluster.nodes, causes.split(), strict=False):
         state = cluster.status.nodes[name].cluster
         failures = tuple(
-            item._replace(observed=SEEN[cause] if item.node == name else ())
+            item._replace(observed=SEEN[cause] if item.node == name else (), code=exit_code)
             for item in state.failures
         )
         snapshot = NodeSnapshot(name, 0.0, {}, {ClusterState: state._replace(failures=failures)})
@@ -56,6 +58,7 @@ def cleared(resource, causes, *, copy_on="", plan=None):
     "one may have a copy": (SERVER, "? ?", "2", ALL_AT_ONCE),
     "one was not examined": (SERVER, "?", "", ALL_AT_ONCE),
     "only its agent finds a copy": (UNKNOWN_AGENT, "? ?", "", ALL_AT_ONCE),
+    "its agent would not start its unit": (WITH_UNIT, "? ?", "", ALL_AT_ONCE),
     "the cause is in view on n1": (SERVER, "there ?", "", ["n2"]),
     "but a copy may run there": (UNKNOWN_AGENT, "there ?", "", ALL_AT_ONCE),
     "it is in view on both": (UNKNOWN_AGENT, "there there", "", []),
@@ -64,6 +67,17 @@ def cleared(resource, causes, *, copy_on="", plan=None):
 })  # fmt: skip
 def test_which_nodes_a_cleanup_tries(resource, causes, copy_on, expected):
     assert cleared(resource, causes, copy_on=copy_on) == expected
+
+
+@table("exit_code, start_node, expected", {
+    "it keeps the resource off a sound node too": (6, "n3", ALL_AT_ONCE),
+    "but it would start where the cause is": (6, "n1", []),
+    "it only keeps it off its own node": (1, "n3", []),
+})  # fmt: skip
+def test_a_failure_whose_cause_is_in_view(exit_code, start_node, expected, monkeypatch):
+    after = CibPrediction((), Disruption.RESTART, starts=frozenset({("app", start_node)}))
+    monkeypatch.setattr(trials, "predict_cib", lambda *_: after)
+    assert cleared(SERVER, "there there", exit_code=exit_code) == expected
 
 
 @table("newest, causes, expected", {
