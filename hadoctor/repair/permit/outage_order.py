@@ -26,6 +26,7 @@ from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_mended
 from hadoctor.repair.permit.job_choice import can_follow
 from hadoctor.repair.permit.needs import is_for_warning
+from hadoctor.repair.work.step import Stake
 from hadoctor.thing import ThingKind
 
 
@@ -92,13 +93,15 @@ class OutageOrder:
 
         def rank(job: Job) -> int:
             if job.cleanups:
-                return 1
+                # The end of a standby or ban may bring back the replica with the newest data.
+                may_lose_writes = any(risk.stake is Stake.WRITES for risk in job.prediction.risks)
+                return 3 if may_lose_writes else 1
             if job.who and job.only_edits_cib:
                 return 2
             is_unrelated = can_follow(job, jobs, diagnosis.report) and not _helps_retry(
                 job, jobs, diagnosis
             )
-            return 3 if is_unrelated else 0
+            return 4 if is_unrelated else 0
 
         return tuple(sorted(jobs, key=rank))
 

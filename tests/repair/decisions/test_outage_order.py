@@ -12,7 +12,7 @@ from hadoctor.engine import Cause, Report
 from hadoctor.facts.node.cluster import ClusterState, NodeState, Observation
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
@@ -20,7 +20,7 @@ from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
 from hadoctor.repair.verify.verification import why_unresolved
 from hadoctor.repair.work.cib_patch import wait_step
-from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Repair, Run
+from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Repair, Run, Stake
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.changes import patch
@@ -95,6 +95,8 @@ RETRY = cleanup("n2", starts_on="n2")
 STANDBY = edit("standby", "PCM005", who="root set it")
 MOVE_BACK = cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app", "")])
 TO_N2 = STANDBY._replace(prediction=Prediction(reactions=(ClusterAction("start", "app", "n2"),)))
+OLD_DATA = Prediction(risks=(Risk("it may lose writes", stake=Stake.WRITES),))
+RETRY_OF_OLD_REPLICA = RETRY._replace(prediction=RETRY.prediction.plus(OLD_DATA))
 START = edit("start", "RES022", ABOUT_APP, who="root set it")
 TIMEOUT = edit("timeout", "OPS005", ABOUT_APP)
 CURE = fakes.repair("cure", code="RUN002")
@@ -113,6 +115,7 @@ def offered(jobs, *diagnoses, has_selection=False):
     "the cure comes first": ([STANDBY, RETRY, CURE], [DOWN], ["cure", "retry", "standby"]),
     "so does a longer timeout": ([RETRY, TIMEOUT], [TIMED_OUT], ["timeout", "retry"]),
     "unless no timeout has run out": ([RETRY, TIMEOUT], [DOWN], ["retry"]),
+    "a retry of older data comes last": ([RETRY_OF_OLD_REPLICA, STANDBY], [DOWN], ["standby", "retry"]),
     "an unrelated error follows": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby", "error"]),
     "an unrelated warning waits": ([WARNING, RETRY], [DOWN], ["retry"]),
     "also once the service is back": ([WARNING, ERROR], [DOWN, BACK], ["error"]),
