@@ -55,6 +55,8 @@ class Resource(NamedTuple):
     parameters: Mapping[str, str] = {}
     flags: Mapping[str, str] = {}
     """Its attributes in the XML of crm_mon, such as blocked and managed."""
+    on_fail: str = ""
+    """If set, it has a monitor with that setting."""
 
     @property
     def is_cloned(self) -> bool:
@@ -396,6 +398,9 @@ def _agent(resource: Resource) -> dict[str, str]:
 
 def _definition(resource: Resource) -> str:
     parameters = nvset("instance_attributes", f"{resource.id}-parameters", resource.parameters)
+    monitor = {"id": f"{resource.id}-monitor", "name": "monitor", "interval": "10s"}
+    if resource.on_fail:
+        parameters += _tag("operations", _tag("op", **monitor, **{"on-fail": resource.on_fail}))
     primitive = _tag("primitive", parameters, id=resource.id, **_agent(resource))
     if not resource.is_cloned:
         return primitive

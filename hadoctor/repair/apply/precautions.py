@@ -12,6 +12,9 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.properties import property_command, read_property
 from hadoctor.repair.apply.sessions import Sessions
@@ -99,7 +102,9 @@ def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -
         return
     state = partition_health(access, node, cluster)
     empty: set[Instance] = set()
+    strict: set[str] = set()
     if isinstance(state, ResourceHealth):
+        strict = _with_strict_monitor(state.pacemaker)
         for name in polled.nodes:
             searched = ruled_out(access.world(name), state.pacemaker)
             empty |= {(id_, polled.uname(name)) for id_ in searched}
@@ -107,29 +112,53 @@ def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -
     running = active_instances(cluster)
     elsewhere = [place for place in places if place not in running]
     # Only a probe shows roles that were swapped by hand. A monitor would take those for a failure.
-    with_primary = {id_ for (id_, _), item in running.items() if is_promoted(item.role)}
-    replicas = [place for place in places if place in running and place[0] in with_primary]
-    if not (elsewhere or replicas):
+    primaries = _primaries(cluster)
+    with_primary = {id_ for id_, _ in primaries}
+    replicas = [
+        place
+        for place in places
+        if place in running.keys() - primaries and place[0] in with_primary
+    ]
+    at_stake = (place for place in _unwatched(cluster, affected) if place[0] in strict)
+    known = dict.fromkeys((*replicas, *(place for place in at_stake if place in running)))
+    if not (elsewhere or known):
         return
     with _in_maintenance(sessions, node, polled):
-        _refresh(sessions, node, map(_options, (*elsewhere, *replicas)), notify)
+        _refresh(sessions, node, map(_options, (*elsewhere, *known)), notify)
         if former := _former_places(sessions, cluster, affected):
             _refresh(sessions, node, map(_options, former), notify)
     _wait_until_idle(sessions, node, notify)
 
 
+def _primaries(cluster: ClusterState) -> set[Instance]:
+    return {place for place, item in active_instances(cluster).items() if is_promoted(item.role)}
+
+
+def _with_strict_monitor(pacemaker: Pacemaker) -> set[str]:
+    """Returns the services whose failed monitor leads to more than a restart, such as a fencing."""
+    default = setting_text(pacemaker.op_defaults.get("on-fail"))
+    return {
+        service.id
+        for service in pacemaker.services
+        for monitor, _ in recurring_monitors(pacemaker, service)
+        if (monitor.get("on-fail") or default).lower() in ("fence", "standby", "stop", "block")
+    }
+
+
 def _former_places(
     sessions: Sessions, before: ClusterState, affected: Collection[str]
 ) -> list[Instance]:
-    """Returns where the resources were known to run that the probes have found on another node too.
+    """Returns where the resources were known to run that the probes have found on another node too, or
+    promoted there.
 
     Any other keeps its record. If a probe found it stopped while it is still unmanaged, all that depends on
     it would stop and stay down. Its resumed monitor restarts it at once instead."""
     answer = poll(sessions.access, sessions.reached(sessions)).pacemaker()
     if answer is None:
         raise RefusedError(PACEMAKER_SILENT)
-    known = active_instances(before)
-    found = {id_ for id_, _ in active_instances(answer[1].cluster).keys() - known.keys()}
+    known, now = active_instances(before), answer[1].cluster
+    news = (active_instances(now).keys() - known.keys()) | (_primaries(now) - _primaries(before))
+    found = {id_ for id_, _ in news}
     return [place for place in _unwatched(before, affected) if place in known and place[0] in found]
 
 
@@ -190,14 +219,19 @@ def _refreshes_in_maintenance(cluster: ClusterState, affected: Collection[str]) 
 
 def _kept(cluster: ClusterState, affected: Collection[str]) -> set[Instance]:
     """A refresh erases the history, by which the cluster stops a resource that was edited or deleted
-    meanwhile. So such a resource is only probed where it is not known to run."""
+    meanwhile. So such a resource is only probed where it is not known to run. A failed replica keeps its
+    failure, which keeps its older data from being promoted."""
     instances = ((without_instance_number(item.id), item) for item in cluster.resources)
-    return {
+    changed = {
         (id_, node)
         for id_, item in instances
         if item.orphaned or id_ in affected
         for node in item.nodes
     }
+    with_primary = {id_ for id_, _ in _primaries(cluster)}
+    failed = {(without_instance_number(item.resource), item.node) for item in cluster.failures}
+    stopped = failed - active_instances(cluster).keys()
+    return changed | {place for place in stopped if place[0] in with_primary}
 
 
 def _unwatched(cluster: ClusterState, affected: Collection[str]) -> list[Instance]:

@@ -73,6 +73,6 @@ def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator
     if unseen:
         text = (
             f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
-            " with all that depends on it"
+            " or whose new probe fails, with all that depends on it"
         )
         yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))

@@ -306,7 +306,14 @@ def places(text: str) -> list[str]:
     "the hosts show that it runs nowhere else": (Cluster().running(UNMANAGED_WEB), (), []),
     "one of them has its process":
         (Cluster().running(UNMANAGED_WEB).on("3", also="nginx"), (), places("web3")),
-    "the roles may have been swapped": (Cluster("12").running(UNMANAGED_DB), (), places("db1 db2")),
+    "its agent would not start its unit":
+        (Cluster("12").running(UNMANAGED._replace(agent="ocf:heartbeat:asterisk")), (), places("app2")),
+    "its monitor only restarts it": (Cluster().running(UNMANAGED_WEB._replace(on_fail="restart")), (), []),
+    "its monitor has the node fenced":
+        (Cluster().running(UNMANAGED_WEB._replace(on_fail="fence")), (), places("web1")),
+    "the roles may have been swapped": (Cluster("12").running(UNMANAGED_DB), (), places("db2")),
+    "a failed replica keeps its failure":
+        (in_maintenance(UNMANAGED_DB).having(failures=(("db", "start", "n3"),)), (), places("db1 db2")),
     "a node": (Cluster().running(APP).on("2", flags="maintenance"), (), places("app2")),
 })  # fmt: skip
 def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
@@ -318,13 +325,19 @@ def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, cloc
     assert sessions.made("maintenance-mode") is needs_maintenance
 
 
-def test_the_known_place_is_probed_once_another_node_has_the_resource(clock):
-    cluster = Cluster("12").running(UNMANAGED)
+@table("resource, found, probed", {
+    "it runs there": (UNMANAGED, {"on": "12"}, "app2 app1"),
+    "it is promoted there": (UNMANAGED_DB, {"promoted": "12"}, "db2 db1 db2"),
+})  # fmt: skip
+def test_the_known_place_is_probed_once_another_node_has_the_resource(
+    resource, found, probed, clock
+):
+    cluster = Cluster("12").running(resource)
     sessions = FakeSessions(cluster)
-    sessions.after("--node=n2", lambda: cluster.running(UNMANAGED._replace(on="12")))
+    sessions.after("--node=n2", lambda: cluster.running(resource._replace(**found)))
     probe_again(sessions, (), [].append)
     refreshes = [line for line in sessions.log if "--refresh" in line]
-    assert refreshes == [f"n1: crm_resource --refresh{words}" for words in places("app2 app1")]
+    assert refreshes == [f"n1: crm_resource --refresh{words}" for words in places(probed)]
 
 
 def test_the_journal_says_why_maintenance_mode_has_ended(clock):
