@@ -85,18 +85,19 @@ class TestOwnAgent:
     def test_a_retry_starts_no_second_copy(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
 
-        def after(act: Callable[[], object]) -> list[str]:
+        sh(one, set_meta("shop", "resource-stickiness", "INFINITY"), WAIT)
+
+        def after(act: Callable[[], object]) -> tuple[list[str], list[str]]:
             everywhere(cluster, "touch /run/no-start; rm -f /run/shop.runs")
             for node in cluster.nodes:
                 await_failure(cluster, node, "shop")
             everywhere(cluster, "rm /run/no-start")
             sh(two, "crm_resource --force-start --resource shop")
-            act()
-            settle(cluster)
-            return copies(cluster, "shop")
+            return stops_during(cluster, act), copies(cluster, "shop")
 
-        assert len(after(lambda: sh(one, cleanup("shop")))) == 1
-        assert len(after(lambda: in_person(one, *FIX))) == 1
+        # Pacemaker would stop a second copy that it finds later.
+        assert after(lambda: sh(one, cleanup("shop"))) == ([], ["n2"])
+        assert after(lambda: in_person(one, *FIX)) == ([], ["n2"])
 
     def test_the_end_of_maintenance_leaves_nothing_down(self, cluster: Cluster) -> None:
         one = cluster["n1"]
