@@ -6,23 +6,30 @@ The user runs `diagnose` on a terminal. After each screen, they do the first of 
 words that the case expects, the steps after `$ `, or the command after `next:`. Or they diagnose again.
 
 A service can come back while the cause of its outage remains. hadoctor must then go on naming that `Cause`.
+
+For a user who reads only the last line, `last_line` finds it, and `steps_in` says what to do and where.
 """
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from . import by_hand
 from .cluster import Cluster
 from .node import Node
 from .polling import until
-from .terminal import Policy, Session, always_yes, on_a_terminal
+from .terminal import Policy, Session, always_yes, on_a_terminal, unwrapped
 
 MOST_SCREENS = 10
-_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.+)")
+_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.*[^:])")
+"""A line that ends with a colon is the title of the steps below it."""
+_THEN = re.compile(r"next, by hand\b.*; then: (?:sudo )?(hadoctor .+)")
+_PLACE = re.compile(r"\b[Oo]n (n\d+(?:(?:, | and )n\d+)*|(?:each|every) node|all nodes)\b")
+_PROGRAMS = r"hadoctor|crm\w*|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft"
+_COMMAND = re.compile(rf"(?:^|: )(?:sudo )?((?:{_PROGRAMS}) .+)")
 _ALL_CLEAR = re.compile(r"(?<!not )\bhealthy\b|\bcluster works|no problems found")
 _STATE = """
     cksum /etc/corosync/corosync.conf /etc/corosync/authkey /etc/hosts
@@ -55,6 +62,14 @@ class Command(NamedTuple):
     line: str
 
 
+class Step(NamedTuple):
+    """A part of the last line. `command` is empty if it only has words."""
+
+    words: str
+    command: str
+    nodes: tuple[str, ...]
+
+
 def obey(
     cluster: Cluster,
     node: Node,
@@ -78,7 +93,7 @@ def obey(
         assert situation not in seen, f"a dead end: {command} again, and nothing has changed"
         seen.add(situation)
         here = cluster[command.node]
-        screen = _run(here, command.line, policy)
+        screen = run_line(here, command.line, policy)
         screens.append(screen)
         if cause and command.line.startswith("hadoctor") and cause.is_there():
             assert not hides(screen, cause.pattern), f"an all-clear that omits {cause.pattern}"
@@ -87,10 +102,14 @@ def obey(
         if until(works, bool, patience) if has_changed else works():
             assert not awaited, f"never advised: {[words.pattern for words in awaited]}"
             if cause and cause.is_there():
-                later = _run(node, "hadoctor diagnose --all", policy)
+                later = run_line(node, "hadoctor diagnose --all", policy)
                 assert re.search(cause.pattern, later.text), f"{cause.pattern} is forgotten"
             return screens
-        command = start if has_acted else next_command(screen.rows, here.name) or start
+        if has_acted:
+            then = _THEN.fullmatch(" ".join(last_line(screen.rows)))
+            command = Command(here.name, then[1]) if then else start
+        else:
+            command = next_command(screen.rows, here.name) or start
     raise AssertionError(f"the service does not work after {MOST_SCREENS} commands")
 
 
@@ -112,7 +131,34 @@ def next_command(rows: Sequence[str], here: str) -> Command | None:
     return Command(match[1] or here, match[2]) if match else None
 
 
-def _run(node: Node, line: str, policy: Policy) -> Session:
+def last_line(rows: Sequence[str]) -> list[str]:
+    """Returns the last line that begins with "next" and the steps below it, or else the very last
+    line. Nothing is wrapped."""
+    lines = unwrapped(rows)
+    starts = [number for number, line in enumerate(lines) if re.match(r"next\b", line)]
+    return lines[starts[-1] :] if starts else lines[-1:]
+
+
+def steps_in(lines: Sequence[str], cluster: Cluster, here: str) -> Iterator[Step]:
+    """Splits a `last_line`. Each step is for the nodes that were named last, or else for `here`."""
+    nodes: tuple[str, ...] = (here,)
+    for line in lines:
+        if line.startswith(" ") and (found := re.match(rf" +(?:\$ |(?={_PROGRAMS}))(.+)", line)):
+            comment = found[1].partition(" # ")[2]
+            yield Step(found[1], found[1], _places(comment, cluster) or nodes)
+            continue
+        for words in line.split("; "):
+            nodes = _places(words, cluster) or nodes
+            found = _COMMAND.search(words)
+            yield Step(words, found[1] if found else "", nodes)
+
+
+def _places(words: str, cluster: Cluster) -> tuple[str, ...]:
+    place = _PLACE.search(words)
+    return tuple(re.findall(r"n\d+", place[1]) or cluster.plan.names) if place else ()
+
+
+def run_line(node: Node, line: str, policy: Policy = always_yes) -> Session:
     program, *arguments = shlex.split(line)
     if program == "hadoctor":
         screen = on_a_terminal(node, *arguments, policy=policy)
