@@ -16,6 +16,7 @@ from tests.stacks.stack import STACKS
 
 LAB = "tests/lab/"
 LONGEST = """
+    lab/test_situations
     lab/test_plain_command lab/test_production lab/test_erased_history lab/test_failed_resources
     lab/test_dormant_differences lab/test_unpredicted_joins lab/test_later_effects lab/test_patch_day
     lab/test_drbd lab/test_everyday_faults lab/test_tutorial lab/test_plan_stop lab/test_from_outside
@@ -43,9 +44,10 @@ READ_THE_SOURCE = """
 """These files share the syntax trees of all of the source, so one worker runs them."""
 CLUSTER_FOR_EACH_CASE = """
     lab/test_no_harm lab/test_dormant_differences lab/test_unpredicted_joins lab/test_chaos
-    lab/test_guards lab/test_second_address lab/test_services_data
+    lab/test_guards lab/test_second_address lab/test_services_data lab/test_situations
     """.split()
-"""The cases of these files share nothing, so any worker can take each of them."""
+"""The cases of these files share nothing, or only the cluster that their worker has started. So any
+worker can take each of them."""
 _STACK = re.compile(rf"\b(?:{'|'.join(name for name, one in STACKS.items() if one.suite)})\]$")
 
 
