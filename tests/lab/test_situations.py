@@ -122,14 +122,14 @@ FAULTS = (
         break_start(f"mv {LOGS} /root/logs"),
         f"test ! -d {LOGS}",
         f"mv /root/logs {LOGS}",
-        rf"(?:create|check why|check that the folder) {LOGS}\b",
+        rf"(?:provide|check that the folder) {LOGS}\b",
     ),
     Fault(
         "port-in-use",
         break_start(TAKE_WEB_PORT),
         "systemctl is-active squatter",
         "systemctl stop squatter",
-        r"stop .*\bsquatter\b",
+        r"stop and disable (?:squatter|what listens on port 80)\b",
     ),
     Fault(
         "closed-port",
