@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 from . import cib_xml, cluster_files
@@ -48,18 +48,22 @@ systemctl start pacemaker
 
 
 @contextmanager
-def pair(folder: Path) -> Iterator[list[Node]]:
+def pair(
+    folder: Path,
+    boot: Callable[[Path, Plan], AbstractContextManager[list[Node]]] = booted_pair,
+    configuration: str = CONFIGURATION,
+) -> Iterator[list[Node]]:
     """The primary and the secondary, connected and up to date."""
     packages = download(folder / "tools", "drbd-utils", "kmod")
     plan = Plan(full=True, pacemaker=True, fencing=False, token=10000)
     # By default, a busy node would hold the token for so long that the idle one misses it.
     corosync = cluster_files.corosync_conf(plan).replace("    token:", "    hold: 200\n    token:")
     files = {
-        f"/etc/drbd.d/{RESOURCE}.res": CONFIGURATION,
+        f"/etc/drbd.d/{RESOURCE}.res": configuration,
         "/etc/corosync/corosync.conf": corosync,
         "/var/lib/pacemaker/cib/cib.xml": _cib(),
     }
-    with booted_pair(folder, plan._replace(files=files)) as nodes:
+    with boot(folder, plan._replace(files=files)) as nodes:
         on_each(nodes, lambda node: _prepare(node, packages))
         nodes[0].run("sh", "-ec", FORMAT, check=True)
         on_each(nodes, lambda node: node.run("sh", "-ec", START, check=True))

@@ -63,7 +63,7 @@ JOIN = """systemctl mask --no-reload systemd-tmpfiles-setup systemd-journal-cata
 systemctl daemon-reload
 hostname {name}
 mkdir -p /run/resource-agents
-modprobe virtio_net
+{network_card}
 ip link set lo up
 ip address add {address}/24 dev eth0
 ip link set eth0 up
@@ -81,11 +81,14 @@ class VirtualNode(Node):
 
     def run(self, *argv, timeout=0, check=False, stdin="", env=None) -> Result:
         request = {"args": argv, "input": stdin, "env": ENVIRONMENT | (env or {})}
-        print(json.dumps(request), file=self._qemu.stdin, flush=True)
-        result = Result(*json.loads(self._qemu.stdout.readline()))
+        result = Result(*json.loads(self._exchange(json.dumps(request))))
         if check and result.code:
             raise CommandError(self.name, argv, result)
         return result
+
+    def _exchange(self, request: str) -> str:
+        print(request, file=self._qemu.stdin, flush=True)
+        return self._qemu.stdout.readline()
 
 
 @contextmanager
@@ -100,7 +103,7 @@ def booted_pair(folder: Path, plan: Plan) -> Iterator[list[Node]]:
     """Two nodes with the files of `plan`, and no service started. Their cable is a pair of sockets."""
     left, right = socket.socketpair()
     with left, right, _machines(folder, plan, [left, right]) as nodes:
-        on_each(nodes, _join)
+        on_each(nodes, lambda node: join(node, "modprobe virtio_net"))
         yield nodes
 
 
@@ -110,10 +113,12 @@ def on_each(nodes: list[Node], action: Callable[[Node], object]) -> None:
         list(pool.map(action, nodes))
 
 
-def _join(node: Node) -> None:
+def join(node: Node, network_card: str) -> None:
+    """Gives a node its files and its address. The command `network_card` provides eth0."""
     files = json.dumps(contents(node.plan, node.name).as_json())
     node.run(node.python, "-c", FILL, stdin=files, env={"PYTHONPATH": str(CHECKOUT)}, check=True)
-    node.run("sh", "-ec", JOIN.format(name=node.name, address=node.address()), check=True)
+    script = JOIN.format(name=node.name, address=node.address(), network_card=network_card)
+    node.run("sh", "-ec", script, check=True)
 
 
 @contextmanager
