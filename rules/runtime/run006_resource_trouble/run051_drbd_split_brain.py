@@ -17,6 +17,9 @@ the older data**, so you choose whose data to keep. hadoctor prints these steps,
 4. On the node whose data you keep, run `drbdadm connect RESOURCE`.
 5. Once they are connected, allow the promotion again.
 
+`disconnect` fails on a node that is already StandAlone, and `connect` on one that is waiting for its peer.
+You can ignore these two errors.
+
 ## When to ignore it
 
 If you have disconnected it yourself, for example before an upgrade.
