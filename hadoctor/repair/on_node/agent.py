@@ -46,6 +46,7 @@ from hadoctor.repair.on_node.unmask import (
     unmask_comments,
     unmask_step,
 )
+from hadoctor.repair.on_node.waiting import WAIT, wait_for_actions
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Argv, Repair
 from hadoctor.util.masks import KEY_MIN, Masks
@@ -221,7 +222,12 @@ _writing = threading.Lock()
 def execute(command: list[str], limit: float) -> None:
     """Runs a command or raises RefusedError. `work.allowlist` limits what hadoctor sends."""
     program = find_program(command[0])
-    proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
+    if isinstance(program, Unknown):
+        raise RefusedError(program.why)
+    if tuple(command[:2]) == WAIT:
+        proc = wait_for_actions(program, limit)
+    else:
+        proc = run_program((program, *command[1:]), limit)
     if isinstance(proc, Unknown):
         raise RefusedError(proc.why)
     if not proc.ok:

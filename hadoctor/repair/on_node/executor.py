@@ -30,6 +30,7 @@ from hadoctor.repair.on_node.records import (
     RunRecord,
     SavedFile,
 )
+from hadoctor.repair.on_node.waiting import WAIT, wait_for_actions
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import (
     FILE_ARG,
@@ -288,6 +289,8 @@ class Executor:
         program = find_program(command[start], ALLOWED_PROGRAMS)
         if isinstance(program, Unknown):
             return program
+        if command[:2] == WAIT:
+            return wait_for_actions(program, limit)
         return run_program((*command[:start], program, *command[start + 1 :]), limit)
 
 

@@ -9,9 +9,10 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.repair.on_node.records import FileRecord, FolderRecord, Record, RunRecord
+from hadoctor.repair.on_node.waiting import WAIT
 from hadoctor.repair.work.step import Argv, Repair, Run
 
-_NOTHING_TO_UNDO = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
+_NOTHING_TO_UNDO = (WAIT, ("systemctl", "reset-failed"))
 """Commands that leave nothing to undo: one only waits, the other clears an old error in systemd."""
 _CLEANUP = "--cleanup"
 """Commands with this option clear failures for good, even if an older hadoctor stored an undo for them."""

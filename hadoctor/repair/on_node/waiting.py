@@ -1,0 +1,40 @@
+"""Runs `crm_resource --wait` only while the cluster acts. It also runs on the nodes, under Python 3.6.
+
+That command can wait for an action that never comes, such as the stop of an unmanaged resource."""
+
+from __future__ import annotations
+
+import time
+
+from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.collect.probe.world import CommandResult
+from hadoctor.facts import Unknown
+
+WAIT = ("crm_resource", "--wait")
+_SLICE = 10
+"""Seconds after which the controller is asked whether it still has work."""
+_TIMED_OUT = 124
+_MARGIN = 5.0
+
+
+def wait_for_actions(program: str, limit: float) -> CommandResult | Unknown:
+    """`program` is the path of crm_resource."""
+    end = time.monotonic() + limit - _SLICE - _MARGIN
+    while True:
+        result = run_program((program, "--wait", f"--timeout={_SLICE}s"), _SLICE + 2 * _MARGIN)
+        if isinstance(result, Unknown) or result.code != _TIMED_OUT or time.monotonic() > end:
+            return result
+        if _is_controller_idle():
+            return CommandResult(0, "", "")
+
+
+def _is_controller_idle() -> bool:
+    coordinator = _crmadmin("--dc_lookup").split()[-1:]
+    return bool(coordinator) and "S_IDLE" in _crmadmin(f"--status={coordinator[0]}")
+
+
+def _crmadmin(option: str) -> str:
+    program = find_program("crmadmin")
+    result = program if isinstance(program, Unknown) else run_program((program, option), _MARGIN)
+    # Releases before 2.1 print to standard error.
+    return "" if isinstance(result, Unknown) or not result.ok else result.out + result.err
