@@ -6,6 +6,8 @@ from collections.abc import Collection, Iterator, Sequence
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import Instances
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.services import UNIT_CLASSES
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.cib_effects import Cleanup
@@ -68,7 +70,7 @@ def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator
     unseen = [
         resource.id
         for resource in unwatched(state.cluster)
-        if not resource.first.is_clone_instance and (resource.id, resource.nodes[0]) not in seen
+        if any((resource.id, node) not in seen for node in _serving_nodes(resource))
     ]
     if unseen:
         text = (
@@ -76,3 +78,13 @@ def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator
             " or whose new probe fails, with all that depends on it"
         )
         yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))
+
+
+def _serving_nodes(resource: Instances) -> list[str]:
+    """Returns where a restart would interrupt the service. Of a clone, only the primary counts."""
+    return [
+        node
+        for instance in resource.instances
+        if not instance.is_clone_instance or is_promoted(instance.role)
+        for node in instance.nodes
+    ]

@@ -97,6 +97,8 @@ UNSEEN = "unchecked: hadoctor has not seen web run"
 @table("cluster, expected", {
     "its process is there": (pair(UNMANAGED).on("1", also="nginx"), [f"no {UNSEEN}"]),
     "it may have stopped": (pair(UNMANAGED), [UNSEEN]),
+    "so may a primary": (pair(UNMANAGED._replace(on="12", promoted="1")), [UNSEEN]),
+    "a clone has other instances": (pair(UNMANAGED._replace(on="12", clone=True)), [f"no {UNSEEN}"]),
 })  # fmt: skip
 def test_a_monitor_resumes(cluster, expected, monkeypatch):
     script(monkeypatch, cluster)
