@@ -229,7 +229,9 @@ def _kept(cluster: ClusterState, affected: Collection[str]) -> set[Instance]:
         for node in item.nodes
     }
     with_primary = {id_ for id_, _ in _primaries(cluster)}
-    failed = {(without_instance_number(item.resource), item.node) for item in cluster.failures}
+    # In maintenance mode, the status only has the fail counts.
+    records = (*cluster.failures, *cluster.fail_counts)
+    failed = {(without_instance_number(item.resource), item.node) for item in records}
     stopped = failed - active_instances(cluster).keys()
     return changed | {place for place in stopped if place[0] in with_primary}
 
