@@ -36,8 +36,7 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     is_local = diagnosis.snapshots.is_local_only
     advice = _advice(root, is_local=is_local, with_cleanup=with_cleanup)
     alike = [cause.finding for cause in diagnosis.report.causes if cause.finding.code == root.code]
-    if is_resource_trouble(root):
-        # Each of these names its own node.
+    if is_resource_trouble(root) and _names_its_node(root):
         same = (item for item in alike if _resources(item) == _resources(root))
         texts = (_advice(item, is_local=is_local, with_cleanup=with_cleanup) for item in same)
         advice = "; ".join(filter(None, dict.fromkeys((advice, *texts))))
@@ -48,6 +47,12 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     nodes = tuple(dict.fromkeys(node for item in same for node in item.on))
     needs_place = not is_local and _is_fault_of_its_node(root)
     return Cure(advice, nodes if needs_place else ()) if advice else None
+
+
+def _names_its_node(root: Reported) -> bool:
+    """A finding about a resource that names no node is about the one that reports it."""
+    has_node = any(thing.kind is ThingKind.NODE for thing in root.finding.about)
+    return has_node or root.finding.data is not None or not root.on
 
 
 def _is_fault_of_its_node(root: Reported) -> bool:

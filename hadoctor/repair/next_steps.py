@@ -26,6 +26,7 @@ from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.engine import Cause
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
@@ -175,6 +176,9 @@ def _for_first_cause(
         return WayOn((NextStep("when you are ready", "", again),) if has_problem(diagnosis) else ())
     if cause and any(_is_for(job.cures, cause) for job in outcome.open_jobs):
         return WayOn((NextStep("next" if run.consent.dry_run else "next, as root", "", again),))
+    if cause and any(_is_for(job.cures, cause) for job in outcome.postponed):
+        # It has only waited for the end of the outage.
+        return WayOn((NextStep(commands=again),))
     if work := _procedure(cause, diagnosis, remainder):
         return WayOn((_procedure_step(work, diagnosis, remainder),), work)
     if cause:
@@ -230,8 +234,30 @@ def _cure_of_failure(
         )
     if cure is None:
         return None
-    needs_run = is_offered and root.finding.fix and root.finding.fix.before_cleanup
-    return NextStep(cure.label, f"{cure.advice}; then run this again" if needs_run else cure.advice)
+    fix = root.finding.fix
+    if not (is_offered and fix and (fix.before_cleanup or _has_failed_because_of(cause))):
+        return NextStep(cure.label, cure.advice)
+    condition = _unless_corrected(cause, outcome, diagnosis)
+    return NextStep(cure.label, f"{condition}{cure.advice}; then run this again")
+
+
+def _has_failed_because_of(cause: Cause) -> bool:
+    return bool(failed_nodes(cause)) and not isinstance(cause.finding.finding.data, FailedOn)
+
+
+def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
+    """A retry that has worked shows a correction, which the user may have made on the other nodes too."""
+    worked = (result.job for result in outcome.results if result.succeeded)
+    mended = {cleanup.resource for job in worked for cleanup in job.cleanups}
+    places = [(name, node) for name, nodes in failed_nodes(cause).items() for node in nodes]
+    if not places or any(
+        name not in mended or cause_in_view(name, node, diagnosis.snapshots)
+        for name, node in places
+    ):
+        return ""
+    return (
+        f"unless you have corrected it on {listed(dict.fromkeys(node for _, node in places))} too: "
+    )
 
 
 def _will_offer_cleanup(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:

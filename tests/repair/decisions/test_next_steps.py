@@ -89,6 +89,9 @@ LOST = LiveLoss(LossKind.CONFIGURATION, "n1", "db has vanished", "restore")
 DOWN = Outage("db", "db is down", ("bring it back",))
 STANDBY = cause("RUN064", guided("end the standby"), severity=Severity.WARNING)
 ADVICE = cause("QUO005", guided("set up fencing"), severity=Severity.WARNING)
+MASKED = cause("RUN101", guided("unmask it"), ("n1",), about=tuple(resources("db")))._replace(
+    consequences=(failure().finding,)
+)
 HARD_ERROR = steps("RUN044", is_cleanup=True)
 
 
@@ -131,6 +134,17 @@ def with_risk(job, **fields):
     "a resource has failed": (ended(), (failure(),), "on n1, create /srv; then run this again"),
     "on both nodes": (
         ended(), (failure(), failure("n2")), "on n1, create /srv; on n2, create /srv; then run this again",
+    ),
+    "its retry has worked on the other node": (
+        ended(results=(JobResult(RETRY, "id", Status.KEPT),)),
+        (failure("n2"),),
+        "unless you have corrected it on n2 too: on n2, create /srv; then run this again",
+    ),
+    "the cause of the failure is a finding of its own": (
+        ended(), (MASKED,), "next, by hand, on n1: unmask it; then run this again",
+    ),
+    "its job has waited for the end of the outage": (
+        ended(results=done(), postponed=(OPEN,)), (PORT,), "next: diagnose --fix",
     ),
     "its retry is declined": (ended(jobs=(RETRY,), declined=True), (failure(),), "run this again"),
     "no run will offer its cleanup": (ended(procedures=(HARD_ERROR,)), (failure(),), CLEANUP),
