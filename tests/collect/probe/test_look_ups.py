@@ -150,6 +150,13 @@ SEEN = [
 ]
 
 
+def test_the_command_of_a_unit_explains_no_job_that_systemd_has_refused(observed):
+    refused = START._replace(reason="Unable to invoke systemd DBus method")
+    assert not any(
+        "ExecStart" in seen.text for seen in observed(UNIT, refused, ExecStart="ExecStart=a")
+    )
+
+
 @pytest.mark.parametrize(("primitive", "failure", "answers", "words", "is_lasting"), SEEN)
 def test_what_the_node_shows(observed, primitive, failure, answers, words, is_lasting):
     (seen,) = observed(primitive, failure, **answers)

@@ -340,7 +340,9 @@ class _Inspector:
         logged = "\n".join(failure.logged)
         meant = [names for words, names in _SETTINGS_BY_LINE.items() if re.search(words, logged)]
         commands = "ExecStartPre Type ExecStart" if timed_out(failure) else "Type ExecStart"
-        for names in (*meant, *(() if failure.by_service else [commands])):
+        # If systemd has refused the job, no command has run.
+        has_run = "Unable to invoke systemd" not in failure.reason
+        for names in (*meant, *([commands] if has_run and not failure.by_service else ())):
             if self.unit and (settings := self._ask(unit_settings, self.unit, names.split())):
                 settings = masked_settings(settings, self._masks)
                 keys = listed(dict.fromkeys(setting.partition("=")[0] for setting in settings))
