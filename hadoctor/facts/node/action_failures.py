@@ -149,12 +149,11 @@ def advice_without_cause(failure: Failure, agent: str) -> str:
     else:
         output = f"{name}_{failure.task.replace('probe', 'monitor')}_{failure.interval}["
         command = sh("grep -F -e {} -e {} /var/log/pacemaker/pacemaker.log", f"({name})", output)
-    gap = "the cause is not known"
-    if headline and headline.is_specific:
-        gap = "hadoctor has no fix for this error"
-        if failure.by_service:
-            gap += " (a setting that you change is needed on every node)"
-    return f"{gap}; to see more, on {failure.node}: {command}"
+    more = f"to see more, on {failure.node}: {command}"
+    if not (headline and headline.is_specific):
+        return f"the cause is not known; {more}"
+    reminder = "; if you change a setting, do so on every node" if failure.by_service else ""
+    return f"hadoctor has no fix for this error; {more}{reminder}"
 
 
 def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
