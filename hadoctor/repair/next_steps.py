@@ -209,7 +209,7 @@ def _refusal(
 def _safer_way(declined: Sequence[Job]) -> NextStep | None:
     """Returns what would take the risk out of a change to which the person has said no."""
     risks = [risk for job in declined for risk in job.prediction.risks]
-    if way := next((risk.way_out for risk in risks if risk.way_out), ""):
+    if way := "; ".join(dict.fromkeys(risk.way_out for risk in risks if risk.way_out)):
         return NextStep(BY_HAND, f"{way}; then run this again")
     if any(risk.unread_nodes for risk in risks):
         return NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),))

@@ -30,6 +30,7 @@ from hadoctor.repair.gate.objections import (
 )
 from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.gate.second_copies import (
     copies_after_join,
     mounts_before_join,
@@ -206,7 +207,9 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
             yield Join(has_services=bool(unread), unread_nodes=tuple(unread))
             stored = read_cibs(occasion.access, status, occasion.nodes)
             if not isinstance(stored, Unknown):
-                yield from _data_at_stake(_configuration(occasion, right_cib(stored)), unread)
+                pacemaker = _configuration(occasion, right_cib(stored))
+                yield from closed_replication_ports(occasion.access, status.nodes, pacemaker)
+                yield from _data_at_stake(pacemaker, unread)
         return
     if _share_one_cib(status, joining, cluster_size):
         return
@@ -222,6 +225,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     right = right_cib(cibs)
     pacemaker = _configuration(occasion, right)
     yield _stakes_of_join(occasion, right, pacemaker, unread)
+    yield from closed_replication_ports(occasion.access, status.nodes, pacemaker)
     yield from _data_at_stake(pacemaker, unread)
     if pacemaker:
         yield from mounts_before_join(occasion.access, status, pacemaker)

@@ -12,6 +12,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.command import Command
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.replication import DRBD_FENCE_PREFIX
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.shell import Shell
 from hadoctor.phrase import listed
@@ -105,7 +106,9 @@ class OutageFinder:
                 commands.append(self._shell.start(owner.id))
         ids = {owner.id for owner in family}
         for ban in cluster.bans:
-            if ban.resource in ids and ban.node in origins:
+            # Removing DRBD's constraint can lose writes.
+            is_fence = ban.id.startswith(DRBD_FENCE_PREFIX)
+            if ban.resource in ids and ban.node in origins and not is_fence:
                 commands.append(self._shell.delete_constraint(ban.id))
         for member in cluster.nodes:
             if member.standby and member.name in origins:
