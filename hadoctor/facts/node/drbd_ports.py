@@ -57,6 +57,11 @@ def _is_missed(link: DrbdLink, drbd: Drbd, pacemaker: Pacemaker | Unknown) -> bo
     if resource := drbd.named(link.resource):
         named = [peer for peer in resource.peers if peer.name == link.peer]
         return not all(peer.is_connected for peer in named or resource.peers)
+    return is_used(link, pacemaker)
+
+
+def is_used(link: DrbdLink, pacemaker: Pacemaker | Unknown) -> bool:
+    """Returns whether the link may belong to a resource of the cluster."""
     if not link.resource or isinstance(pacemaker, Unknown):
         return True
     used = (setting_text(service.param("drbd_resource")) for service in pacemaker.services)

@@ -208,7 +208,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
             stored = read_cibs(occasion.access, status, occasion.nodes)
             if not isinstance(stored, Unknown):
                 pacemaker = _configuration(occasion, right_cib(stored))
-                yield from closed_replication_ports(occasion.access, status.nodes, pacemaker)
+                yield from _replication_ports(occasion, pacemaker)
                 yield from _data_at_stake(pacemaker, unread)
         return
     if _share_one_cib(status, joining, cluster_size):
@@ -225,7 +225,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     right = right_cib(cibs)
     pacemaker = _configuration(occasion, right)
     yield _stakes_of_join(occasion, right, pacemaker, unread)
-    yield from closed_replication_ports(occasion.access, status.nodes, pacemaker)
+    yield from _replication_ports(occasion, pacemaker)
     yield from _data_at_stake(pacemaker, unread)
     if pacemaker:
         yield from mounts_before_join(occasion.access, status, pacemaker)
@@ -237,6 +237,12 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
 
 def _configuration(occasion: Occasion, cib: PartitionCib | None) -> Pacemaker | None:
     return cib.configuration(occasion.access) if cib and cib.resources else None
+
+
+def _replication_ports(occasion: Occasion, pacemaker: Pacemaker | None) -> Iterator[Concern]:
+    return closed_replication_ports(
+        occasion.access, occasion.status.nodes, occasion.nodes, pacemaker
+    )
 
 
 def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:

@@ -7,38 +7,63 @@ from collections.abc import Iterable, Iterator
 from hadoctor.collect.probe.applications.drbd_status import drbd_with_links
 from hadoctor.collect.probe.firewall import firewall, firewall_units
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
+from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drbd_ports import closed_drbd_ports
+from hadoctor.facts.node.drbd_ports import ClosedDrbdPort, closed_drbd_ports, is_used
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.replication import replication_kind
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.work.step import Stake
 
+_NO_CIB = Unknown("no node that was read has a CIB")
+
 
 def closed_replication_ports(
-    access: NodeAccess, nodes: Iterable[str], pacemaker: Pacemaker | None
-) -> Iterator[Risk]:
-    """Without a connection, DRBD takes its old data for up to date, and Pacemaker may promote it."""
-    if pacemaker is None or "drbd" not in map(replication_kind, pacemaker.services):
+    access: NodeAccess, nodes: Iterable[str], changed: Iterable[str], pacemaker: Pacemaker | None
+) -> Iterator[Risk | Unchecked]:
+    """Without a connection, DRBD takes its old data for up to date, and Pacemaker may promote it. `changed`
+    are those of the nodes that the repair brings in. Without a configuration, every resource counts."""
+    if pacemaker and "drbd" not in map(replication_kind, pacemaker.services):
         return
-    for node in nodes:
+    linked = {node: drbd for node in nodes if (drbd := _drbd_in_use(access.world(node), pacemaker))}
+    if linked.keys().isdisjoint(changed):
+        return
+    for node, drbd in linked.items():
         world = access.world(node)
-        drbd, rules, interfaces = drbd_with_links(world), firewall(world), own_interfaces(world)
-        if (
-            isinstance(drbd, Unknown)
-            or isinstance(rules, Unknown)
-            or isinstance(interfaces, Unknown)
-        ):
+        rules, interfaces = firewall(world), own_interfaces(world)
+        if isinstance(rules, Unknown) or isinstance(interfaces, Unknown):
+            yield _unchecked(node)
             continue
-        for port in closed_drbd_ports(drbd, rules, interfaces, firewall_units(world), pacemaker):
-            if port.obstacle.passage is Passage.BLOCKED:
-                text = f"on {node}, {port.text}, so the join may promote old data and lose writes"
-                yield Risk(
-                    text,
-                    needs_person=True,
-                    stake=Stake.WRITES,
-                    sentence=f"{text}; to avoid that, first {port.advice}",
-                    way_out=f"on {node}, {port.advice}",
-                )
+        units = firewall_units(world)
+        ports = list(closed_drbd_ports(drbd, rules, interfaces, units, pacemaker or _NO_CIB))
+        blocked = [port for port in ports if port.obstacle.passage is Passage.BLOCKED]
+        yield from (_risk(node, port) for port in blocked)
+        if ports and not blocked:
+            yield _unchecked(node)
+
+
+def _drbd_in_use(world: World, pacemaker: Pacemaker | None) -> Drbd | None:
+    drbd = drbd_with_links(world)
+    if isinstance(drbd, Unknown):
+        return None
+    links = tuple(link for link in drbd.links or () if is_used(link, pacemaker or _NO_CIB))
+    return drbd._replace(links=links) if links else None
+
+
+def _risk(node: str, port: ClosedDrbdPort) -> Risk:
+    text = f"on {node}, {port.text}, so the join may promote old data and lose writes"
+    return Risk(
+        text,
+        needs_person=True,
+        stake=Stake.WRITES,
+        sentence=f"{text}; to avoid that, first {port.advice}",
+        way_out=f"on {node}, {port.advice}",
+    )
+
+
+def _unchecked(node: str) -> Unchecked:
+    text = f"it is not known whether the firewall of {node} lets DRBD reach its peer"
+    return Unchecked(text, stake=Stake.WRITES)

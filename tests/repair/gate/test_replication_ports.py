@@ -8,6 +8,7 @@ from hadoctor.facts.node.cluster import Ban
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.gate.prediction import Prediction, Risk
+from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.next_steps import _safer_way
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.plan.node_plan import Plan
@@ -78,10 +79,28 @@ def test_so_does_one_whose_pacemaker_is_waiting_already():
 
 @table("rules, resource", {
     "the port is open": (OPEN, DRBD),
+    "it uses another resource of DRBD": (CLOSED, DRBD._replace(parameters={"drbd_resource": "r9"})),
     "the cluster has no DRBD": (CLOSED, DRBD._replace(agent="ocf:heartbeat:pgsql")),
 })  # fmt: skip
 def test_any_other_join_keeps_its_risks(rules, resource):
     assert "firewall" not in join(rules, resource=resource).prediction.risk
+
+
+def test_the_port_is_judged_without_a_cib_but_not_for_a_node_without_drbd():
+    cluster = Cluster("1", down="23")
+    answers = {DRBD_DUMP: DUMP, "iptables-save": CLOSED}
+    cluster.on("2", files={"/etc/drbd.conf": b""}, answers=answers)
+    assert list(closed_replication_ports(cluster.access, cluster.nodes, ["n2"], None))
+    assert not list(closed_replication_ports(cluster.access, cluster.nodes, ["n3"], None))
+
+
+def test_a_firewall_that_cannot_be_read_is_named():
+    cluster = Cluster("1", down="2").on(
+        "2", files={"/etc/drbd.conf": b""}, answers={DRBD_DUMP: DUMP}
+    )
+    cluster.on("2", hangs="nft iptables-save iptables-legacy-save iptables-nft-save")
+    (doubt,) = closed_replication_ports(cluster.access, cluster.nodes, ["n2"], None)
+    assert "it is not known whether the firewall of n2" in doubt.text
 
 
 def test_a_no_ends_with_each_way_out():
