@@ -19,22 +19,27 @@ _MARGIN = 5.0
 
 def wait_for_actions(program: str, limit: float) -> CommandResult | Unknown:
     """`program` is the path of crm_resource."""
-    end = time.monotonic() + limit - _SLICE - _MARGIN
+    end = time.monotonic() + limit
     while True:
-        result = run_program((program, "--wait", f"--timeout={_SLICE}s"), _SLICE + 2 * _MARGIN)
-        if isinstance(result, Unknown) or result.code != _TIMED_OUT or time.monotonic() > end:
+        result = run_program((program, "--wait", f"--timeout={_SLICE}s"), end - time.monotonic())
+        is_late = time.monotonic() + _SLICE + _MARGIN > end
+        if isinstance(result, Unknown) or result.code != _TIMED_OUT or is_late:
             return result
         if _is_controller_idle():
             return CommandResult(0, "", "")
 
 
 def _is_controller_idle() -> bool:
-    coordinator = _crmadmin("--dc_lookup").split()[-1:]
-    return bool(coordinator) and "S_IDLE" in _crmadmin(f"--status={coordinator[0]}")
+    # The controller also calls itself idle while it delays a transition.
+    delay = _output("crm_attribute", "--query", "--quiet", "--name=transition-delay", "--default=0")
+    if delay.strip() not in ("0", "0s"):
+        return False
+    coordinator = _output("crmadmin", "--dc_lookup").split()[-1:]
+    return bool(coordinator) and "S_IDLE" in _output("crmadmin", f"--status={coordinator[0]}")
 
 
-def _crmadmin(option: str) -> str:
-    program = find_program("crmadmin")
-    result = program if isinstance(program, Unknown) else run_program((program, option), _MARGIN)
-    # Releases before 2.1 print to standard error.
+def _output(name: str, *options: str) -> str:
+    program = find_program(name)
+    result = program if isinstance(program, Unknown) else run_program((program, *options), _MARGIN)
+    # Before Pacemaker 2.1, crmadmin prints to standard error.
     return "" if isinstance(result, Unknown) or not result.ok else result.out + result.err
