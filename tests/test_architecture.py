@@ -51,6 +51,7 @@ DATA = {
     "slot.message in FENCING_MESSAGES": "what a node finds on a disk of SBD",
     "slot.message not in CLEAN_STOP_MESSAGES": "the same",
     "NOT_EXECUTED in failure.reason": "Pacemaker's words, not ours",
+    "_JOB_REFUSED not in failure.reason": "the same",
     "loss.reason.split()": "the same",
     "_PID.sub('', failure.reason)": "an agent's words",
 }

@@ -82,6 +82,8 @@ NAMED_MAX = 3
 _VOLATILE = ("/run", "/var/run")
 """An agent or a unit may create a folder there right before the start."""
 _OUTPUT_PARAMETERS = ("errlogfile", "logfile")
+_JOB_REFUSED = "Unable to invoke systemd"
+"""The beginning of Pacemaker's exit reason if systemd does not accept a job."""
 _SETTINGS_BY_LINE = {
     r"Control process exited|start-p\w+ operation timed out": "ExecStartPre ExecStartPost",
     r"CHDIR": "WorkingDirectory",
@@ -340,8 +342,7 @@ class _Inspector:
         logged = "\n".join(failure.logged)
         meant = [names for words, names in _SETTINGS_BY_LINE.items() if re.search(words, logged)]
         commands = "ExecStartPre Type ExecStart" if timed_out(failure) else "Type ExecStart"
-        # If systemd has refused the job, no command has run.
-        has_run = "Unable to invoke systemd" not in failure.reason
+        has_run = _JOB_REFUSED not in failure.reason
         for names in (*meant, *([commands] if has_run and not failure.by_service else ())):
             if self.unit and (settings := self._ask(unit_settings, self.unit, names.split())):
                 settings = masked_settings(settings, self._masks)
