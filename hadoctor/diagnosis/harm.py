@@ -38,7 +38,7 @@ def outages_first(causes: Sequence[Cause], overview: ServiceOverview) -> list[Ca
     has_failed = any(_is_failure(causes[number]) for number in outages)
 
     def can_wait(cause: Cause) -> bool:
-        is_bystander = is_harmless(cause) or (has_failed and _is_only_absence(cause))
+        is_bystander = is_harmless(cause) or (has_failed and is_only_absence(cause))
         return is_bystander and not is_outage(cause, overview)
 
     return [*sorted(causes[:end], key=can_wait), *causes[end:]]
@@ -48,7 +48,7 @@ def _is_failure(cause: Cause) -> bool:
     return any(isinstance(reported.finding.data, FailedOn) for reported in cause.findings)
 
 
-def _is_only_absence(cause: Cause) -> bool:
+def is_only_absence(cause: Cause) -> bool:
     """Returns whether a node is absent, while the others may run the services. That lets no action fail."""
     shown = reduce(or_, (causal_role(reported).shows for reported in cause.findings))
     return bool(shown & Condition.NODE_ABSENT) and not shown & _STOPS_SERVICES

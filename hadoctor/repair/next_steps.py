@@ -13,7 +13,10 @@ from typing import NamedTuple
 
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, sh
+from hadoctor.condition import Condition
 from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
     NextCommand,
     next_command,
@@ -28,6 +31,7 @@ from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.facts.node.shell import Shell
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
@@ -45,7 +49,8 @@ from hadoctor.repair.remainder import (
     remaining_outages,
 )
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.repair.work.cib_commands import shell_commands
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Repair, Run
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
@@ -124,7 +129,26 @@ def _way_back(
         steps.append(NextStep("or end maintenance mode now", condition, (end,)))
     elif outages := remaining_outages(outcome, diagnosis):
         steps.append(step_after_outages(outages, again))
+    elif commands := _end_of_maintenance(outcome, diagnosis):
+        advice = "end the maintenance, so that Pacemaker recovers what has stopped"
+        steps.append(NextStep("next, as root", advice, commands))
     return tuple(steps)
+
+
+def _end_of_maintenance(outcome: RepairOutcome, diagnosis: Diagnosis) -> tuple[str, ...]:
+    """After a failed probe, a service waits for an unmanaged resource, and the cluster is never idle."""
+    if outcome.results or not (outcome.is_worse and has_outage(diagnosis.snapshots)):
+        return ()
+    jobs = (job for job in outcome.shown if ClusterEvent.END_OF_MAINTENANCE in job.events)
+    cibs = {item.code: item.finding.at.source.data for item in diagnosis.report.findings}
+    return tuple(
+        command
+        for job in jobs
+        if isinstance(job.work, Repair) and job.cures and job.cures[0].code in cibs
+        for step in job.work.steps
+        if isinstance(step, Run) and "--patch" in step.do
+        for command in shell_commands(step.do, cibs[job.cures[0].code], Shell.NONE)
+    )
 
 
 def _confirmation(lost: Sequence[str]) -> tuple[NextStep, ...]:
@@ -151,6 +175,11 @@ def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
     urgent = [
         cause for cause in causes if is_current_problem(cause.findings) or failed_nodes(cause)
     ]
+    if urgent and is_only_absence(urgent[0]) and outcome.ssh_failed and not outcome.ssh_denied:
+        # A node that is off keeps no service down, if only Pacemaker is missing here.
+        urgent.sort(
+            key=lambda cause: not causal_role(cause.finding).shows & Condition.PACEMAKER_DOWN
+        )
     is_done = outcome.results and not outcome.failed
     return next(iter(urgent if is_done else urgent or causes), None)
 
@@ -278,7 +307,9 @@ def _procedure(
     cause: Cause | None, diagnosis: Diagnosis, remainder: Remainder
 ) -> ManualWork | None:
     has_fix = cause is not None and cause.finding.finding.fix is not None
-    for work in remainder.to_follow:
+    # The steps to follow are those for the report's first cause.
+    is_first = cause is None or cause == diagnosis.report.causes[0]
+    for work in remainder.to_follow if is_first else (*remainder.to_follow, *remainder.to_mention):
         procedure = work.procedure
         # The search for a missing node ends with the way to go on without it.
         is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)

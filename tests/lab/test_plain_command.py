@@ -123,6 +123,19 @@ class TestOwnAgent:
         assert stops_by(with_a_plan) == typed
         assert "interrupted" not in in_a_script(one, "undo", "--list").out
 
+    @pytest.mark.exhaustive
+    def test_a_probe_that_fails_does_not_prolong_the_maintenance(self, cluster: Cluster) -> None:
+        one, two = cluster.nodes
+        sh(one, set_meta("shop", "maintenance", "true"), WAIT)
+        sh(two, "touch /run/no-probe")
+        session = in_person(one, *FIX, "--select", "RES022")
+        assert session.agreed_to("restart shop")
+        assert "true" not in one.sh("crm_attribute --query --name maintenance-mode").out
+        if not copies(cluster, "site"):
+            sh(one, session.text[session.text.rindex("crm_resource") :].replace("\\\n", ""))
+        settle(cluster)
+        assert (len(copies(cluster, "shop")), len(copies(cluster, "site"))) == (1, 1)
+
     def test_the_question_names_the_restart_after_a_failed_probe(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
 
@@ -227,6 +240,8 @@ def test_a_repair_without_a_coordinator_leaves_no_maintenance_mode(lab: Lab) -> 
         remove_quorum_section()
         restart_with("cp /root/corosync.conf /etc/corosync")
         cluster.wait_sound(LIMIT)
+        # An edit stores the CIB with have-quorum=1. Only then would the scheduler fence unseen nodes.
+        sh(one, "crm_attribute --name cluster-recheck-interval --update 10min", WAIT)
         remove_quorum_section()
         in_person(one, *FIX)
         assert "true" not in one.sh("crm_attribute --query --name maintenance-mode").out

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, without_instance_number
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import setting_text
@@ -230,7 +230,7 @@ def _kept(cluster: ClusterState, affected: Collection[str]) -> set[Instance]:
     }
     with_primary = {id_ for id_, _ in _primaries(cluster)}
     # In maintenance mode, the status only has the fail counts.
-    records = (*cluster.failures, *cluster.fail_counts)
+    records: list[Failure | FailCount] = [*cluster.failures, *cluster.fail_counts]
     failed = {(without_instance_number(item.resource), item.node) for item in records}
     stopped = failed - active_instances(cluster).keys()
     return changed | {place for place in stopped if place[0] in with_primary}

@@ -5,6 +5,7 @@ from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, cure_and_cleanup, guided
+from hadoctor.repair import next_steps
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.next_steps import Invocation, way_on
@@ -18,11 +19,13 @@ from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
-from hadoctor.repair.work.step import EDITS_CIB, Run
+from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Run
 from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.next_step import next_line
+from hadoctor.source import Source
 from hadoctor.thing import resources
 from tests.repair.tables import table
 
@@ -92,6 +95,7 @@ ADVICE = cause("QUO005", guided("set up fencing"), severity=Severity.WARNING)
 MASKED = cause("RUN101", guided("unmask it"), ("n1",), about=tuple(resources("db")))._replace(
     consequences=(failure().finding,)
 )
+ABSENT = cause("RUN029", guided("switch it on"))
 HARD_ERROR = steps("RUN044", is_cleanup=True)
 
 
@@ -153,6 +157,12 @@ def with_risk(job, **fields):
     "beside a failure": (
         ended(results=done(), left_alone=(repair(code="RUN064"),)), (STANDBY, failure()), "run this again",
     ),
+    "the other node is off, and Pacemaker is stopped here": (
+        ended(procedures=(steps("RUN018"),), ssh_failed=True), (ABSENT, cause("RUN018")), "$ restart it",
+    ),
+    "the other node may be up": (
+        ended(procedures=(steps("RUN018"),)), (ABSENT, cause("RUN018")), "switch it on",
+    ),
     "only advice is left": (ended(results=done()), (ADVICE,), ""),
     "there was only advice": (ended(), (ADVICE,), "set up fencing"),
     "nothing is wrong": (ended(results=done()), (), ""),
@@ -186,3 +196,19 @@ def test_a_program_gets_a_command_where_a_person_gets_the_fix():
 def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
     step = step_for_a_person(diagnosed(causes)._replace(has_looked_for_remedies=True))
     assert "".join(text for _, text in next_line(step)) == line
+
+
+def test_after_a_failed_probe_the_end_of_maintenance_is_the_way_back(monkeypatch):
+    setting = '<nvpair id="m" name="maintenance" value="true"/>'
+    cib = (
+        '<cib><configuration><resources><primitive id="db"><meta_attributes id="s">'
+        f"{setting}</meta_attributes></primitive></resources></configuration></cib>"
+    )
+    patch, _ = patch_steps(cib.encode(), cib.replace(setting, "").encode())
+    job = repair(code="RES022")
+    step = patch._replace(events=(ClusterEvent.END_OF_MAINTENANCE,))
+    job = job._replace(work=job.work._replace(steps=(step,)))
+    paused = cause("RES022", at=Source("cib.xml", cib.encode()).span(0, 1))
+    monkeypatch.setattr(next_steps, "has_outage", lambda _: True)
+    said, _ = last_lines(ended(is_worse=True, failed=True)._replace(shown=(job,)), (paused,))
+    assert said.endswith("crm_resource --resource db --meta --delete-parameter maintenance")
