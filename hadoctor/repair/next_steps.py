@@ -191,13 +191,16 @@ def _for_first_cause(
     refusal = _refusal(cause, outcome, remainder)
     declined = [job for job in outcome.declined_jobs if _is_for(job.cures, cause)]
     is_failure = cause and (failed_nodes(cause) or is_resource_trouble(cause.finding))
+    if not refusal and (step := _way_around_risk(declined)):
+        return WayOn((step,))
     if remainder.referral and not (is_failure and not refusal):
         steps = tuple(_on_other_nodes(remainder.referral, cause, refusal, outcome, diagnosis))
         return WayOn(steps, refusal)
     if refusal:
         return WayOn((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
-    if step := _safer_way(declined):
-        return WayOn((step,))
+    risks = (risk for job in declined for risk in job.prediction.risks)
+    if any(risk.unread_nodes for risk in risks) and not outcome.ssh_failed:
+        return WayOn((NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),)),))
     if cause and is_failure and (step := _cure_of_failure(cause, outcome, diagnosis, run)):
         return WayOn((step,))
     again = (run.diagnose_command("--fix"),)
@@ -235,13 +238,11 @@ def _refusal(
     return next((work for work in refused if _is_for(work.procedure.cures, cause)), None)
 
 
-def _safer_way(declined: Sequence[Job]) -> NextStep | None:
+def _way_around_risk(declined: Sequence[Job]) -> NextStep | None:
     """Returns what would take the risk out of a change to which the person has said no."""
     risks = [risk for job in declined for risk in job.prediction.risks]
     if way := "; ".join(dict.fromkeys(risk.way_out for risk in risks if risk.way_out)):
         return NextStep(BY_HAND, f"{way}; then run this again")
-    if any(risk.unread_nodes for risk in risks):
-        return NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),))
     return None
 
 

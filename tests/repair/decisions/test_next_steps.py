@@ -5,7 +5,7 @@ from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, cure_and_cleanup, guided
-from hadoctor.repair import next_steps
+from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.next_steps import Invocation, way_on
@@ -75,8 +75,8 @@ def last_lines(outcome, causes, consent=None):
         fix_command=lambda *words: sh("fix {}", words),
         diagnose_command=lambda *words: " ".join(("diagnose", *words)),
     )
-    remainder = remainder_of(outcome, diagnosis, Scope.CLUSTER, has_selection=False)
-    way = way_on(outcome, diagnosis, remainder, run)
+    left = remainder_of(outcome, diagnosis, Scope.CLUSTER, has_selection=False)
+    way = way_on(outcome, diagnosis, left, run)
     lines = ending_lines(Ending(steps=way.steps))
     return " ".join(" ".join("".join(text for _, text in line) for line in lines).split()), way
 
@@ -134,6 +134,11 @@ def with_risk(job, **fields):
     ),
     "for a node that was not examined": (
         ended(jobs=(with_risk(OPEN, unread_nodes=("n2",)),), declined=True), (PORT,), "--fix --all",
+    ),
+    "but ssh has just failed": (
+        ended(jobs=(with_risk(OPEN, unread_nodes=("n2",)),), declined=True, ssh_failed=True),
+        (PORT,),
+        "ready: diagnose --fix",
     ),
     "a resource has failed": (ended(), (failure(),), "on n1, create /srv; then run this again"),
     "on both nodes": (
@@ -212,3 +217,9 @@ def test_after_a_failed_probe_the_end_of_maintenance_is_the_way_back(monkeypatch
     monkeypatch.setattr(next_steps, "has_outage", lambda _: True)
     said, _ = last_lines(ended(is_worse=True, failed=True)._replace(shown=(job,)), (paused,))
     assert said.endswith("crm_resource --resource db --meta --delete-parameter maintenance")
+
+
+def test_the_way_around_a_declined_risk_comes_before_the_other_nodes(monkeypatch):
+    monkeypatch.setattr(remainder, "_referral", lambda *_: remainder.Referral(("n2",)))
+    outcome = ended(jobs=(with_risk(OPEN, way_out="open DRBD's port"),), declined=True)
+    assert last_lines(outcome, (PORT,))[0].endswith("open DRBD's port; then run this again")

@@ -9,7 +9,7 @@ from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
-from hadoctor.repair.next_steps import _safer_way
+from hadoctor.repair.next_steps import _way_around_risk
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.verify.outages import OutageFinder
@@ -58,7 +58,7 @@ def test_a_person_sees_the_closed_port_and_the_safe_way(work):
     change = change_of(job, 1, with_node=False)
     assert "lose writes" in question([change])
     assert any("blocks tcp/7790 from 10.0.0.1" in risk and COMMAND in risk for risk in change.risks)
-    assert COMMAND in _safer_way([job]).advice
+    assert COMMAND in _way_around_risk([job]).advice
     (risk,) = (risk for risk in job.prediction.risks if risk.way_out)
     assert risk.needs_person
     assert COMMAND not in risk.text, "a saved plan compares it"
@@ -73,7 +73,7 @@ def test_so_does_one_whose_pacemaker_is_waiting_already():
     gate = Gate(cluster.access, ["n1", "n2"])
     plans = {"n2": Plan((OPEN_FIREWALL,), ())}
     (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=True).jobs
-    assert COMMAND in _safer_way([job]).advice
+    assert COMMAND in _way_around_risk([job]).advice
     assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator(present=False))
 
 
@@ -105,7 +105,7 @@ def test_a_firewall_that_cannot_be_read_is_named():
 
 def test_a_no_ends_with_each_way_out():
     risks = (Risk("a", way_out="remove the constraint"), Risk("b", way_out="open the port"))
-    advice = _safer_way([fakes.repair(prediction=Prediction(risks=risks))]).advice
+    advice = _way_around_risk([fakes.repair(prediction=Prediction(risks=risks))]).advice
     assert advice == "remove the constraint; open the port; then run this again"
 
 
