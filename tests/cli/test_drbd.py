@@ -298,3 +298,17 @@ def test_a_report_does_not_end_with_the_command_that_destroys_data(cli, saved, n
 def test_what_makes_a_disk_unusable(saved, found, status, problem):
     messages = found("RUN053", saved("split-brain", ["n2"], Drbd=drbd(status)))
     assert [text.partition("'r0' ")[2] for text in messages] == [problem] * bool(problem)
+
+
+PROC = "version: 8.4.11 (api:1/proto:86-101)\n 0: cs:{} ro:Primary/Secondary ds:{} C r-----\n"
+
+
+@table("connection, disks, said", {
+    "the peer has lost its disk": ("Connected", "UpToDate/Diskless", "on its peer is Diskless"),
+    "it is catching up": ("SyncSource", "UpToDate/Inconsistent", "looks normal"),
+    "neither has the data": ("Connected", "Inconsistent/Inconsistent", "no connected node has all data"),
+    "the resource has no name": ("StandAlone", "UpToDate/DUnknown", "--discard-my-data RESOURCE"),
+})  # fmt: skip
+def test_a_pasted_status(cli, tmp_path, connection, disks, said):
+    (path := tmp_path / "pasted.txt").write_text(PROC.format(connection, disks))
+    assert said in words(cli(f"diagnose {path}").out)

@@ -152,18 +152,20 @@ def _with_way_out(
     primaries |= {here} if resource.role == "Primary" else set()
     # The way that needs no outage comes first.
     sides = sorted((near, far), key=lambda side: (primaries.isdisjoint(side), side))
+    # /proc/drbd only has the device, which drbdadm does not accept.
+    name = (
+        "RESOURCE" if re.fullmatch(r"drbd\d+", resource.name) and not replication else resource.name
+    )
     first, second = (
-        _steps(resource.name, kept, lost, clone, must_demote=not primaries.isdisjoint(lost))
+        _steps(name, kept, lost, clone, must_demote=not primaries.isdisjoint(lost))
         for kept, lost in (sides, sides[::-1])
     )
     choice = "choose whose data to keep, and first save the other copy"
     reconnect = []
     if not is_split:
         choice = f"if it is a split brain, {choice}"
-        reconnect = [sh("if somebody has only disconnected it: drbdadm connect {}", resource.name)]
-    image = sh(
-        "its files, or an image of the disk that this names: drbdadm sh-ll-dev {}", resource.name
-    )
+        reconnect = [sh("if somebody has only disconnected it: drbdadm connect {}", name)]
+    image = sh("its files, or an image of the disk that this names: drbdadm sh-ll-dev {}", name)
     warning = "no node is the primary, and either may have the older data"
     if primaries:
         warning = f"the primary is {listed(sorted(primaries))}, but may have the older data"

@@ -5,7 +5,7 @@ The disk of a DRBD resource on this node has failed, is detached, has incomplete
 ## Why
 
 DRBD then reads and writes over the network, on the disk of the peer. If the peer fails, the data is gone.
-Incomplete data is not reported during a resynchronization.
+Incomplete data is not reported during a resynchronization. In pasted text, the disk of a connected peer is judged too.
 
 A node that has lost DRBD's quorum cannot be promoted. On a primary, reads and writes then fail or hang. They also hang
 while DRBD has suspended its I/O for another reason. Pacemaker may still show the service as running.
@@ -37,8 +37,12 @@ While you replace the disk.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from collections.abc import Iterator
+
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import Drbd, DrbdResource
+from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
@@ -62,19 +66,39 @@ complete."""
     shows=Condition.RESOURCE_FAULTY,
     advice="look for disk errors: drbdadm status; journalctl -k -p err",
 )
-def drbd_disk_unusable(drbd: Drbd) -> Findings:
+def drbd_disk_unusable(drbd: Drbd, reports: ReplicaReports | Unknown) -> Findings:
     for resource in drbd.resources:
+        # If the replicas were asked, RUN440 reports the peers.
+        if isinstance(reports, Unknown):
+            yield from _bad_peers(resource, drbd.command)
         if resource.is_suspended or not resource.has_quorum:
             yield _blocked(resource, drbd.command)
         syncing = any(peer.is_resyncing for peer in resource.peers)
+        peer_disks = {state for peer in resource.peers for state in peer.disks}
+        has_copy = not peer_disks or "UpToDate" in peer_disks
+        holder = "only the peer has the data" if has_copy else "no connected node has all data"
         for volume, state in enumerate(resource.disks):
             if state in BAD_STATES and not (state == "Inconsistent" and syncing):
                 yield Finding(
                     f"volume {volume} of DRBD resource '{resource.name}' is {state}",
                     at=evidence(drbd.command, state),
-                    why=f"{BAD_STATES[state]}: only the peer has the data",
+                    why=f"{BAD_STATES[state]}: {holder}",
                     severity=Severity.ERROR if state == "Failed" else None,
                 )
+
+
+def _bad_peers(resource: DrbdResource, command: str) -> Iterator[Finding]:
+    """In a pasted status, a third node without a disk cannot be told from a failed one."""
+    for peer in (peer for peer in resource.peers if peer.is_connected and not peer.is_resyncing):
+        bad = {*BAD_STATES, "Outdated"} - ({"Diskless"} if resource.peers[1:] else set())
+        if "UpToDate" in resource.disks and (states := sorted(bad.intersection(peer.disks))):
+            name = peer.name or "its peer"
+            yield Finding(
+                f"the disk of DRBD resource '{resource.name}' on {name} is {states[0]}",
+                at=evidence(command, states[0]),
+                why="that node cannot take over",
+                fix=guided(f"on {name}, see what has happened: journalctl -k | grep -i drbd"),
+            )
 
 
 def _blocked(resource: DrbdResource, command: str) -> Finding:
