@@ -142,6 +142,8 @@ def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
     if has_outage and max(stakes) is Stake.OUTAGE:
         return ", although it may get worse"
     named = {max(stakes)} | (stakes & {Stake.SECOND_COPY})
+    if max(stakes) is Stake.SECOND_COPY:
+        named |= stakes & {Stake.FENCING}
     if not has_outage:
         named |= stakes & {Stake.OUTAGE}
     restarted = [name for change in changes for name in change.restarted]

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from hadoctor.repair.gate import new_probes
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.handover import starts_without_primary
-from hadoctor.repair.gate.prediction import Join, Prediction, Unchecked
+from hadoctor.repair.gate.prediction import Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.observe.last_primary import data_ages
@@ -115,6 +115,10 @@ WAITING = Join(True, unsearched_services=("app",), may_start_second_copy=True)
     "beside an unread node": (
         Prediction(joins=(WAITING._replace(unread_nodes=("n1",)),)),
         "although it may run a service twice or replace a node's configuration?",
+    ),
+    "beside a fencing": (
+        Prediction(joins=(WAITING,), risks=(Risk("", stake=Stake.FENCING),)),
+        "fenced or run a service twice?",
     ),
     "none waits": (Prediction(joins=(Join(True, (), ("app",)),)), "and let the nodes join?"),
     "a lost node's service": (RESCUE, "A, so that web starts on n2, although n1 will be fenced?"),
