@@ -17,6 +17,22 @@ The user reads "change". The code has these words for one:
 A *scope* is the nodes and kinds of work that a command line may touch. An *event* is what a step can set off
 in the cluster, such as a join. A *loss* is a way in which the cluster is worse off than before.
 
+These words say what speaks against a change:
+
+* An **objection** is a reason for which the gate refuses it. No answer or option overrides one. If it is a
+  precondition of an event, it is also an `Unmet`, which has a way forward.
+* A **risk** is harm that may follow, and that no precaution prevents. The gate lets the change pass, but the
+  user must accept the risk, and `--yes` alone never does.
+* A **doubt** is an objection that only lacks a fact (`Unmet.risk`). If a person can be asked and no other
+  objection remains, it becomes a risk. A script is refused. The functions in `gate/new_probes.py` use the
+  word for something weaker, an `Unchecked`: the change is allowed, and a script is only told.
+* A **stake** is the kind of harm behind a risk, a doubt or an `Unchecked`, such as an outage or lost writes.
+  Stakes are ordered, and a question names the worst.
+* A **caution** is a side effect that is shown with a job, such as an edit of a file that Ansible manages.
+  It does not come from the gate, and neither refuses the job nor gives it a question of its own.
+
+`scheduler/objection.py` has another `Objection` and `Risk`: a reason not to stop a node, and its topic.
+
 Each stage has a folder. `work` has the data that they pass on, `on_node` runs on the nodes, and `drill` tests
 a failover. The modules beside them steer a run:
 

@@ -29,9 +29,11 @@ class RepairOutcome(NamedTuple):
     is_declined: bool = False
     """Whether the user has said no to a whole plan."""
     postponed: tuple[Job, ...] = ()
-    """The advice that was left out of the last plan, as the run repairs an outage."""
+    """The jobs that were left out of the last plan because they can wait: they only follow advice or cure
+    an unrelated warning, while the run deals with an outage or a failed resource."""
     left_alone: tuple[Job, ...] = ()
-    """What may be intentional, and was not offered, as the service is back."""
+    """The jobs that would end a state which somebody may have set on purpose, such as a standby or a ban.
+    They were not offered, as the service is back without them."""
     diagnoses_before: tuple[Diagnosis, ...] = ()
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()
@@ -47,11 +49,14 @@ class RepairOutcome(NamedTuple):
     refusals: Mapping[object, str] = {}
     """Why the user does not allow a job, by its key."""
     for_a_person: tuple[Job, ...] = ()
-    """The further jobs that a terminal or a saved plan would offer."""
+    """After the run of a script: the jobs that it was not shown, but that a terminal or a saved plan would
+    offer."""
     missed: tuple[MissedChange, ...] = ()
-    """The approved changes that were not started, and are not known to be done."""
+    """The changes of an approved plan (--approve) that were not started although the run did not fail, and
+    that are not known to be done. Each has the reason."""
     not_tried: tuple[MissedChange, ...] = ()
-    """The other planned changes that were not started, each with the reason."""
+    """Like `missed`, but for a run that has failed, or that has no approved plan. Without such a plan,
+    these are the changes that were shown."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
     withheld: tuple[Job, ...] = ()
