@@ -19,7 +19,8 @@ The steps of `pipeline`, in their order:
    `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts`.
    `host_findings` adds those about the hosts, which `host_inputs` has found.
 4. `invariants` evaluates the invariants of a healthy cluster.
-5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
+5. `duplicates` merges findings, with `failure_versions` for what several nodes report about one failed
+   resource. `suppressions` applies the comments in the inputs.
 6. `dropped_input` collects what was left out of the inputs.
 
 `diagnosis/check.py` begins with `names_across_files`, and continues with `failed_actions`,

@@ -7,5 +7,5 @@
 * `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes`,
   `joining_attributes` and `named_links`.
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a
-  restart does.
+  restart does. `new_probes` says what a probe or a resumed monitor may set off.
 * `unseen_join` predicts if the nodes that run the services cannot be asked."""

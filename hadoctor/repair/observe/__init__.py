@@ -3,5 +3,5 @@
 * From a diagnosis: `hosts`, `cluster_context`, `failures` and `down_services`. `conf_checks` reads
   and tests a corosync.conf.
 * From the live nodes: `status`, `file_source`, `cib_choice`, `strays`, `dependent_units`, and the
-  `run_record` of a rollout. `waiting` polls.
+  `run_record` of a rollout. `last_primary` says which replicas have the newest data. `waiting` polls.
 * Between two moments: `health`, `interruptions` and `address_copies`."""
