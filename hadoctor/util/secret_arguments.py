@@ -115,7 +115,16 @@ def with_plain_arguments(text: bytes) -> bytes:
 
 def likely_password_places(command: bytes) -> Iterator[tuple[int, int]]:
     """Yields those of the `quoted_argument_places` that look like a password. The other arguments of a
-    command in a configuration must stay, as rules read them and repairs write them back."""
+    command in a configuration must stay, as rules read them and repairs write them back.
+
+    These look like a password, unless they are a path, a port or an address:
+
+    * a word of eight or more characters with small letters, capitals and digits;
+    * the password in `-u user:password`;
+    * the value of `-a`, `-p`, `-P` or `-w`, if it has at least four characters;
+    * the value of `-A` or `-X`, if it has at least eight.
+
+    The options in `_SECRET_OPTIONS` are masked whatever their value is."""
     yield from _secret_option_places(command)
     if re.match(rb"\s*--?[A-Za-z]", command):
         # These are only options, so the program is unknown. The pattern needs a blank before the first.

@@ -2,7 +2,28 @@
 functions.
 
 A secret is recognised by its name. No parser is used, because the line that a report shows is often the
-one that cannot be parsed. This module also runs under Python 3.6."""
+one that cannot be parsed. This module also runs under Python 3.6.
+
+These are masked, with the module that finds them if it is not this one:
+
+* `totem.key` (`secret_values`), and values that are named like a password, token, access key, Erlang cookie
+  or SNMP community (`secret_names`);
+* the value after such a name in a log line, an exit reason, a comment or an XML tag (`secret_phrases`);
+* the arguments in `passwd_script`, and settings such as `DB_PW=`, `APP_KEY=` or `;AccountKey=` in a value;
+* passwords and signatures in URLs, and the random path in the URL of an alert or webhook;
+* passwords in JSON, SQL and commands, even if the command is a list of arguments, or the value of a
+  parameter such as `monitor_cmd`;
+* a password from the configuration, wherever a log repeats it (`known_passwords`);
+* a value that a service rejects in its log, unless it is a short number, a switch or a path
+  (`secret_phrases`);
+* the arguments of unknown programs, except paths, in the command of a unit or of a hanging action, and where
+  a log marks a command as such, as sudo does (`secret_arguments`).
+
+Of a line in a script, task or guide, reports and diffs quote only the command, parameter or configuration
+text that the finding is about. The rest becomes an ellipsis, unless it is mere syntax such as `sudo` or
+`|| exit 1`. So `echo PASSWORD | sudo -S pcs property set` is shown from `pcs` on.
+
+`docs/security.md` lists what is not masked."""
 
 from __future__ import annotations
 

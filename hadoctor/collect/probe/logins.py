@@ -1,7 +1,11 @@
 """Decides whether hadoctor may log in to a database, and how.
 
 A failed login can lock an account. So hadoctor only makes the login that the resource's agent makes in its
-monitor. Where that login is uncertain, it makes none."""
+monitor. Where that login is uncertain, it makes none.
+
+It is uncertain if one of its parameters depends on a rule. For MySQL and PostgreSQL, it also is if the
+instance has failed or is unmanaged, if cibsecret has the password, or if the agent `pgsql` uses TCP or a
+password for the database's account."""
 
 from __future__ import annotations
 

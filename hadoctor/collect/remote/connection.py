@@ -1,6 +1,13 @@
 """A connection to the agent on a node, through one ssh process. Many threads can make remote calls at once.
 
-The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited."""
+The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited.
+
+hadoctor waits for sshd (`CONNECT_TIMEOUT` in `route`), for the login with sudo (`LOGIN_TIMEOUT`), for the
+start of the agent (`START_TIMEOUT`), and then for each heartbeat (`HEARTBEAT_TIMEOUT`). If the login is slow,
+one more connection without credentials tests whether the node still answers on the network.
+
+The agent ends with hadoctor, or when it misses our heartbeats (see `agent.server`). It leaves no query
+running: a program that exceeds its time limit or outlives the connection is ended with its children."""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 """Decides whether a host that the user has not named belongs to the cluster of one that they have.
 
-Names show nothing: a test site may have those of production, and ssh may resolve them to either."""
+Names show nothing: a test site may have those of production, and ssh may resolve them to either. So the
+host's interfaces or nodelist must have an address of the cluster. If neither host knows a ring address, the
+same key is enough, and so is an address that the probable name of a peer resolves to."""
 
 from __future__ import annotations
 

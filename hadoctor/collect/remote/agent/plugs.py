@@ -1,6 +1,8 @@
 """The agent that asks a fence device for the status of a plug. Only --probe-fencing sends it to a node.
 
-It reads the device's parameters itself, so that passwords stay on the node."""
+It reads the device's parameters itself, so that passwords stay on the node. It runs the fence agent itself
+too, so the call does not use the fencer's queue. The fence agent is ended after the device's fencing timeout
+(at most `MAX_SECONDS` in `probe.fencing.plugs`), and when hadoctor ends."""
 
 from __future__ import annotations
 
