@@ -97,7 +97,7 @@ lint: $(VENV)/.dev
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 
-# The .deb, the .rpm, hadoctor.pyz and the web pages: see docs/install.md.
+# The .deb, the .rpm, hadoctor.pyz and the web pages: see docs/packages.md.
 RELEASE ?= 1
 packages: $(BIN)/hadoctor
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable ".[packages]"

@@ -15,7 +15,7 @@ import pytest
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
 from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
-from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT
+from tests.docs.readme import CUT_OFF_COMMAND, REPAIR_COMMAND, REPAIR_OUTPUT
 from tests.packages.built import origin
 from tests.packages.namespace import OVERLAYS, isolated
 from tests.required import require
@@ -43,9 +43,10 @@ CHECK, HOOK, *QUESTIONS = SHOWN
 INSTALL, *_USES = (
     [one.text for one in block.commands]
     for block in sorted(blocks("README.md"))
-    if block.line <= 27
+    if block.line <= 45
 )
 FIRST_SCREEN = [line for lines in _USES for line in lines]
+MAIN_USES = [line for line in FIRST_SCREEN if not line.startswith("make ")]
 (HOOK_SETTINGS,) = (token.content for token in tokens("README.md") if token.info == "yaml")
 HOME = "/var/reader"
 NEW_USER = f"""
@@ -71,14 +72,15 @@ ln -s {HOME}/hadoctor/.venv/bin/hadoctor /usr/bin/
 
 
 def test_the_first_screen_has_the_main_uses() -> None:
+    assert CUT_OFF_COMMAND == "sudo hadoctor diagnose --fix"
     assert FIRST_SCREEN == [
+        "make demo",
+        "make test",
         "hadoctor check fixtures/demo/corosync.conf fixtures/demo/cluster.crm",
         "hadoctor check --pre-commit",
         "sudo hadoctor diagnose --fix",
         "hadoctor diagnose --on admin@n1,admin@n2",
         "hadoctor generate",
-        "make demo",
-        "make test",
     ]
 
 
@@ -95,7 +97,7 @@ def in_a_new_shell(*lines: str, account: str = "reader") -> str:
 @pytest.mark.real
 def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None:
     require(None if shutil.which("sudo") else "needs sudo")
-    check, hook, repair, *_ = FIRST_SCREEN
+    check, hook, repair, *_ = MAIN_USES
     files = tmp_path / "clusters"
     files.mkdir()
     for name in ("corosync.conf", "cluster.crm"):
@@ -145,17 +147,18 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
 
 
 def test_the_first_command_works_in_the_clone() -> None:
-    done = hadoctor(*FIRST_SCREEN[0].split()[1:], cwd=ROOT)
+    done = hadoctor(*MAIN_USES[0].split()[1:], cwd=ROOT)
     assert done.returncode == 1, done.stdout
     assert "in 2 files" in done.stdout
 
 
-def test_the_changelog_has_the_same_install() -> None:
-    assert "\n".join(INSTALL) in (ROOT / "CHANGELOG.md").read_text()
+@pytest.mark.parametrize("page", ["CHANGELOG.md", "docs/install.md"])
+def test_other_pages_have_the_same_install(page: str) -> None:
+    assert "\n".join(INSTALL) in (ROOT / page).read_text()
 
 
 def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
-    _, (diagnosis,) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
+    ((diagnosis,),) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
     assert "…" not in diagnosis.shown
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     printed = hadoctor(*diagnosis.text.split()[1:], cwd=ROOT).stdout
@@ -166,7 +169,7 @@ def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.Monke
 
 def test_the_hook_is_that_of_the_manual() -> None:
     """tests/cli/test_pre_commit.py commits with that one."""
-    in_manual = next(token.content for token in tokens("docs/ci.md") if token.info == "yaml")
+    in_manual = next(token.content for token in tokens("docs/check.md") if token.info == "yaml")
     assert in_manual == HOOK_SETTINGS
 
 

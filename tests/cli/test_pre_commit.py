@@ -15,13 +15,15 @@ from tests.packages.built import origin
 from tests.rules.fleets import conf
 
 __all__ = ["origin"]
+from tests.docs.pages import tokens
 
 pytestmark = pytest.mark.real
 
 ROOT = Path(__file__).parents[2]
 PRE_COMMIT = (sys.executable, "-m", "pre_commit")
-INSTALLED, FROM_REPOSITORY = re.findall(
-    r"(?s)```yaml\n(repos:.*?)```", (ROOT / "docs" / "ci.md").read_text()
+INSTALLED, FROM_REPOSITORY = (
+    next(token.content for token in tokens(page) if token.info == "yaml")
+    for page in ("docs/check.md", "docs/ci.md")
 )
 CLUSTERS = ("db", "mail", "web")
 CRM = """\

@@ -10,7 +10,7 @@ for what is left out. The blocks of a page run in order, in one folder. An `sh` 
 begins with `# needs a cluster`. Output without a prompt needs the comment `output of`.
 A block that begins with `# on n1`, `# on every node` or `# on the workstation` is a step of a recipe, which
 tests/lab/test_recipes.py, test_playbook.py or test_patch_day.py follows.
-`readme` has the `console` blocks of the README and the tour.
+A `console` block is a dialogue behind a prompt such as `root@n1:~#`; `readme` says which test checks it.
 
 Three comments, which readers do not see, can stand before a block:
 

@@ -123,7 +123,7 @@ def _of_fence(place: Block, fence: Token, said: dict[str, str]) -> Iterator[Bloc
         commands = [one._replace(shown="") for one in commands]
     if commands:
         yield place._replace(kind=kind, commands=tuple(commands), marked=text.startswith(MARK))
-    elif "output of" not in said:
+    elif "output of" not in said and fence.info != "console":
         assert not re.search(f"(?m)^{_HADOCTOR.pattern}[a-z-]", text), f"{place} is not an sh block"
 
 

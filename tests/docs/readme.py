@@ -1,17 +1,33 @@
-"""The repairs that the README and the tour show in their `console` blocks. They need clusters, so
-tests/lab/test_portable.py and tests/lab/test_tutorial.py compare them with real runs."""
+"""The dialogues that the README, the tour and the manual show in their `console` blocks.
+
+tests/lab/test_portable.py, test_tutorial.py and test_situations.py compare the first repairs with real runs.
+tests/repair/dialogues compares the others with its records."""
 
 from __future__ import annotations
 
-from .pages import TOUR, tokens
+from typing import NamedTuple
+
+from .pages import PAGES, TOUR, tokens
 
 
-def _repair(page: str) -> tuple[str, str]:
-    """The command and its output."""
-    (block,) = (token.content for token in tokens(page) if token.info == "console")
-    command, _, output = block.partition(" ")[2].partition("\n")
-    return command, output
+class Dialogue(NamedTuple):
+    command: str
+    output: str
 
 
-CUT_OFF_COMMAND, CUT_OFF_OUTPUT = _repair("README.md")
-REPAIR_COMMAND, REPAIR_OUTPUT = _repair(TOUR)
+def dialogues(page: str) -> list[Dialogue]:
+    blocks = (token.content for token in tokens(page) if token.info == "console")
+    return [Dialogue(*block.partition(" ")[2].split("\n", 1)) for block in blocks]
+
+
+(CUT_OFF,) = dialogues("README.md")
+(FIRST_REPAIR,) = dialogues(TOUR)
+PORT_IS_TAKEN, PORT_IS_FREE, *_ = dialogues("docs/repair.md")
+CUT_OFF_COMMAND, CUT_OFF_OUTPUT = CUT_OFF
+REPAIR_COMMAND, REPAIR_OUTPUT = FIRST_REPAIR
+RECORDED_DIALOGUES = [
+    dialogue
+    for page in PAGES
+    for dialogue in dialogues(page)
+    if dialogue not in (CUT_OFF, FIRST_REPAIR, PORT_IS_TAKEN, PORT_IS_FREE)
+]

@@ -147,7 +147,7 @@ def test_the_site_is_repaired(site: Cluster, way: str) -> None:
 
 @pytest.mark.exhaustive
 def test_a_node_is_not_stopped_if_its_service_answers_worse_elsewhere(site: Cluster) -> None:
-    (play,) = commands_of("maintenance.md", "rolling-update.yml")
+    (play,) = commands_of("automation.md", "rolling-update.yml")
     active, standby = NGINX.active(site), NGINX.standby(site)
     sh(active, "rm -f /etc/updated")
     # Nothing that is compared between the nodes shows this.
@@ -162,7 +162,7 @@ def test_a_node_is_not_stopped_if_its_service_answers_worse_elsewhere(site: Clus
 
 @pytest.mark.exhaustive
 def test_all_nodes_are_updated(site: Cluster) -> None:
-    (play,) = commands_of("maintenance.md", "rolling-update.yml")
+    (play,) = commands_of("automation.md", "rolling-update.yml")
     # The playbook has to start this node, while the other joins at boot.
     sh(site["n2"], "pcs cluster disable")
     boots = {node.pid for node in site.nodes}

@@ -11,6 +11,8 @@ from typing import NamedTuple
 
 import pytest
 
+from tests.docs.pages import shows
+from tests.docs.readme import PORT_IS_FREE, PORT_IS_TAKEN, Dialogue
 from tests.tiers import by_tier, typical
 
 from . import executed, soundness
@@ -26,6 +28,7 @@ from .obedient import Command, Step, last_line, run_line, steps_in
 from .polling import until
 from .service_faults import BY_NAME
 from .services import LIMIT, NGINX, options, settle
+from .terminal import on_a_terminal
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
@@ -341,3 +344,21 @@ def test_the_last_line_ends_the_fault(pair: Cluster, cell: Cell) -> None:
     NGINX.fail_over(pair)
     assert NGINX.active(pair) is not old
     assert {each: each.pid for each in boots} == boots, "a node was fenced"
+
+
+def assert_shown(node: Node, dialogue: Dialogue) -> None:
+    session = on_a_terminal(node, *dialogue.command.split()[1:])
+    print(session)
+    # Either node may be the active one, and the PID differs.
+    assert shows(re.sub(r"\bn[12]\b|(?<=PID )\d+", "…", dialogue.output), session.screen)
+
+
+def test_the_repair_of_the_guide(pair: Cluster) -> None:
+    (fault,) = (fault for fault in FAULTS if fault.name == "port-in-use")
+    node = on_both(pair, fault)
+    assert_shown(node, PORT_IS_TAKEN)
+    assert failures(pair) == {"n1", "n2"}
+
+    together(pair.nodes, fault.correction)
+    assert_shown(node, PORT_IS_FREE)
+    assert is_over(pair, fault)

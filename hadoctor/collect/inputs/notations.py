@@ -11,7 +11,7 @@ model.
 2. Add a row with the same key to `NOTATIONS`: how to detect it, its programs, how a report says that it is
    rejected, and its file names. The first row that detects a text wins. If `unsupported.py` refuses such
    texts so far, delete that entry.
-3. Add samples to `tests/collect/inputs/test_language.py`, and a row to the table in `docs/input.md`.
+3. Add samples to `tests/collect/inputs/test_language.py`, and name the notation in `docs/input.md`.
 
 `check` then reads it from files, folders and standard input, and `convert` takes it as input. Writing it
 (`PACEMAKER_FORMATS` in `generate/conversion/pacemaker.py`), completion in editors (`_SLOT_FINDERS` in

@@ -3,7 +3,10 @@
 `recorded/` has them. HADOCTOR_RECORD=1 rewrites it; read the difference aloud."""
 
 import re
+from operator import attrgetter
 from pathlib import Path
+
+import pytest
 
 from hadoctor.cli import repair as repair_command
 from hadoctor.facts.node.cluster import Operation
@@ -13,7 +16,8 @@ from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.work.actions import Reload, Rollout
 from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.scheduler import simulate
-from tests.docs.pages import shows, tokens
+from tests.docs.pages import shows
+from tests.docs.readme import RECORDED_DIALOGUES
 from tests.repair.decisions.fakes import FakePlanner, run_command
 from tests.repair.fake_clock import fake_clock
 from tests.repair.states import runs
@@ -159,6 +163,7 @@ def test_each_record_has_its_dialogue():
     assert {path.stem for path in RECORDED.glob("*.txt")} == names
 
 
-def test_the_manual_shows_a_recorded_dialogue():
-    (block,) = (token.content for token in tokens("docs/repair.md") if token.info == "console")
-    assert shows(f"{block}…", (RECORDED / "a-retry-and-a-standby.txt").read_text())
+@pytest.mark.parametrize("dialogue", RECORDED_DIALOGUES, ids=attrgetter("command"))
+def test_the_manual_shows_a_recorded_dialogue(dialogue):
+    shown = f"$ {dialogue.command}\n{dialogue.output}"
+    assert any(shows(shown, path.read_text()) for path in RECORDED.rglob("*.txt"))

@@ -10,7 +10,7 @@ To add a reader:
    it shows.
 3. Add a folder to `fixtures/pasted/`, with the text and a file `expected`.
    `tests/collect/pasted/test_folders.py` describes and runs it.
-4. Name the output in the table in `docs/paste.md`.
+4. Name the output in the table in `docs/input.md`.
 """
 
 from hadoctor.collect.pasted.readers.agent_by_hand import AGENT_BY_HAND_READERS
