@@ -1,5 +1,6 @@
 # Plans a repair, shows the plan, and applies it after your yes. With --check, it only plans.
 #   ansible-playbook repair.yml -e node=admin@n1,admin@n2
+# It uses no inventory: hadoctor runs on this computer, and logs in to these nodes with its own ssh.
 - hosts: localhost
   gather_facts: false
   vars:

@@ -1,6 +1,8 @@
 # Updates and reboots the nodes of a cluster in turn. hadoctor runs on this computer, with its own ssh.
 #   ansible-playbook -i INVENTORY rolling-update.yml -e nodes=GROUP -e 'update="apt-get -y upgrade"'
 # Name the settings with your own requests: -e '{"hadoctor_options": ["--config", "/path/to/hadoctor.toml"]}'
+# The hosts of the group must have the cluster's node names. The nodes need nothing installed.
+# Nobody is asked: a node is stopped even if a service has no request, and so was not tried on its new node.
 - hosts: "{{ nodes }}"
   serial: 1
   any_errors_fatal: true

@@ -1,7 +1,9 @@
 """Carries out a rollout, resumes it, or undoes it.
 
 At the first error, a run rolls back. If a node is lost, that is impossible: the run then restarts what
-it has stopped, as far as that fences nobody, and stays unfinished, to be resumed or undone later."""
+it has stopped, as far as that fences nobody, and stays unfinished, to be resumed or undone later.
+Both need all nodes. Until then, the maintenance mode of a restart stays on, so nothing fails over. A node
+that was cut off during a reload may stay outside the cluster."""
 
 from __future__ import annotations
 

@@ -1,6 +1,17 @@
 """Runs the failover drill: puts a node on standby, measures the outage, and brings the node back.
 
-For planned work, it ends after the first half if the services work on the other nodes."""
+For planned work, it ends after the first half if the services work on the other nodes.
+
+A drill passes if the ports and requests answer as before, the services work on their new nodes, and the
+cluster has done only what was predicted. The outages are measured from the node that runs the drill, so a
+client may see a different gap.
+
+A pass covers only the requests that were made, from the nodes, at that moment. It misses a fault that shows
+later, such as a folder in which Redis cannot save. It compares no data either: a Redis replica whose
+`maxmemory` was lowered at run time may evict keys as soon as it is promoted.
+
+The rollback timer of the node that runs the drill ends the standby if hadoctor is gone. If that node fails
+while it tests another one, the other stays on standby until it restarts."""
 
 from __future__ import annotations
 
@@ -485,7 +496,10 @@ class _Drill:
         return ""
 
     def _may_stay(self) -> bool:
-        """Returns whether the services work on the other nodes, and notes why not."""
+        """Returns whether the services work on the other nodes, and notes why not.
+
+        A person is asked to try the services that are untried or in doubt. With --yes, nobody is asked, and
+        the standby is kept for those too."""
         self.notify("checking the nodes that have taken over")
         self._why_not_kept = [*self._faults_on_standby()]
         doubted = (change.resource for change in self.plan.expected.answer.changes if change.doubts)

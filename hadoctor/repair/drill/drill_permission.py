@@ -1,4 +1,10 @@
-"""Asks what the stop of a node does, and says which of the objections the options of a drill override."""
+"""Asks what the stop of a node does, and says which of the objections the options of a drill override.
+
+What speaks against a real stop counts for a drill too, such as a loss of quorum. A node on standby keeps its
+vote, so the drill would otherwise pass, and prove nothing about that stop.
+
+A mere doubt refuses no drill, as the drill is the way to find out. Nor does a node that ssh cannot reach.
+Only the requests and ports then show whether that node works."""
 
 from __future__ import annotations
 

@@ -192,7 +192,9 @@ class PartitionCib:
         ]
 
     def sign_of_danger(self, cluster_size: int) -> str:
-        """Returns why this CIB may wrongly win against those that cannot be read; empty without a sign."""
+        """Returns why this CIB may wrongly win against those that cannot be read; empty without a sign.
+
+        The same signs on the nodes that cannot be read go unnoticed."""
         if 2 * self.serving_members > cluster_size:
             return ""
         if not self.resources and self.version[0]:
@@ -298,7 +300,13 @@ def right_cib(cibs: Sequence[PartitionCib]) -> PartitionCib | None:
 
 
 def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
-    """Yields each CIB that would replace the right one, or whose own resources would be lost."""
+    """Yields each CIB that would replace the right one, or whose own resources would be lost.
+
+    A person must choose, and so no CIB is dispensable, in these cases:
+
+    * The CIB in service is the outdated one.
+    * Both sides of a split brain were edited.
+    * The other CIB has resources of its own, and no majority runs the right one."""
     right = right_cib(cibs)
     if right is None or not right.resources:
         return

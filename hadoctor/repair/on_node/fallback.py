@@ -2,7 +2,10 @@
 the nodes, under Python 3.6.
 
 They are transient systemd services that wait for the journal's lock, which is free once the connection
-ends. They never act while another run holds it."""
+ends. They never act while another run holds it.
+
+A reboot removes them, and each gives up after a day. A node that still waited for the others then needs
+another `diagnose --fix` to start Pacemaker."""
 
 from __future__ import annotations
 

@@ -4,6 +4,9 @@ Nothing in it is executed: it only says which of the jobs of a new plan may run.
 
 The plan names the machines by their IDs and hardware addresses, as a test cluster often has the same names.
 A change counts as done already only if its findings were checked and are gone.
+
+The checksums show damage, but are not a signature: whoever can write the file can change what it approves.
+A plan does not expire.
 """
 
 from __future__ import annotations

@@ -23,7 +23,8 @@ def intent_of_finding(reported: Reported, facts: Facts) -> str:
 
 
 def intent_of_stop(facts: Facts) -> str:
-    """Returns a note if corosync or Pacemaker may have been stopped on purpose on this node."""
+    """Returns a note if corosync or Pacemaker may have been stopped on purpose on this node. A stopped
+    quorum device is not recognised as intentional."""
     changes, services = facts.get(Changes), facts.get(Services)
     for name, stop in STOP_INTENTS.items():
         if isinstance(changes, Unknown):

@@ -2,6 +2,8 @@
 
 Procedures avoid `crm cluster stop --all`, which skips a silent node and still reports success, and
 `crm corosync push`, which does not test the file.
+
+The commands need systemd. Those for a standby do not notice a Redis replica whose link is down.
 """
 
 from __future__ import annotations

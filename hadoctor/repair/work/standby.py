@@ -1,6 +1,9 @@
 """Builds the commands that begin and end the standby of a drill or a rollout. They only set the
 transient attribute `standby`, which disappears when the node restarts.
 So nobody can forget it, and the configuration does not change.
+
+The usual commands are meant for the permanent attribute. `pcs node unstandby` does not end this standby,
+and after `crm node online` it can come back.
 """
 
 from __future__ import annotations

@@ -1,7 +1,15 @@
 """Decides which node asks which fence device about which plug, for --probe-fencing.
 
 The calls are made one after the other, as a device may have only one session. Wrong logins lock accounts,
-and agents report them like any other failure. So a device's first failure ends its test on all nodes."""
+and agents report them like any other failure. So a device's first failure ends its test on all nodes, and
+it counts as failed even if a third node might reach it.
+
+A plug that is on does not prove these things:
+
+* that the plugs of two nodes are not swapped, as both are on;
+* that the login may switch it (FEN008 only knows that `privlvl=user` and `callback` may not);
+* that switching ends in time, or that the device outlives the node's power;
+* that the agent also works in the fencer's SELinux domain."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Allows cluster traffic with the firewall's own tool. Without a person, it only accepts other nodes."""
+"""Allows cluster traffic with the firewall's own tool. Without a person, it only accepts other nodes.
+
+It never flushes a firewall. It does not open a service's own port either, as hadoctor does not know which
+clients may connect. Blocked IGMP is left to a person too."""
 
 from __future__ import annotations
 

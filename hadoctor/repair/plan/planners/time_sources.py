@@ -1,4 +1,10 @@
-"""Gives a running time service sources that it can use: corrects its files, or copies from the peers."""
+"""Gives a running time service sources that it can use: corrects its files, or copies from the peers.
+
+These are left to a person:
+
+* OpenNTPD, and a daemon that its usual unit has not started;
+* sources in files outside /etc, or in files that ntpd reads through `includefile`;
+* a node that is synchronised with a source that has the wrong time."""
 
 from __future__ import annotations
 
