@@ -77,7 +77,11 @@ def check(
     ] = False,
     baseline: Annotated[
         str | None,
-        typer.Option("--baseline", metavar="FILE", help="Hide the findings recorded in this file."),
+        typer.Option(
+            "--baseline",
+            metavar="FILE",
+            help="Hide the findings recorded in this file. --fix still fixes them.",
+        ),
     ] = None,
     write_baseline: Annotated[
         str | None,
@@ -103,7 +107,12 @@ def check(
         bool, typer.Option("--statistics", help="Also count the findings by rule.")
     ] = False,
     fix: Annotated[
-        bool, typer.Option("--fix", help="Apply the safe fixes; with -v, also for info findings.")
+        bool,
+        typer.Option(
+            "--fix",
+            help="Apply the safe fixes; with -v, also for info findings. With - as the path,"
+            " print the fixed text.",
+        ),
     ] = False,
     unsafe_fixes: Annotated[
         bool,

@@ -74,7 +74,8 @@ def diagnose(
             "--compare",
             metavar="FACTS",
             help="Also list what differs from the facts of a good day: a file from"
-            " 'hadoctor show facts', or a folder of them.",
+            " 'hadoctor show facts', or a folder of them. Differences do not affect the exit"
+            " code.",
         ),
     ] = None,
     fix: Annotated[

@@ -47,7 +47,8 @@ def history(
             "--since",
             metavar="TIME",
             help="Only incidents from then on, such as '2026-12-25 03:00', 'yesterday' or '2h'"
-            " (default: 7 days on live nodes, everything in files).",
+            " (default: 7 days on live nodes, everything in files). A time without an offset is"
+            " in the zone of the report.",
         ),
     ] = None,
     until: Annotated[

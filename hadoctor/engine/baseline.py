@@ -1,4 +1,9 @@
-"""A baseline records the findings that a team has accepted for now, so that only new ones are reported."""
+"""A baseline records the findings that a team has accepted for now, so that only new ones are reported.
+
+A finding stays hidden if its line moves, its file is renamed, or a later release explains it differently.
+It returns if the marked text changes, or if the defect spreads to more places. After an upgrade of hadoctor,
+new and corrected rules can report more.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Runs the rules about hosts in a check of files, and decides which of their findings count."""
+"""Runs the rules about hosts in a check of files, and decides which of their findings count.
+
+A comment `# hadoctor: ignore-file[CODE]` in corosync.conf suppresses a finding about the host.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Finds what a check can know about the hosts of its configurations, and says what it cannot."""
+"""Finds what a check can know about the hosts of its configurations, and says what it cannot.
+
+The host is only examined for its own /etc/corosync/corosync.conf, if the nodelist has its name or address.
+A copy of that file, the Python interface, `--pre-commit`, `--fix`, `--diff` and `--target` leave it out.
+"""
 
 from __future__ import annotations
 

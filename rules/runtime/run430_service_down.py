@@ -7,6 +7,9 @@ A service is down, although Pacemaker still shows it as running.
 Pacemaker notices a failure only at the next monitor, and never without one. Until then its status says "Started", while
 clients get no answer. hadoctor looks at the unit and the processes themselves, and reads why they ended.
 
+This needs root. It is not checked while the cluster is busy, or the resource is in maintenance. The same holds for
+RUN431, RUN432 and RUN434, which report a service that runs but is of no use to its clients.
+
 ## When to ignore it
 
 If the next monitor is only seconds away. To work on a service by hand, put its resource into maintenance first.

@@ -10,6 +10,9 @@ server left, a database has no free connection, or Redis accepts no writes. The 
 It is an error if Redis says so on its socket, or if the service has also refused a request (RUN435). It is a warning if only
 its log says so, as that may concern only some clients.
 
+hadoctor sees the refusals of HAProxy, nginx and PostgreSQL only if the service has logged them recently. Only a request
+shows a refused login, a read-only database, or a Redis at `maxmemory`.
+
 ## When to ignore it
 
 If a backend of a proxy is meant to have no server.

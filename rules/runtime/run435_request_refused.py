@@ -5,11 +5,18 @@ A service refuses the request of a client, although Pacemaker shows it as runnin
 ## Why
 
 Only a request shows that a service works. Web servers and proxies get a GET, and any service can have the site's own
-command in hadoctor.toml. A GET is refused if it gets no connection or no answer in time, a status such as 502, or a
-certificate that has expired. A command is refused if it fails or takes too long.
+command in hadoctor.toml. Each request has 10 s. A command is refused if it fails or takes too long.
 
-It is a warning if a replica or another instance without clients refuses: they will be refused after a failover. A
-replica's answer that it is read-only is not a refusal.
+The GET asks for `/`, on up to four HTTP ports. It is refused if it gets no connection, no answer in time, or a
+certificate that has expired. A status from 500 to 599 is a refusal too, except for 501, 505, and the 503 of an HAProxy
+without a default backend.
+
+It is a warning if a replica or another instance without clients refuses: they will be refused after a failover. Such an
+instance is asked at the address of its node. Its answer to a GET must be as good as the one that clients get now.
+
+On a replica, a command counts as not tried if the replica says that it is read-only, or does not listen at that address.
+The same holds if the command fails without a message. Any other error is a refusal, and makes `diagnose --wait` fail.
+A request that was not tried on a replica does not.
 
 ## When to ignore it
 

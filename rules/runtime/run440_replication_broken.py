@@ -14,12 +14,17 @@ Of any other agent it only knows whether it forbids the promotion of every repli
 A replica that is catching up is only mentioned, unless its log shows that its replication fails, or its agent
 forbids the promotion of every replica.
 
+If the agent offers no copy for promotion, `diagnose` and `why` say how to find the newest one, and print the command that
+promotes it. They never run it. **Promoting a stale replica loses data.** So `why` offers no remedy that would do so,
+`plan` warns, and drills and repairs refuse.
+
 The agent's information can be one monitor interval old. With a bundle or pasted text, `plan` has nothing else.
 After a start or a failover, hadoctor gives a replica 15 s to connect, plus one monitor interval if it relies on the
 agent.
 
 This rule also reports a fence constraint of DRBD (`drbd-fence-by-handler-…`) that is left over. That needs DRBD to be
-connected to all its peers, with all disks up to date. In any other state, removing the constraint can lose writes.
+connected to all its peers, with all disks up to date. In any other state, removing the constraint can lose writes,
+so `why` and `plan` warn of that.
 
 The query of DRBD was tested with DRBD 8.4. For DRBD 9, it was only read against the source of drbd-utils.
 

@@ -10,7 +10,17 @@ users and their IDs, devices, interfaces, addresses, ports, and the files that p
 name. It also runs the service's own test, such as `nginx -t`, in a sandbox. Nothing is started.
 
 The running processes show what else the service needs: its libraries, groups and servers. hadoctor checks these too,
-and the commands that its scripts call, and whether its certificates have expired.
+and the commands that its scripts call, and whether its certificates have expired. This works for any unit, and for your
+own agents. To keep these checks in saved facts, use `show facts --all -o FOLDER`. CLU011 compares the settings of the
+services between the nodes.
+
+**A standby that passes can still fail.** Only a drill starts the service. These are the limits of the check:
+
+* It does not look into shared or network file systems, volume groups or containers.
+* It misses a library, file or connection that the service uses only briefly and names nowhere.
+* It does not check other servers if a resource, such as `Route` or a VPN, moves routes between the nodes.
+* It does not find a wrong SELinux label, because the configuration tests run unconfined.
+* It checks at most 300 resources, and runs at most 8 tests on a node.
 
 With `--probe` alone there is no node to compare with, so only certain problems are reported.
 

@@ -4,6 +4,16 @@ This happens before the text is parsed. The engine weighs the findings by the le
 
 Apart from that, a file gets the same findings by name, alone in a folder, and on standard input. A
 configuration with a line of dots is an excerpt, and is treated as a document.
+
+A search assumes less than a user who names a file. A script may be one of several, and a guide may show
+alternatives. So in documents, and in the scripts, playbooks and templates that a search finds, only a
+definite mistake is an error. For example, a script that turns off fencing and ignores quorum gets the
+error FEN027 if it is named, but only a warning in a folder.
+
+In those files, a finding is not a mistake if another file may provide what is missing, even one that is
+listed as not read. Nor is it one if another release accepts the text, and no `--target` is given. But a plain
+configuration, such as `cluster.crm` with nodes and properties, is complete. It must have its own fence
+device, even if a script next to it creates one.
 """
 
 from __future__ import annotations

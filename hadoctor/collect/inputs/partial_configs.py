@@ -4,6 +4,10 @@ elsewhere.
 A crm text is a whole configuration if it has nodes, or both resources and cluster properties. Commands of
 pcs are one if they have resources and one `cluster setup`, or are a plain list with resources and
 properties. If pcs commands set no properties, hadoctor does not report missing fence devices.
+
+Even a file that the user names can be a fragment for an existing cluster. A numbered script such as
+`02-resources.sh` is one, and so is a script next to another script that adds resources. In a fragment,
+missing fence devices and constraints are not reported, and undefined names are listed as not checked.
 """
 
 from __future__ import annotations

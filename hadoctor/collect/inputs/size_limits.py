@@ -2,7 +2,12 @@
 bytes of memory for each line.
 
 Together with `syntax/size_budget.py`, they ensure that checking any text of 20 MB takes less than 300
-MB of memory."""
+MB of memory.
+
+An input may have `SIZE_MAX` bytes, also after decompression. The limits on statements and elements allow
+about 20,000 resources. Templates, the commands of playbooks, and archives have limits of their own, next
+to their readers. A text beyond a limit is refused with a message that names the limit.
+"""
 
 from __future__ import annotations
 

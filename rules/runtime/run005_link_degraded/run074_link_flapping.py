@@ -7,6 +7,8 @@ A link goes down again and again while the node behind it stays a member.
 The link loses packets. Corosync repeats them or uses another link, but with a few more losses, members drop out. The
 cause is usually an interface, a cable, a switch port, a duplex setting or an overloaded host.
 
+Only knet keeps these statistics. With udp and udpu, corosync reports only broken links, and not slow or flapping ones.
+
 ## When to ignore it
 
 While somebody works on the network.

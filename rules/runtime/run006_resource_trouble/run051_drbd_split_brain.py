@@ -20,6 +20,9 @@ the older data**, so you choose whose data to keep. hadoctor prints these steps,
 `disconnect` fails on a node that is already StandAlone, and `connect` on one that is waiting for its peer.
 You can ignore these two errors.
 
+hadoctor searches three days of the kernel's log. If it finds no reason there, the steps begin with "if it is a split
+brain". For another refusal, such as a wrong shared secret, the finding has the fix for that reason instead.
+
 ## When to ignore it
 
 If you have disconnected it yourself, for example before an upgrade.

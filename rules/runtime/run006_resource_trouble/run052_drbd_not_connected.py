@@ -10,6 +10,12 @@ is down, its DRBD resource is not started, or the network or a firewall blocks t
 hadoctor takes the ports from DRBD's configuration, and judges this node's firewall for each peer's address. It also does
 so while a resource of the cluster is down: a node that joins with that port closed can be promoted with old data.
 The fix opens the port for that peer alone. `diagnose --fix` never opens it.
+Before it lets a node join with that port closed, it names the risk and the command, and asks. `--yes` does not make
+that join.
+
+The ports are not judged while DRBD is connected, or if it uses a proxy. If `/etc/drbd.conf` was not read, as in facts
+that hadoctor 0.8 has saved, the facts of all nodes are needed. hadoctor then takes a port from 7000 to 7999 on which the
+waiting node listens.
 
 ## When to ignore it
 

@@ -1,4 +1,7 @@
-"""Finds the settings that corosync uses now, as far as the input shows them."""
+"""Finds the settings that corosync uses now, as far as the input shows them.
+
+With only the old file, it assumes that all nodes run with that file, and that the quorum device votes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Builds the corosync.conf that pcs commands would leave behind. Nothing is run."""
+"""Builds the corosync.conf that pcs commands would leave behind. Nothing is run.
+
+The conditions of pcs itself are not checked. For example, `pcs quorum update` needs a stopped cluster.
+"""
 
 from __future__ import annotations
 
