@@ -53,8 +53,12 @@ class PlanConsent:
 
     def ask(self, jobs: Sequence[Job]) -> Sequence[Job]:
         """Asks about the first of these undecided jobs. If it is harmless, so are the next that the question
-        covers. Returns the jobs that are now decided."""
-        due = list(takewhile(lambda job: not self._is_grave(job), jobs))
+        covers. Returns the jobs that are now decided.
+
+        Only the person may know that a retry must fail. So it shares no question with other work."""
+        is_retry = bool(jobs[0].retried_nodes)
+        alike = takewhile(lambda job: bool(job.retried_nodes) == is_retry, jobs)
+        due = list(takewhile(lambda job: not self._is_grave(job), alike))
         is_grave = not due
         due = due or [jobs[0]]
         self._times_asked.update(job.key for job in due)
@@ -64,7 +68,7 @@ class PlanConsent:
         asked = [job for job in due if not self.refusal(job)]
         if asked and not self._operator.confirm_changes(asked):
             # Whoever knows that a retry would fail may still want another way out of the outage.
-            self.is_declined = not (is_grave or all(job.retried_nodes for job in asked))
+            self.is_declined = not (is_grave or is_retry)
             self._refused += ((job, SKIPPED) for job in (jobs if self.is_declined else asked))
             return due
         for job in asked:
