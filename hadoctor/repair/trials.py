@@ -15,7 +15,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import effective_exit_code
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.instances import by_resource
-from hadoctor.repair.gate.cib_effects import cleanups_of
+from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, cleanups_of
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.failures import (
     cause_in_view,
@@ -35,7 +35,7 @@ from hadoctor.repair.plan.planners.failures import (
     cleanup_title,
     may_have_left_copy,
 )
-from hadoctor.repair.work.step import EDITS_CIB, Argv, Disruption, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, Argv, Disruption, Repair, Run, Stake, Step
 from hadoctor.scheduler.history import without_failures
 
 
@@ -64,7 +64,28 @@ def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
         else:
             turns = [[node] for node in hopeful]
         trials += (_trial(repair, turn) for turn in turns)
+    repairs = [_for_all_instances(repair, snapshots) for repair in repairs]
+    trials = [_for_all_instances(trial, snapshots) for trial in trials]
     return plan._replace(repairs=(*repairs, *trials), trials=tuple(trials))
+
+
+def _for_all_instances(repair: Repair, snapshots: Snapshots) -> Repair:
+    """Lets the cleanup of a clone reach each instance.
+
+    Scripts keep their command, as the saved plans of earlier releases compare it."""
+
+    def adapted(step: Step) -> Step:
+        if isinstance(step, Run) and isinstance(effect := cib_effect(step.do), Cleanup):
+            return step._replace(do=_command(effect.resource, effect.node, snapshots))
+        return step
+
+    return repair._replace(steps=tuple(map(adapted, repair.steps)))
+
+
+def _command(resource: str, node: str, snapshots: Snapshots) -> Argv:
+    instances = instances_of(resource, snapshots)
+    is_whole_clone = instances is not None and instances.first.parent_kind == "clone"
+    return cleanup_command(resource, node, is_whole_clone=is_whole_clone)
 
 
 def _serves(resource: str, snapshots: Snapshots) -> bool:
@@ -154,7 +175,7 @@ def cleanups_to_type(snapshots: Snapshots, gate: Gate) -> Iterator[Argv]:
         in_view = [cause_in_view(resource.id, node, snapshots) for node in nodes]
         if not (nodes and all(in_view)) or may_have_left_copy(resource):
             continue
-        step = Run(cleanup_command(resource.id), EDITS_CIB)
+        step = Run(_command(resource.id, "", snapshots), EDITS_CIB)
         repair = Repair("", (), (step,), cleared_nodes=tuple(nodes))
         prediction = gate.repair(view.member.name, repair)
         stakes = [risk.stake for risk in prediction.risks]

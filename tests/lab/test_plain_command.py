@@ -153,6 +153,34 @@ class TestOwnAgent:
         assert "site" in stops_during(cluster, lambda: sh(two, cleanup("shop")))
 
 
+def test_the_retry_of_a_clone_clears_each_instance(lab: Lab) -> None:
+    cluster = lab.shared(**KNET)
+    one, two = cluster.nodes
+    for node in cluster.nodes:
+        node.write(AGENT, SHOP, 0o755)
+    clone = "primitive shop Shop op monitor interval=2s\nclone shops shop"
+    one.run("crm", "-F", "configure", "load", "update", "-", stdin=clone, check=True)
+    settle(cluster)
+
+    def after(act: Callable[[], object]) -> tuple[list[str], bool]:
+        """Pacemaker gives the first instance to the node that runs the clone, which is not n1 here."""
+        sh(one, "touch /run/no-start; rm /run/shop.runs")
+        await_failure(cluster, one, "shop")
+        sh(one, "rm /run/no-start")
+        act()
+        settle(cluster)
+        return copies(cluster, "shop"), "Failed Resource Actions" in two.sh("crm_mon -1").out
+
+    try:
+        assert after(lambda: sh(one, cleanup("shop"))) == (["n1", "n2"], False)
+        assert after(lambda: in_person(one, *FIX)) == (["n1", "n2"], False)
+    finally:
+        everywhere(cluster, "rm -f /run/no-start")
+        stop = set_meta("shops", "target-role", "Stopped")
+        sh(one, stop, WAIT, "crm -F configure delete shops shop", WAIT)
+        clean_up(cluster)
+
+
 def test_a_retry_promotes_the_replica_with_the_last_write(lab: Lab) -> None:
     lab.close()
     with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:

@@ -4,7 +4,7 @@ This is closed by default: the gate refuses a command for Pacemaker that is not 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
@@ -48,11 +48,20 @@ def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
                 return Attribute(node, name, None)
             if len(change) == 2 and change[0] == "--update":
                 return Attribute(node, name, change[1])
-        case "crm_resource", "--cleanup", "--force", resource, node:
-            if resource.startswith("--resource=") and node.startswith("--node="):
-                return Cleanup(resource.partition("=")[2], node.partition("=")[2])
-        case "crm_resource", "--cleanup", "--force", resource if resource.startswith("--resource="):
-            return Cleanup(resource.partition("=")[2], "")
+        case "crm_resource", "--cleanup", "--force", *options:
+            return _cleanup(options)
+        case "crm_resource", "--cleanup", *options:
+            # `cleanup_command` only leaves out --force where the command reaches no other resource.
+            return _cleanup(options)
+    return None
+
+
+def _cleanup(options: Sequence[str]) -> Cleanup | None:
+    match [option.partition("=") for option in options]:
+        case [("--resource", "=", resource), ("--node", "=", node)]:
+            return Cleanup(resource, node)
+        case [("--resource", "=", resource)]:
+            return Cleanup(resource, "")
     return None
 
 

@@ -32,7 +32,7 @@ SEEN = {
 ONE_BY_ONE, ALL_AT_ONCE = ["n1", "n2"], ["n1 n2"]
 
 
-def cleared(resource, causes, *, copy_on="", plan=None, exit_code=1):
+def planned(resource, causes, *, copy_on="", plan=None, exit_code=1):
     """`causes` has a word for each node that was examined. The start has failed on both."""
     cluster = Cluster("12").running(resource).on(copy_on, also="nginx")
     cluster.having(failures=(("app", "start", "n1"), ("app", "start", "n2")))
@@ -50,7 +50,12 @@ def cleared(resource, causes, *, copy_on="", plan=None, exit_code=1):
     )
     for trial in plan.trials:
         assert len(trial.steps) == 1, "the cluster would react between two commands"
-    return [" ".join(item.node for item in cleanups_of(repair)) for repair in plan.repairs]
+    return plan
+
+
+def cleared(*arguments, **options):
+    repairs = planned(*arguments, **options).repairs
+    return [" ".join(item.node for item in cleanups_of(repair)) for repair in repairs]
 
 
 @table("resource, causes, copy_on, expected", {
@@ -99,3 +104,17 @@ def test_the_last_primary_is_tried_first(newest, causes, expected, monkeypatch):
 def test_a_cleanup_that_has_failed_is_offered_again(resource, causes, expected):
     procedure = _retry_procedure(CLEANUP, SimpleNamespace(why="it failed again"))
     assert cleared(resource, causes, plan=Plan((), (procedure,))) == expected
+
+
+@table("resource, causes, is_forced", {
+    "a plain resource": (SERVER, "? ?", True),
+    "a clone that is down": (SERVER._replace(clone=True), "? ?", False),
+    "a clone that runs elsewhere": (SERVER._replace(clone=True, on="1"), "? ?", False),
+    "replicas": (REPLICA, "? there", False),
+})  # fmt: skip
+def test_the_cleanup_of_a_clone_reaches_each_instance(resource, causes, is_forced):
+    plan = planned(resource, causes)
+    commands = [step.do for repair in plan.repairs for step in repair.steps]
+    cleanups = [command for command in commands if "--cleanup" in command]
+    assert {"--force" in command for command in cleanups} == {is_forced}
+    assert set(plan.trials) <= set(plan.repairs)

@@ -38,8 +38,6 @@ from hadoctor.repair.work.step import (
 from hadoctor.scheduler.history import without_failures
 
 FAILURE_CODES = ("RUN006", "RUN008", "RUN110")
-_CLEANUP = ("crm_resource", "--cleanup", "--force")
-"""--force limits the cleanup to the named resource; otherwise it covers the whole group or clone."""
 OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED = 2, 4, 5, 6
 HARD_ERRORS = (OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED)
 """Exit codes of an agent whose cause somebody must fix first. If the probe after a cleanup gives 2 or 5,
@@ -174,9 +172,15 @@ def cleanup_title(resource: str, nodes: Sequence[str]) -> str:
     return f"clear the failures of '{resource}' on {', '.join(nodes)}"
 
 
-def cleanup_command(resource: str, node: str = "") -> Argv:
-    """Without a node, it is for all on which the resource has failed."""
-    return (*_CLEANUP, f"--resource={resource}", *([f"--node={node}"] if node else []))
+def cleanup_command(resource: str, node: str = "", *, is_whole_clone: bool = False) -> Argv:
+    """Without a node, it is for all on which the resource has failed.
+
+    --force limits the cleanup to the named resource; otherwise it covers the whole group or clone. In a
+    clone, it also limits it to the first instance, and can leave the failed action of another on record.
+    So a clone that has only this resource needs the plain command."""
+    force = () if is_whole_clone else ("--force",)
+    place = (f"--node={node}",) if node else ()
+    return ("crm_resource", "--cleanup", *force, f"--resource={resource}", *place)
 
 
 def _cleanup(
