@@ -81,6 +81,11 @@ class KeptFromRunning(NamedTuple):
     """The short form of the reason, if the message ends with it."""
 
 
+class AwaitsRecovery(NamedTuple):
+    """A fault of an unmanaged resource that needs no correction. It ends once Pacemaker manages the resource
+    again."""
+
+
 class Drift(NamedTuple):
     """The settings of the running corosync differ from its file."""
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.defect import KeptFromRunning
+from hadoctor.defect import AwaitsRecovery, KeptFromRunning
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects
@@ -212,8 +212,10 @@ def _step_for_faulty_resource(
         return NextCommand(sh("hadoctor diagnose --fix {}", (*options, "--select", code)))
     has_offer = any(remedy.is_automatic for remedy in remedies) or _is_in_maintenance(diagnosis)
     if has_offer and not after_fix:
-        options = ("--fix", *options)
-    elif not (options or ssh_denied) and causal_role(root).is_peer_symptom:
+        repair = sh("hadoctor diagnose --fix {}", options).strip()
+        needs_correction = not isinstance(root.finding.data, AwaitsRecovery)
+        return NextCommand(repair, purpose=_AFTER_CORRECTION if needs_correction else "")
+    if not (options or ssh_denied) and causal_role(root).is_peer_symptom:
         options = ("--all",)
     return NextCommand(sh("hadoctor diagnose {}", options).strip(), purpose=_AFTER_CORRECTION)
 

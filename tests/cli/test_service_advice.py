@@ -5,8 +5,8 @@ import shutil
 
 import pytest
 
-from hadoctor.defect import Intent
-from hadoctor.diagnosis.next_command import next_command
+from hadoctor.defect import AwaitsRecovery, Intent
+from hadoctor.diagnosis.next_command import next_command, step_for_a_person
 from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import FailCount, Failure
@@ -167,6 +167,16 @@ def test_the_repair_is_named_if_maintenance_keeps_a_fault(unwatched, after_fix, 
     cause = Cause(state._replace(finding=state.finding._replace(intents=intents)))
     report = diagnosis.report._replace(causes=(*diagnosis.report.causes, cause))
     assert next_command(diagnosis._replace(report=report), after_fix=after_fix).command == command
+
+
+def test_nothing_is_corrected_by_hand_if_the_end_of_maintenance_is_the_cure():
+    diagnosis, state = failed_on_n2("on n2"), found("PCM004")
+    root = diagnosis.report.causes[0].finding
+    gone = root._replace(finding=root.finding._replace(data=AwaitsRecovery(), about=()))
+    intents = (Intent("id", "maintenance", unwatched=True),)
+    maintenance = state._replace(finding=state.finding._replace(intents=intents))
+    report = diagnosis.report._replace(causes=(Cause(gone), Cause(maintenance)))
+    assert step_for_a_person(diagnosis._replace(report=report)) == (FIX_COMMAND, "", "")
 
 
 def test_a_symptom_leads_to_the_node_that_ssh_does_not_reach():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
+from hadoctor.defect import AwaitsRecovery
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts, Missing, Unknown
@@ -391,9 +392,10 @@ def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     vip = ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", ("a",), managed=False)
     addresses = read_interfaces(Source("ip.json", b'[{"ifname": "eth0", "addr_info": []}]'))
     reported = found(resources(vip), subject.facts.get(Pacemaker), RUNNING, addresses)
-    (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN050")
-    assert fix
-    assert fix.title.startswith(
+    (finding,) = (entry.finding for entry in reported if entry.code == "RUN050")
+    assert isinstance(finding.data, AwaitsRecovery)
+    assert finding.fix
+    assert finding.fix.title.startswith(
         "let the cluster manage it again, after 'crm_resource --refresh -r NAME' for each resource"
         " started or stopped by hand; then restart it"
     )

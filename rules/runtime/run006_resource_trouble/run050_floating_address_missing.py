@@ -61,6 +61,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
+from hadoctor.defect import AwaitsRecovery
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import by_resource
@@ -121,4 +122,5 @@ def floating_address_missing(
             if not (managed and monitors)
             else None,
             about=resources(instances.id),
+            data=None if managed else AwaitsRecovery(),
         )
