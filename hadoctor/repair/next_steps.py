@@ -267,8 +267,9 @@ def _cure_of_failure(
     fix = root.finding.fix
     if not (is_offered and fix and (fix.before_cleanup or _has_failed_because_of(cause))):
         return NextStep(cure.label, cure.advice)
-    condition = _unless_corrected(cause, outcome, diagnosis)
-    return NextStep(cure.label, f"{condition}{cure.advice}; then run this again")
+    if condition := _unless_corrected(cause, outcome, diagnosis):
+        return NextStep(cure.label, f"{condition}{cure.advice}; in either case, run this again")
+    return NextStep(cure.label, f"{cure.advice}; then run this again")
 
 
 def _has_failed_because_of(cause: Cause) -> bool:
