@@ -92,7 +92,8 @@ def test_an_ordinary_user(cluster: Cluster) -> None:
     assert last.startswith("not checked: "), done.out
     assert last.count("(") == last.count("(permission denied; run as root)") == 1, done.out
     assert "firewall   not certain: needs root to read the firewall rules" in done.out
-    assert "quorum     configuration checked, live state unavailable" in done.out
+    unseen = "corosync quorum pacemaker resources fencing"
+    assert f"{unseen} configuration checked, live state unavailable" in done.out
     # The group of the cluster's administrators may ask its daemons.
     group = one.sh("getent group haclient | cut -d: -f3", check=True).out.strip()
     command = (*user[:2], f"--regid={group}", *command[3:])
