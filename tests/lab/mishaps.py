@@ -65,6 +65,8 @@ SERVE_BY_HAND = f"{ADD_WEB_ADDRESS} && {START_NGINX}"
 ACCEPT_ONLY_SSH = f"echo '{ONLY_SSH}' | nft -f -"
 AWAIT_ELECTION = "until crm_mon -1 | grep -q Online:; do sleep 1; done"
 NO_WEB_ROOT = "mv /var/www/html /var/www/html.old"
+STOP_PCSD = "systemctl kill --signal KILL pcsd; systemctl stop pcsd && systemctl reset-failed"
+"""pcsd sometimes hangs for 90 s after SIGTERM: https://github.com/ClusterLabs/pcs/issues/780"""
 TAKE_WEB_PORT = (
     "systemd-run --unit squatter python3 -m http.server 80 --directory /srv;"
     " until ss -Hltn sport 80 | grep -q .; do sleep 0.2; done"

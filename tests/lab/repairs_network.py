@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from .mishaps import STOP_PCSD
 from .repairs import CONF, Mend
 
 BLOCK = "table inet lab { chain i { type filter hook input priority 0; udp dport 5405 drop; }; }"
@@ -156,7 +157,7 @@ FULL_FIREWALL = (
         "pcsd-shut-out-by-ufw",
         "mkdir -p /var/log/pcsd; systemctl start pcsd; ufw default deny incoming; ufw allow 22/tcp;"
         " ufw allow in proto udp from 10.10.0.2 to any port 5405; ufw --force enable",
-        "ufw --force reset; rm -f /etc/ufw/*.2*; nft flush ruleset; systemctl stop pcsd",
+        f"ufw --force reset; rm -f /etc/ufw/*.2*; nft flush ruleset; {STOP_PCSD}",
         "FW007",
     ),
     Mend(

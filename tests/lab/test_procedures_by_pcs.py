@@ -21,6 +21,7 @@ from .faults import CONF, KEY
 from .fixtures import lab
 from .inside import Result
 from .lab import Lab
+from .mishaps import STOP_PCSD
 from .polling import until
 
 __all__ = ["lab"]
@@ -86,7 +87,7 @@ def test_nothing_changes_if_a_file_differs_or_pcsd_is_down(cluster: Cluster) -> 
     peer.write(CONF, before)
     assert "the file differs" in preparation.out
     assert change.code
-    peer.sh("systemctl stop pcsd", timeout=60, check=True)
+    peer.sh(STOP_PCSD, timeout=60, check=True)
     results = typed(cluster, SITE, *actions) + typed(cluster, SITE, *restart_each(SITE, SITE.nodes))
     peer.sh("systemctl start pcsd", timeout=60, check=True)
     assert all(result.code for result in results), results
