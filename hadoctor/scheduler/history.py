@@ -27,6 +27,7 @@ class RecordedOperation(NamedTuple):
     """The transition key, which tells it from every other operation."""
     time: float
     """Seconds since the epoch, by the clock of its node; 0 if that is unknown."""
+    recurs: bool = False
 
     @property
     def leaves_running(self) -> bool:
@@ -34,7 +35,7 @@ class RecordedOperation(NamedTuple):
 
     @property
     def found_running(self) -> bool:
-        """Returns whether it is a probe that has found the resource running."""
+        """Returns whether it is a probe or a monitor that has found the resource running."""
         return self.task == "monitor" and self.leaves_running
 
 
@@ -48,6 +49,7 @@ def last_operations(cib: bytes, entry: str = "last") -> dict[tuple[str, str], Re
             op.get("rc-code", ""),
             op.get("transition-key", ""),
             _time_of(op),
+            recurs=op.get("interval", "0") != "0",
         )
     return operations
 
@@ -133,9 +135,9 @@ def without_history(cib: bytes, resource: str, node: str) -> bytes:
 
 def failed_instances(cib: bytes) -> set[tuple[str, str]]:
     """Returns each primitive and node with a failure on record. A probe that finds a resource running
-    leaves the same kind of entry."""
+    leaves the same kind of entry. A recurring monitor only does so if it has found the wrong role."""
     operations = last_operations(cib, "last_failure")
-    return {instance for instance, op in operations.items() if not op.found_running}
+    return {instance for instance, op in operations.items() if op.recurs or not op.found_running}
 
 
 def _histories(state: ET.Element, resource: str) -> list[tuple[ET.Element, ET.Element]]:

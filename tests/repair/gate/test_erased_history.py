@@ -124,6 +124,22 @@ def test_which_stops_do_not_wait_for_the_probe(others, expected):
     assert [*map(str, stops_before_probe([PROBE, *others], Cleanup("db", "n1")))] == expected
 
 
+@table("interval, code, is_failure", {
+    "a probe has found it running": (0, 0, False),
+    "a probe has found it promoted": (0, 8, False),
+    "a probe has failed": (0, 1, True),
+    "the monitor of the primary has found a replica": (2000, 0, True),
+    "the monitor of a replica has found a primary": (2000, 8, True),
+})  # fmt: skip
+def test_which_entries_are_failures(interval, code, is_failure):
+    cib = (
+        '<cib><status><node_state uname="n1"><lrm><lrm_resources><lrm_resource id="db">'
+        f'<lrm_rsc_op id="db_last_failure_0" operation="monitor" interval="{interval}" rc-code="{code}"/>'
+        "</lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+    )
+    assert failed_instances(cib.encode()) == ({("db", "n1")} if is_failure else set())
+
+
 @table("nodes, left", {"its node restarts": (["n2"], set()), "another": (["n1"], {("web", "n2")})})
 def test_a_restart_erases_the_failures_of_its_nodes(nodes, left):
     cluster = failed(Cluster("12").running(WEB._replace(on="1")), "web")
