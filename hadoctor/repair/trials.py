@@ -70,7 +70,7 @@ def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
 
 
 def _for_all_instances(repair: Repair, snapshots: Snapshots) -> Repair:
-    """Lets the cleanup of a clone reach each instance.
+    """Lets the cleanup of a clone reach each stopped instance.
 
     Scripts keep their command, as the saved plans of earlier releases compare it."""
 
@@ -83,9 +83,12 @@ def _for_all_instances(repair: Repair, snapshots: Snapshots) -> Repair:
 
 
 def _command(resource: str, node: str, snapshots: Snapshots) -> Argv:
+    """An instance that runs keeps the narrower command, as erasing its history can restart other services."""
     instances = instances_of(resource, snapshots)
-    is_whole_clone = instances is not None and instances.first.parent_kind == "clone"
-    return cleanup_command(resource, node, is_whole_clone=is_whole_clone)
+    if instances is None or instances.first.parent_kind != "clone":
+        return cleanup_command(resource, node)
+    runs_there = node in instances.nodes if node else bool(instances.nodes)
+    return cleanup_command(resource, node, is_whole_clone=not runs_there)
 
 
 def _serves(resource: str, snapshots: Snapshots) -> bool:

@@ -106,15 +106,16 @@ def test_a_cleanup_that_has_failed_is_offered_again(resource, causes, expected):
     assert cleared(resource, causes, plan=Plan((), (procedure,))) == expected
 
 
-@table("resource, causes, is_forced", {
-    "a plain resource": (SERVER, "? ?", True),
-    "a clone that is down": (SERVER._replace(clone=True), "? ?", False),
-    "a clone that runs elsewhere": (SERVER._replace(clone=True, on="1"), "? ?", False),
-    "replicas": (REPLICA, "? there", False),
+@table("resource, causes, forced", {
+    "a plain resource": (SERVER, "? ?", [True, True]),
+    "a clone that is down": (SERVER._replace(clone=True), "? ?", [False, False]),
+    "a clone that runs on n1": (SERVER._replace(clone=True, on="1"), "? ?", [True, False]),
+    "a replica": (REPLICA, "? there", [False]),
+    "all replicas at once": (REPLICA, "? ?", [False]),
+    "one of them runs": (REPLICA._replace(on="1"), "? ?", [True]),
 })  # fmt: skip
-def test_the_cleanup_of_a_clone_reaches_each_instance(resource, causes, is_forced):
+def test_the_cleanup_of_a_clone_reaches_each_stopped_instance(resource, causes, forced):
     plan = planned(resource, causes)
     commands = [step.do for repair in plan.repairs for step in repair.steps]
-    cleanups = [command for command in commands if "--cleanup" in command]
-    assert {"--force" in command for command in cleanups} == {is_forced}
+    assert ["--force" in command for command in commands if "--cleanup" in command] == forced
     assert set(plan.trials) <= set(plan.repairs)
