@@ -49,6 +49,12 @@ class DrbdResource(NamedTuple):
     """Whether DRBD holds back all reads and writes."""
 
     @property
+    def argument(self) -> str:
+        """Returns its name for a printed command, or a placeholder if drbdadm would read it as options.
+        A `--` is no help there, as drbdadm passes what follows it on to drbdsetup."""
+        return "RESOURCE" if self.name.startswith("-") else self.name
+
+    @property
     def is_in_sync(self) -> bool:
         """Returns whether all copies are known to be equal. The disk states alone do not show that: two
         disconnected nodes each call their own disk UpToDate."""

@@ -156,9 +156,8 @@ def _with_way_out(
     # The way that needs no outage comes first.
     sides = sorted((near, far), key=lambda side: (primaries.isdisjoint(side), side))
     # /proc/drbd only has the device, which drbdadm does not accept.
-    name = (
-        "RESOURCE" if re.fullmatch(r"drbd\d+", resource.name) and not replication else resource.name
-    )
+    is_device = re.fullmatch(r"drbd\d+", resource.name) and not replication
+    name = "RESOURCE" if is_device else resource.argument
     first, second = (
         _steps(name, kept, lost, clone, must_demote=not primaries.isdisjoint(lost))
         for kept, lost in (sides, sides[::-1])

@@ -113,6 +113,6 @@ def _blocked(resource: DrbdResource, command: str) -> Finding:
         fix=guided(
             "see why DRBD waits, for example for its fence handler: journalctl -k | grep -i drbd"
             if resource.has_quorum
-            else sh("bring back or reconnect its peers: drbdadm status {}", resource.name)
+            else sh("bring back or reconnect its peers: drbdadm status {}", resource.argument)
         ),
     )
