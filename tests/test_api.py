@@ -89,6 +89,7 @@ SHAPES = {
     "v0.6.0": "released/v0.6.0/python.json",
     "v0.7.0": "released/v0.7.0/python.json",
     "v0.8.0": "released/v0.8.0/python.json",
+    "v0.9.0": "released/v0.9.0/python.json",
     "next": "python.json",
 }
 """What `api_shape` has printed for each release, below fixtures/."""

@@ -13,7 +13,17 @@ from hadoctor.engine.baseline import dump, entries_of, load, without_known
 from hadoctor.finding import Note
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
-RELEASES = ("5dcbf26", "ad235615", "e9fa5d6a", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0")
+RELEASES = (
+    "5dcbf26",
+    "ad235615",
+    "e9fa5d6a",
+    "v0.4.0",
+    "v0.5.0",
+    "v0.6.0",
+    "v0.7.0",
+    "v0.8.0",
+    "v0.9.0",
+)
 
 
 @pytest.fixture(scope="module")

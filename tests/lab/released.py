@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from .cluster import CHECKOUT
 
 BEFORE_ONE_PLANNER = "c16e403a"
-LAST_RELEASE = "a99013fd"
-"""This is 0.8.0."""
+LAST_RELEASE = "9875fc9e"
+"""This is 0.9.0."""
 
 
 @contextmanager

@@ -22,6 +22,7 @@ RECORDS = [
         "v0.6.0/permitted-changes.json",
         "v0.7.0/permitted-changes.json",
         "v0.8.0/permitted-changes.json",
+        "v0.9.0/permitted-changes.json",
     )
 ]
 
