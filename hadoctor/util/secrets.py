@@ -153,16 +153,8 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
                 CERTAIN_SECRET_NAME, change[1].lower()
             ):
                 yield change.span(2)
-    if b"auth" in text:
-        # In YAML, the options may be on further lines without a backslash.
-        auth = rb"(?:host |cluster |local-) {0,50}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (
-            REST_OF_LINE,
-            REST_OF_LINE,
-        )
-        for command in re.finditer(auth, text):
-            given = re.compile(rb"\s-p" + BLANKS).search(text, *command.span())
-            if given:
-                yield given.end(), value_end(text, given.end(), in_params=False)
+    if b"auth" in text or b"pcs" in text:
+        yield from _passwords_of_pcs(text)
     if b"auth " in text:
         yield from (login.span(1) for login in re.finditer(rb"\bauth +[\w.@-]+:([^\s\"']+)", text))
     if b"sshpass" in text:
@@ -178,6 +170,23 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
         program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
         for pattern in (piped + program, rb"passwd [^<\n]{0,60}<<< ?([^\r\n]+)"):
             yield from (match.span(1) for match in re.finditer(pattern, text))
+
+
+def _passwords_of_pcs(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the place of the option -p in each login of pcs. A command with -u is one, however its other
+    words are spelt."""
+    # In YAML, the options may be on further lines without a backslash.
+    further_lines = rb"(?:\r?\n[ \t]+-[up]%s)*" % REST_OF_LINE
+    auth = rb"(?:host |cluster |local-) {0,50}auth\b" + REST_OF_LINE + further_lines
+    commands = [command.span() for command in re.finditer(auth, text)]
+    for line in re.finditer(rb"\bpcs\s" + REST_OF_LINE + further_lines, text):
+        starts = [word.start() for word in re.compile(rb"\bpcs\s").finditer(text, *line.span())]
+        spans = zip(starts, (*starts[1:], line.end()))  # noqa: B905 (Python 3.6)
+        commands += (span for span in spans if re.compile(rb"\s-u").search(text, *span))
+    for span in commands:
+        given = re.compile(rb"\s-p" + BLANKS).search(text, *span)
+        if given:
+            yield given.end(), value_end(text, given.end(), in_params=False)
 
 
 def _passwords_in_commands(text: bytes) -> Iterator[tuple[int, int]]:
