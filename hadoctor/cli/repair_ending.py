@@ -216,7 +216,7 @@ def _remarks(
     for result in outcome.results:
         if result.succeeded and result.job.is_temporary:
             yield f"change {dialogue.number(result.job)} only lasts until a reboot"
-        if result.succeeded and result.retry and (nodes := result.retry.untried_nodes):
+        if result.retry and (nodes := result.retry.still_untried(diagnosis.snapshots)):
             yield f"{result.retry.resource} has not been tried on {listed(nodes)} since it failed there"
     if dialogue.is_brief:
         needless = (dialogue.number(change) for change in outcome.no_longer_needed)
@@ -251,10 +251,20 @@ def _remarks(
     yield from left_out_lines(outcome, dialogue)
     for node_plan in outcome.last_plan.by_node.values():
         yield from (f"bug in hadoctor, please report it: {broken}" for broken in node_plan.broken)
-    for cleanup in outcome.last_plan.cleanups_to_type:
-        yield f"if you know that the cause is gone: {sh('{}', cleanup)}"
+    yield from _cleanups_to_type(outcome, dialogue)
     if way.work and way.work.procedure.way_forward:
         yield f"refused: {way.work.procedure.title}: {way.work.procedure.why}"
+
+
+def _cleanups_to_type(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
+    """Yields the cleanups that a person may want all the same, and warns of those in a script's log."""
+    for cleanup in outcome.last_plan.typed_cleanups:
+        if cleanup.is_suggested:
+            warning = f" ({cleanup.warning})" if cleanup.warning else ""
+            command = " && ".join(sh("{}", words) for words in cleanup.commands)
+            yield f"if you know that the cause is gone{warning}: {command}"
+        elif cleanup.warning and not dialogue.asks:
+            yield f"before you type the cleanup of {cleanup.resource}: {cleanup.warning}"
 
 
 def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:

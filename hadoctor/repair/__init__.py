@@ -11,7 +11,7 @@ The user reads "change". The code has these words for one:
 * A **job** is work in a plan, with the gate's prediction and the findings that it *cures*.
 * A **procedure** is work as instructions for a person. It may carry the same work as a rollout or a repair,
   which then becomes a job. Work that the gate refuses becomes a procedure, with the reason.
-* A **trial** is a cleanup with which a person tries a failed resource again, on one node if that is safe.
+* A **trial** is a cleanup with which a person tries a failed resource again, where its cause is not in view.
 * A **proposal** says which version of a differing file is right, and has the transfers for that.
 
 A *scope* is the nodes and kinds of work that a command line may touch. An *event* is what a step can set off
@@ -37,7 +37,7 @@ Each stage has a folder. `work` has the data that they pass on, `on_node` runs o
 a failover. The modules beside them steer a run:
 
 * `course` chooses the scope. `planning` plans for each diagnosis, and `remote_plan` for another node.
-  `trials` turns the cleanups for a person into those.
+  `trials` turns the cleanups for a person into those, and `typed_cleanups` predicts the printed ones.
 * `loop` runs the permitted jobs of the `agenda`, and `job_run` keeps each one or rolls it back.
 * `outcome`, `achievements`, `remainder` and `left_out` say what is done and what is left.
   `next_steps` chooses what the user does next.

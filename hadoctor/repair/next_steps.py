@@ -39,6 +39,7 @@ from hadoctor.repair.observe.failures import cause_in_view, has_outage
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.plan.planners.missing_nodes import is_search
+from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
 from hadoctor.repair.remainder import (
     ManualWork,
     Referral,
@@ -254,7 +255,7 @@ def _cure_of_failure(
     open_jobs = [job for job in outcome.open_jobs if _is_for(job.cures, cause)]
     if any(not job.cleanups and job not in outcome.declined_jobs for job in open_jobs):
         return None
-    is_offered = bool(open_jobs) or _will_offer_cleanup(cause, outcome, diagnosis)
+    is_offered = bool(open_jobs) or _will_offer_cleanup(cause, outcome, diagnosis, run)
     cure = cure_of(root, diagnosis, with_cleanup=not is_offered)
     if moving := [job for job in outcome.withheld if _is_for(job.cures, cause)]:
         command = run.diagnose_command("--fix", "--select", moving[0].selection)
@@ -264,8 +265,12 @@ def _cure_of_failure(
         )
     if cure is None:
         return None
+    if not is_offered:
+        return _with_predicted_cleanup(cause, outcome, diagnosis) or NextStep(
+            cure.label, cure.advice
+        )
     fix = root.finding.fix
-    if not (is_offered and fix and (fix.before_cleanup or _has_failed_because_of(cause))):
+    if not (fix and (fix.before_cleanup or _has_failed_because_of(cause))):
         return NextStep(cure.label, cure.advice)
     if condition := _unless_corrected(cause, outcome, diagnosis):
         return NextStep(cure.label, f"{condition}{cure.advice}; in either case, run this again")
@@ -291,18 +296,30 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
     )
 
 
-def _will_offer_cleanup(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
-    """After a hard error or a failed retry, a cleanup is only offered while the resource runs nowhere, or
-    once the cause is seen to be gone."""
-    procedures = (work.procedure for work in manual_work(outcome.last_plan.by_node))
-    by_hand = [procedure for procedure in procedures if procedure.is_cleanup]
-    if not by_hand:
-        return True
-    if not any(procedure.cleanup for procedure in by_hand):
-        return False
-    places = ((name, node) for name, nodes in failed_nodes(cause).items() for node in nodes)
-    is_in_view = any(cause_in_view(*place, diagnosis.snapshots) for place in places)
-    return is_in_view or has_outage(diagnosis.snapshots)
+def _will_offer_cleanup(
+    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
+) -> bool:
+    """Returns whether the same command will offer the cleanup, once the cause is corrected."""
+    if not run.is_asked:
+        return not any(work.procedure.is_cleanup for work in manual_work(outcome.last_plan.by_node))
+    offers = (retry_offer(resource, diagnosis.snapshots) for resource in failed_nodes(cause))
+    return RetryOffer.BY_HAND not in offers
+
+
+def _with_predicted_cleanup(
+    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
+) -> NextStep | None:
+    """Returns the fix of a failure with its cleanup, if the gate warns of that."""
+    typed = [
+        item for item in outcome.last_plan.typed_cleanups if item.resource in failed_nodes(cause)
+    ]
+    warnings = "; ".join(item.warning for item in typed if item.warning)
+    if not warnings:
+        return None
+    cure = cure_of(cause.finding, diagnosis, with_cleanup=False)
+    first = f"{cure.advice}; then " if cure else ""
+    commands = tuple(sh("{}", command) for item in typed for command in item.commands)
+    return NextStep(BY_HAND, f"{first}type this cleanup, if you accept that {warnings}", commands)
 
 
 def _procedure(

@@ -41,7 +41,8 @@ from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
-from hadoctor.repair.trials import cleanups_to_type, with_trials
+from hadoctor.repair.trials import with_trials
+from hadoctor.repair.typed_cleanups import with_typed_cleanups
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Disruption, Repair
@@ -195,13 +196,11 @@ class RepairPlanner:
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
         plan = self.plan_for(access, self.scope, with_proposals=self._request.can_ask)
-        if not self._request.is_dialogue:
-            return plan
         snapshots = self.diagnosis.snapshots
         gate = Gate(
             access, [node.name for node in snapshots.members], diagnosis=self.full_diagnosis
         )
-        return plan._replace(cleanups_to_type=tuple(cleanups_to_type(snapshots, gate)))
+        return with_typed_cleanups(plan, snapshots, gate, is_dialogue=self._request.is_dialogue)
 
     def plan_for(self, access: NodeAccess, scope: Scope, *, with_proposals: bool) -> RepairPlan:
         permission = permission_for(scope, can_ask=with_proposals)

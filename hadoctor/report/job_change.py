@@ -26,6 +26,9 @@ def job_name(job: Job, *, with_node: bool) -> str:
     """Returns what a job does, in the imperative. `with_node` says that the run has several."""
     if job.cleanups:
         resource, nodes = job.cleanups[0].resource, [item.node for item in job.cleanups]
+        if job.retried_nodes and len(nodes) > len(job.retried_nodes):
+            # If the start fails there, the cluster goes on to the others.
+            return f"try {resource} again"
         if job.retried_nodes:
             return f"try {resource} again on {listed(job.retried_nodes)}"
         return f"clear the failures of {resource} on {listed(nodes)}"
@@ -47,8 +50,10 @@ def change_of(
 ) -> Change:
     """`earlier` are the jobs that are shown above it, and of which its prediction knows nothing."""
     name = job_name(job, with_node=with_node)
+    cleared = [cleanup.node for cleanup in job.cleanups]
+    place = f" on {listed(cleared)}" if len(cleared) > len(job.retried_nodes) else ""
     change = Change(
-        title=f"{name}, by clearing its failures" if job.retried_nodes else name,
+        title=f"{name}, by clearing its failures{place}" if job.retried_nodes else name,
         number=number,
         steps=tuple(full_steps(job) if verbose else short_steps(job)),
         notes=tuple(_notes(job, earlier)),

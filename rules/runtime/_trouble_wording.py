@@ -91,7 +91,7 @@ def trouble_finding(
         for records in (trouble.failures, trouble.instances.fail_counts)
         for record in records
     )
-    cleanup, corrected = sh("crm_resource --cleanup --resource={}", trouble.instances.id), ""
+    cleanup, corrected = sh("crm_resource --cleanup --resource={}", trouble.instances.first.id), ""
     examined = (failure for failure in trouble.failures if failure.logged or failure.observed)
     seen_on = next((failure.node for failure in examined), "")
     if is_corrected(trouble.failures):

@@ -13,7 +13,8 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import why_not_rejoining
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.drill.drill_permission import DrillPlan
-from hadoctor.repair.plan.planners.failures import cleanup_command
+from hadoctor.repair.observe.failures import instances_in
+from hadoctor.repair.work.cleanups import cleanup_commands
 from hadoctor.repair.work.step import Argv
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.scheduler.stopped import (
@@ -41,17 +42,21 @@ def own_failures(plan: DrillPlan, before: ClusterState, now: ClusterState) -> It
     counted = {(count.resource, count.node) for count in before.fail_counts}
     for failure in now.failures:
         resource, node = without_instance_number(failure.resource), failure.node
-        if failure in before.failures or resource not in plan.handover.affected:
+        instances = instances_in(resource, now)
+        if not instances or failure in before.failures or resource not in plan.handover.affected:
             continue
         has_stayed = node != plan.node and node in places.get(resource, ActiveNodes()).nodes
         if has_stayed and failure.task == "monitor":
             continue
         key = (failure.resource, node)
         older_tasks = {old.task for old in before.failures if (old.resource, old.node) == key}
-        cleanup = cleanup_command(resource, node)
-        if older_tasks or key in counted:
-            cleanup += (f"--operation={failure.task}", f"--interval={failure.interval}ms")
+        (cleanup,) = cleanup_commands(instances, [node], now)
         needs_person = failure.resource in not_stopped or failure.task in older_tasks
+        has_older = bool(older_tasks) or key in counted
+        if has_older and "--refresh" in cleanup:
+            needs_person = True
+        elif has_older:
+            cleanup += (f"--operation={failure.task}", f"--interval={failure.interval}ms")
         yield OwnFailure(resource, node, failure.task, cleanup, needs_person)
 
 
@@ -84,7 +89,7 @@ def restart_commands(plan: DrillPlan, failures: Collection[OwnFailure]) -> list[
     shell = plan.examination.cluster.shell
     commands = [shell.ban(resource, node) for resource, node in banned]
     for failure in failures:
-        is_whole = failure.cleanup == cleanup_command(failure.resource, failure.node)
+        is_whole = failure.cleanup[-1] == f"--node={failure.node}"
         if shell is Shell.PCS and is_whole:
             commands.append(shell.cleanup(failure.resource, failure.node))
         else:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.work.step import Argv, ClusterEvent, Repair, Run, Step
 from hadoctor.scheduler import cib_xml
@@ -51,17 +52,20 @@ def cib_effect(command: Argv) -> Patch | Attribute | Cleanup | None:
         case "crm_resource", "--cleanup", "--force", *options:
             return _cleanup(options)
         case "crm_resource", "--cleanup", *options:
-            # `cleanup_command` only leaves out --force where the command reaches no other resource.
+            # `cleanup_commands` only leaves out --force where the command reaches no other resource.
             return _cleanup(options)
+        case "crm_resource", "--refresh", "--force", resource, node:
+            # It only chooses this where an action has failed, whose history a cleanup erases too.
+            return _cleanup((resource, node))
     return None
 
 
 def _cleanup(options: Sequence[str]) -> Cleanup | None:
     match [option.partition("=") for option in options]:
         case [("--resource", "=", resource), ("--node", "=", node)]:
-            return Cleanup(resource, node)
+            return Cleanup(without_instance_number(resource), node)
         case [("--resource", "=", resource)]:
-            return Cleanup(resource, "")
+            return Cleanup(without_instance_number(resource), "")
     return None
 
 

@@ -91,7 +91,7 @@ class Job(NamedTuple):
     note: str = ""
     """What its planner wants the user to know."""
     is_trial: bool = False
-    """Whether it is a cleanup that tries one node, and leaves the failures of the others on record."""
+    """Whether it is a person's cleanup, which may leave the failures of some nodes on record."""
 
     @property
     def key(self) -> object:
@@ -218,6 +218,17 @@ class Job(NamedTuple):
         return (self.key, _work(self), self.preview) == (other.key, _work(other), other.preview)
 
 
+class TypedCleanup(NamedTuple):
+    """A cleanup that the user may type."""
+
+    resource: str
+    commands: tuple[Argv, ...]
+    warning: str = ""
+    """The moves, outages and risks that the gate predicts, as clauses."""
+    is_suggested: bool = False
+    """Whether it is for a person who knows that a cause is gone, although hadoctor still sees it."""
+
+
 class RepairPlan(NamedTuple):
     proposals: tuple[Proposal, ...] = ()  # what to do about files that differ between nodes
     jobs: tuple[Job, ...] = ()
@@ -225,8 +236,7 @@ class RepairPlan(NamedTuple):
     """The plan of each node, as it is shown to somebody who works there."""
     nodes_with_share: tuple[str, ...] = ()
     """With Scope.OWN_SHARE, the other nodes that are not members. `diagnose --fix` must run there too."""
-    cleanups_to_type: tuple[Argv, ...] = ()
-    """For a person who knows that a cause is gone, although hadoctor still sees it."""
+    typed_cleanups: tuple[TypedCleanup, ...] = ()
 
     @property
     def by_hand(self) -> dict[str, Plan]:

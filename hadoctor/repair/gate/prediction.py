@@ -136,6 +136,12 @@ class Prediction(NamedTuple):
         return "; ".join(risk.text for risk in self.risks)
 
     @property
+    def stakes(self) -> frozenset[Stake]:
+        """Returns what the risks, and all that is unchecked, may cost."""
+        unchecked = (item.stake for item in self.unchecked if item.stake)
+        return frozenset((*(risk.stake for risk in self.risks), *unchecked))
+
+    @property
     def needs_person(self) -> bool:
         return any(risk.needs_person for risk in self.risks)
 

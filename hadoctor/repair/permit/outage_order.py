@@ -1,8 +1,9 @@
 """Chooses and orders the jobs for a person who is asked during an outage of services.
 
 1. The repairs of the cause come first.
-2. Then the failed resource is tried again.
+2. Then the failed resource is tried again, once. Each replica has its own turn.
 3. Only while the service is still down, a standby or a ban is ended.
+4. Whichever of these two may promote old data comes last, as the other may bring back the newest.
 
 Once it is back, the run leaves alone what may be intentional, and keeps each failure whose cause is not
 seen to be gone. Unrelated warnings wait, also if the service has only moved.
@@ -12,6 +13,7 @@ Scripts and saved plans do not come here."""
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from enum import IntEnum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
@@ -24,10 +26,23 @@ from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_mended
+from hadoctor.repair.observe.last_primary import has_replicas
 from hadoctor.repair.permit.job_choice import can_follow
 from hadoctor.repair.permit.needs import is_for_warning
+from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
 from hadoctor.repair.work.step import Stake
 from hadoctor.thing import ThingKind
+
+
+class Turn(IntEnum):
+    """When a job runs during an outage. A pause is a standby, ban or stop. A risk is that of lost writes."""
+
+    CAUSE = auto()
+    RETRY = auto()
+    END_OF_PAUSE = auto()
+    RISKY_RETRY = auto()
+    RISKY_END_OF_PAUSE = auto()
+    UNRELATED = auto()
 
 
 class Choice(NamedTuple):
@@ -58,11 +73,11 @@ class OutageOrder:
         self._had_failure |= any(
             is_resource_trouble(cause.finding) for cause in diagnosis.report.causes
         )
-        jobs = [job for job in jobs if self._tried.isdisjoint(job.cleanups)]
+        jobs = [job for job in jobs if not self._has_tried(job, snapshots)]
         if has_selection or not (self._had_outage or self._had_failure):
             return Choice(tuple(jobs))
         down = down_services(diagnosis)
-        withheld = tuple(job for job in jobs if _interrupts_for_a_test(job, down, snapshots))
+        withheld = tuple(job for job in jobs if _needs_select(job, down, snapshots))
         jobs = [job for job in jobs if job not in withheld and not _cannot_help(job, snapshots)]
         if self._had_outage:
             useful = [job for job in jobs if not job.cleanups or _is_due(job, snapshots)]
@@ -76,6 +91,12 @@ class OutageOrder:
         )
         due = tuple(job for job in jobs if job not in (*left_alone, *postponed))
         return Choice(due, left_alone, postponed, withheld)
+
+    def _has_tried(self, job: Job, snapshots: Snapshots) -> bool:
+        """Returns whether this run has had the retry that a job would repeat."""
+        if job.cleanups and not has_replicas(job.cleanups[0].resource, snapshots):
+            return any(cleanup.resource == job.cleanups[0].resource for cleanup in self._tried)
+        return not self._tried.isdisjoint(job.cleanups)
 
     def _can_wait(self, job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
         report = diagnosis.report
@@ -91,23 +112,18 @@ class OutageOrder:
         if not has_outage(diagnosis.snapshots):
             return tuple(jobs)
 
-        def rank(job: Job) -> int:
+        def turn(job: Job) -> Turn:
+            is_risky = Stake.WRITES in job.prediction.stakes
             if job.cleanups:
-                # The end of a standby or ban may bring back the replica with the newest data.
-                may_lose_writes = any(risk.stake is Stake.WRITES for risk in job.prediction.risks)
-                return 3 if may_lose_writes else 1
+                return Turn.RISKY_RETRY if is_risky else Turn.RETRY
             if job.who and job.only_edits_cib:
-                return 2
+                return Turn.RISKY_END_OF_PAUSE if is_risky else Turn.END_OF_PAUSE
             is_unrelated = can_follow(job, jobs, diagnosis.report) and not _helps_retry(
                 job, jobs, diagnosis
             )
-            return 4 if is_unrelated else 0
+            return Turn.UNRELATED if is_unrelated else Turn.CAUSE
 
-        return tuple(sorted(jobs, key=rank))
-
-
-def _is_mended(job: Job, snapshots: Snapshots) -> bool:
-    return all(is_mended(*cleanup, snapshots) for cleanup in job.cleanups)
+        return tuple(sorted(jobs, key=turn))
 
 
 def _is_due(job: Job, snapshots: Snapshots) -> bool:
@@ -116,17 +132,16 @@ def _is_due(job: Job, snapshots: Snapshots) -> bool:
     # With on-fail=standby, the failure itself keeps its node out.
     kept_out = {node.name for node in view.state.nodes if node.standby_on_fail} if view else set()
     frees_node = any(cleanup.node in kept_out for cleanup in job.cleanups)
-    return bool(job.retried_nodes) or frees_node or _is_mended(job, snapshots)
+    are_mended = all(is_mended(*cleanup, snapshots) for cleanup in job.cleanups)
+    return bool(job.retried_nodes) or frees_node or are_mended
 
 
-def _interrupts_for_a_test(job: Job, down: Collection[str], snapshots: Snapshots) -> bool:
-    """Returns whether a cleanup moves a service that works to a node on which it may fail again."""
-    if not (job.cleanups and job.prediction.outages) or job.cleanups[0].resource in down:
+def _needs_select(job: Job, down: Collection[str], snapshots: Snapshots) -> bool:
+    if not job.cleanups:
         return False
-    instances = instances_of(job.cleanups[0].resource, snapshots)
-    # A clone that lacks an instance has no other way to get it back.
-    is_single = instances and instances.nodes and not instances.first.is_clone_instance
-    return bool(is_single) and not _is_mended(job, snapshots)
+    resource = job.cleanups[0].resource
+    interrupts = bool(job.prediction.outages) and resource not in down
+    return retry_offer(resource, snapshots, interrupts=interrupts) is RetryOffer.ONLY_WITH_SELECT
 
 
 def _cannot_help(job: Job, snapshots: Snapshots) -> bool:

@@ -4,7 +4,7 @@
   node whose peers were not. `script` prints the same steps, with `shell_writer` and `sed`, and
   `node_steps` for somebody without ssh.
 * `node_plan` calls the `planners` of one node, with a `context` and its `sound_peers`. `intents`, `urgency`
-  and `failed_before` refine the result.
+  and `failed_before` refine the result. `retry_offer` says whether a person may try a resource again.
 * `cib_prediction` asks the scheduler about an edit, and `cib_aside` removes a wrong CIB.
 
 The same functions correct and activate the files for all nodes, for one node whose peers are unreached, and

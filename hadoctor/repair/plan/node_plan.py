@@ -46,7 +46,7 @@ class Plan(NamedTuple):
     intents: Mapping[tuple[str, tuple[Thing, ...]], str] = {}
     """By a finding's code and subjects: who caused it and when; empty unless it may be on purpose."""
     trials: tuple[Repair, ...] = ()
-    """Those of the repairs that try a failed resource on one node: see `repair/trials.py`."""
+    """Those of the repairs that try a failed resource again: see `repair/trials.py`."""
 
 
 def all_planners() -> Iterator[Planner]:

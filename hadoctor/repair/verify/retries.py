@@ -36,6 +36,13 @@ class RetryResult(NamedTuple):
     unfinished: Operation | None = None
     """An action of the resource that is still running, and may yet fail."""
 
+    def still_untried(self, now: Snapshots) -> list[str]:
+        """Returns the untried nodes without those on which a later job has let the resource start or fail."""
+        instances = instances_of(self.resource, now)
+        failed = (failure.node for failure in instances.failures) if instances else ()
+        tried = {*failed, *(instances.nodes if instances else ())}
+        return [node for node in self.untried_nodes if node not in tried]
+
 
 class Retry:
     """Compares the failures after a job with those that it clears. A job that clears none has no new ones."""
@@ -79,7 +86,7 @@ class Retry:
             return False
         failed_on = {item.node for item in instances.failures}
         failed_on.update(count.node for count in instances.fail_counts)
-        has_recovered = self._nodes[0] not in failed_on and not self.new_failures(now)
+        has_recovered = failed_on.isdisjoint(self._nodes) and not self.new_failures(now)
         # A node that is not needed now gets no start.
         return has_recovered and bool(instances.nodes) and not instances.unpromoted
 

@@ -2,5 +2,5 @@
 
 * A repair of one node has `step`s, such as a `cib_patch`, which `cib_commands` prints.
 * A rollout changes several nodes. Its `actions` are numbered as `tasks`, and limited by the `allowlist`.
-* A `procedure` is for a person. `remote_shell` and `standby` build commands.
+* A `procedure` is for a person. `remote_shell`, `standby` and `cleanups` build commands.
 * `step_events` says what a step can set off, and `refusal` why it is not made."""

@@ -21,7 +21,6 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.remainder import (
     Referral,
     Remainder,
@@ -38,6 +37,7 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import JOINS, NO_EVENT, Run
@@ -479,7 +479,7 @@ def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnos
     diagnosis = diagnosed(CLUSTER, cause)
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     job = repair(code="RUN006")._replace(cures=symptoms_of((cause.finding,)))
-    job = job._replace(work=job.work._replace(steps=(Run(cleanup_command("db", "n1"), ()),)))
+    job = job._replace(work=job.work._replace(steps=(Run(forced_cleanup("db", "n1"), ()),)))
     said = diagnose(FakeCluster([Fault(job, helps=False)]), "--all --fix", "y\n").stdout
     before, _, after = said.partition("[y/N]")
     assert "copy the data" in before

@@ -16,10 +16,10 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import Execute
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
@@ -452,8 +452,8 @@ def test_two_node_without_fencing_is_only_kept_if_that_was_accepted(is_accepted)
 
 
 @table("command, affected, is_worse", {
-    "a cleanup whose plan has named the move": (cleanup_command("web", "n1"), "db", False),
-    "its plan has named another": (cleanup_command("web", "n1"), "ip", True),
+    "a cleanup whose plan has named the move": (forced_cleanup("web", "n1"), "db", False),
+    "its plan has named another": (forced_cleanup("web", "n1"), "ip", True),
     "any other repair": (("do", "a"), "db", True),
 })  # fmt: skip
 def test_a_move_after_a_failure(command, affected, is_worse):

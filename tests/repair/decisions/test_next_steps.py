@@ -6,7 +6,7 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, cure_and_cleanup, guided
 from hadoctor.repair import next_steps, remainder
-from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.next_steps import Invocation, way_on
 from hadoctor.repair.observe.health import LiveLoss, LossKind
@@ -15,11 +15,11 @@ from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.cib_patch import patch_steps
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Run
@@ -86,7 +86,7 @@ PORT_ON_N2 = cause("RUN432", guided("accept tcp/80"), on=("n2",))
 OPEN = repair(code="RUN432")
 RETRY = repair(code="RUN044")
 RETRY = RETRY._replace(
-    work=RETRY.work._replace(steps=(Run(cleanup_command("db", "n1"), EDITS_CIB),))
+    work=RETRY.work._replace(steps=(Run(forced_cleanup("db", "n1"), EDITS_CIB),))
 )
 LOST = LiveLoss(LossKind.CONFIGURATION, "n1", "db has vanished", "restore")
 DOWN = Outage("db", "db is down", ("bring it back",))
@@ -156,7 +156,7 @@ def with_risk(job, **fields):
         ended(results=done(), postponed=(OPEN,)), (PORT,), "next: diagnose --fix",
     ),
     "its retry is declined": (ended(jobs=(RETRY,), declined=True), (failure(),), "run this again"),
-    "no run will offer its cleanup": (ended(procedures=(HARD_ERROR,)), (failure(),), CLEANUP),
+    "a person gets a retry after a hard error": (ended(procedures=(HARD_ERROR,)), (failure(),), "this again"),
     "its retry would move it": (ended(withheld=(RETRY,)), (failure(),), "diagnose --fix --select RUN044"),
     "a standby is left alone": (ended(results=done(), left_alone=(repair(code="RUN064"),)), (STANDBY,), ""),
     "beside a failure": (
@@ -186,6 +186,17 @@ def test_the_last_line(outcome, causes, ending):
 def test_a_script_is_sent_to_a_plan(consent, command):
     said, way = last_lines(ended(jobs=(OPEN,)), (PORT,), consent)
     assert (said, way.command.command) == (f"next: {command}", command)
+
+
+@table("warning, ending", {
+    "nothing moves": ("", f"create /srv; then: {CLEANUP}"),
+    "it moves": ("it moves db", "/srv; then type this cleanup, if you accept that it moves db: clear db"),
+})  # fmt: skip
+def test_a_cleanup_that_a_script_does_not_get_is_printed_with_its_prediction(warning, ending):
+    outcome = ended(procedures=(HARD_ERROR,))
+    typed = (TypedCleanup("db", (("clear", "db"),), warning), TypedCleanup("ip", (), "it moves ip"))
+    outcome = outcome._replace(last_plan=outcome.last_plan._replace(typed_cleanups=typed))
+    assert last_lines(outcome, (failure(),), Consent(yes=True))[0].endswith(ending)
 
 
 def test_a_program_gets_a_command_where_a_person_gets_the_fix():

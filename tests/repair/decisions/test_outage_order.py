@@ -1,4 +1,4 @@
-"""For a person, a cleanup is a trial: after the cure, before the end of a standby, and on one node."""
+"""For a person, a cleanup is a trial: after the cure, before the end of a standby, and only once."""
 
 from types import SimpleNamespace
 
@@ -12,14 +12,15 @@ from hadoctor.engine import Cause, Report
 from hadoctor.facts.node.cluster import ClusterState, NodeState, Observation
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.gate.prediction import Prediction, Risk
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.permit import outage_order
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.plan.planners.failures import cleanup_command
-from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
+from hadoctor.repair.verify.retries import MAX_WATCH, Retry, RetryResult, happens_soon
 from hadoctor.repair.verify.verification import why_unresolved
 from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Repair, Run, Stake
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.target import DEFAULT_TARGETS
@@ -79,7 +80,7 @@ KEPT_OUT = state(on="1", failed="2")._replace(nodes=(NodeState("n2", True, stand
 
 
 def cleanup(*nodes, starts_on="", losses=()) -> Job:
-    steps = tuple(Run(cleanup_command("app", node), EDITS_CIB) for node in nodes)
+    steps = tuple(Run(forced_cleanup("app", node), EDITS_CIB) for node in nodes)
     cures = (CuredSymptom("RUN044", "", tuple(ABOUT_APP)),)
     reactions = (ClusterAction("start", "app", starts_on),) if starts_on else ()
     prediction = Prediction(reactions=reactions, losses=frozenset(losses))
@@ -97,6 +98,9 @@ MOVE_BACK = cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app",
 TO_N2 = STANDBY._replace(prediction=Prediction(reactions=(ClusterAction("start", "app", "n2"),)))
 OLD_DATA = Prediction(risks=(Risk("it may lose writes", stake=Stake.WRITES),))
 RETRY_OF_OLD_REPLICA = RETRY._replace(prediction=RETRY.prediction.plus(OLD_DATA))
+UNKNOWN_DATA = Prediction(unchecked=(Unchecked("it may lose writes", stake=Stake.WRITES),))
+RETRY_OF_UNKNOWN_REPLICA = RETRY._replace(prediction=RETRY.prediction.plus(UNKNOWN_DATA))
+RISKY_STANDBY = STANDBY._replace(prediction=UNKNOWN_DATA)
 START = edit("start", "RES022", ABOUT_APP, who="root set it")
 TIMEOUT = edit("timeout", "OPS005", ABOUT_APP)
 CURE = fakes.repair("cure", code="RUN002")
@@ -116,6 +120,9 @@ def offered(jobs, *diagnoses, has_selection=False):
     "so does a longer timeout": ([RETRY, TIMEOUT], [TIMED_OUT], ["timeout", "retry"]),
     "unless no timeout has run out": ([RETRY, TIMEOUT], [DOWN], ["retry"]),
     "a retry of older data comes last": ([RETRY_OF_OLD_REPLICA, STANDBY], [DOWN], ["standby", "retry"]),
+    "so does one of unknown data": ([RETRY_OF_UNKNOWN_REPLICA, STANDBY], [DOWN], ["standby", "retry"]),
+    "and the end of a standby": ([RISKY_STANDBY, START], [DOWN], ["start", "standby"]),
+    "both are risky": ([RISKY_STANDBY, RETRY_OF_OLD_REPLICA], [DOWN], ["retry", "standby"]),
     "an unrelated error follows": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby", "error"]),
     "an unrelated warning waits": ([WARNING, RETRY], [DOWN], ["retry"]),
     "also once the service is back": ([WARNING, ERROR], [DOWN, BACK], ["error"]),
@@ -155,11 +162,13 @@ def test_a_stopped_node_stays_off_only_if_a_retry_has_ended_the_outage(was_retry
     assert order.choose([start], BACK, has_selection=False).left_alone == (start,) * was_retry
 
 
-def test_a_node_is_tried_only_once():
+@table("has_replicas", {"each replica has its own turn": True, "any other resource has one": False})
+def test_a_run_tries_a_resource_once(has_replicas, monkeypatch):
+    monkeypatch.setattr(outage_order, "has_replicas", lambda *_: has_replicas)
     order = OutageOrder()
     order.note_done(RETRY)
     other = cleanup("n1", starts_on="n1")
-    assert order.choose([RETRY, other], DOWN, has_selection=False).jobs == (other,)
+    assert order.choose([RETRY, other], DOWN, has_selection=False).jobs == (other,) * has_replicas
 
 
 @table("node, need", {"here": ("n1", None), "on the other node": ("n2", Need.CAUSE)})
@@ -215,6 +224,21 @@ def test_the_watch_ends_with_the_failure(interval, fails_after, expected, latest
 def test_a_trial_is_not_blamed_for_the_failures_that_it_keeps(finding, now, is_excused):
     retry = retry_after(state(when="old"), "n1")
     assert retry.excuses(finding, diagnosis(now).snapshots) is is_excused
+
+
+def test_a_trial_is_blamed_for_a_failure_on_any_node_that_it_has_cleared():
+    retry = retry_after(state(when="old"), "n1", "n2")
+    assert not retry.excuses(FAILED, diagnosis(state("1", "2", when="old")).snapshots)
+
+
+@table("at_the_end, untried", {
+    "nothing has happened": (state(on="1", failed=""), ["n2"]),
+    "a later job has started it there": (state(on="2", failed=""), []),
+    "or has let it fail there": (state(on="1", failed="2"), []),
+})  # fmt: skip
+def test_which_cleared_nodes_the_ending_names(at_the_end, untried):
+    result = RetryResult("app", untried_nodes=("n2",))
+    assert result.still_untried(diagnosis(at_the_end).snapshots) == untried
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 from hadoctor.repair.gate.prediction import Join, Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import Run
 from hadoctor.report.job_change import change_of
@@ -41,7 +41,7 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
 
 @table(
     "command, is_said",
-    {"a cleanup": (cleanup_command("db", "n1"), True), "other": (("true",), False)},
+    {"a cleanup": (forced_cleanup("db", "n1"), True), "other": (("true",), False)},
 )
 def test_a_cleanup_says_that_it_corrects_nothing(command, is_said):
     job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))

@@ -15,7 +15,7 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.agent_result import Status
-from hadoctor.repair.plan.planners.failures import cleanup_command
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Disruption, Repair, Run
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.thing import resources
@@ -74,7 +74,7 @@ def job_of(title, code, steps, prediction, about=(), *, name="", **fields):
 
 
 def cleanup(node, prediction, **fields):
-    steps = (Run(cleanup_command("nginx", node), EDITS_CIB),)
+    steps = (Run(forced_cleanup("nginx", node), EDITS_CIB),)
     title = f"clear the failures of 'nginx' on {node}"
     return job_of(title, "RUN044", steps, prediction, resources("nginx"), **fields)
 

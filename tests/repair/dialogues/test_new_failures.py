@@ -7,8 +7,6 @@ import pytest
 
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
-from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.work.procedure import Procedure
 from tests.repair.decisions.fakes import FakePlanner
 from tests.repair.fake_clock import fake_clock
 from tests.repair.tables import table
@@ -75,15 +73,17 @@ def test_a_monitor_that_is_too_far_away_is_named_as_open(monkeypatch):
     assert "verified" not in shown
 
 
-@pytest.mark.parametrize(
-    ("is_manual", "step"), [(False, "run this again"), (True, "crm_resource --cleanup")]
-)
+@table("task, code, step", {
+    "the start has failed": ("start", 1, "run this again"),
+    "with a hard error": ("start", 5, "run this again"),
+    "a copy may be left": ("monitor", 5, "crm_resource --cleanup"),
+})  # fmt: skip
 def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(
-    monkeypatch, is_manual, step
+    monkeypatch, task, code, step
 ):
-    manual = Procedure("clear it", RETRY.cures, "a hard error", ("$ clear",), is_cleanup=True)
-    monkeypatch.setattr(FakePlanner, "plan_here", lambda *_: Plan((), (manual,) * is_manual))
-    site = Site(Stage(state(on="n2", failed=["n1"])))
+    seen = state(on="n2", failed=["n1"])
+    failures = tuple(item._replace(task=task, code=code) for item in seen.failures)
+    site = Site(Stage(seen._replace(failures=failures)))
     shown = screen(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n"
     )

@@ -37,6 +37,7 @@ from .test_verdict import (
 )
 
 CLEANUP = "crm_resource --cleanup --force --resource=app --node=n2"
+OF_CLONE = "crm_resource --cleanup --resource=app --node=n2"
 
 
 class FailedStart(Drill):
@@ -121,13 +122,13 @@ def test_the_failure_of_a_service_that_runs_again(trial, affected, is_cleared):
 
 
 @table("old, new, cleanups", {
-    "its start": ((), FAILED, [CLEANUP]),
-    "its monitor on the new node": ((), [("app", "monitor", "n2")], [CLEANUP]),
+    "its start": ((), FAILED, [OF_CLONE]),
+    "its monitor on the new node": ((), [("app", "monitor", "n2")], [OF_CLONE]),
     "an instance that it has left alone": ((), [("app", "monitor", "n3")], []),
     "another resource": ((), [("other", "start", "n2")], []),
     "an old failure": (FAILED, FAILED, []),
     "beside an old one":
-        ([("app", "monitor", "n2")], FAILED, [f"{CLEANUP} --operation=start --interval=0ms"]),
+        ([("app", "monitor", "n2")], FAILED, [f"{OF_CLONE} --operation=start --interval=0ms"]),
     "it may still run": ((), [*FAILED, ("app", "stop", "n1")], []),
 })  # fmt: skip
 def test_which_failures_a_drill_clears(trial, old, new, cleanups):

@@ -14,8 +14,8 @@ from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.standby import online_command, standby_command
 from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Disruption, Repair, Run, Stake
 from hadoctor.scheduler.graph import GraphAction
@@ -31,7 +31,7 @@ REFRESH = ("crm_resource", "--refresh")
 
 
 def cleanup(resource, node="n2"):
-    return Repair("a cleanup", (), (Run(cleanup_command(resource, node), EDITS_CIB), wait_step()))
+    return Repair("a cleanup", (), (Run(forced_cleanup(resource, node), EDITS_CIB), wait_step()))
 
 
 def failed(cluster, resource, node="n2"):
@@ -41,15 +41,15 @@ def failed(cluster, resource, node="n2"):
 @table("step, is_known", {
     "a patch": (Run(patch(), EDITS_CIB, patch()), True),
     "a standby": (Run(standby_command("n1"), EDITS_CIB, online_command("n1")), True),
-    "a cleanup": (Run(cleanup_command("app", "n1"), EDITS_CIB), True),
+    "a cleanup": (Run(forced_cleanup("app", "n1"), EDITS_CIB), True),
     "a wait": (wait_step(), True),
     "the fencer's history": (Run(("stonith_admin", "--cleanup", "--history=n1"), NO_EVENT), True),
     "another program": (Run(("chmod", "400", "key"), NO_EVENT), True),
     "a refresh": (Run(REFRESH, EDITS_CIB), False),
     "a refresh that declares nothing": (Run(REFRESH, NO_EVENT), False),
-    "a cleanup that declares nothing": (Run(cleanup_command("app", "n1"), NO_EVENT), False),
-    "a cleanup with a further option": (Run((*cleanup_command("app", "n1"), "-V"), EDITS_CIB), False),
-    "a cleanup of all nodes": (Run((*cleanup_command("app", "n1")[:-1], "-V"), EDITS_CIB), False),
+    "a cleanup that declares nothing": (Run(forced_cleanup("app", "n1"), NO_EVENT), False),
+    "a cleanup with a further option": (Run((*forced_cleanup("app", "n1"), "-V"), EDITS_CIB), False),
+    "a cleanup of all nodes": (Run((*forced_cleanup("app", "n1")[:-1], "-V"), EDITS_CIB), False),
     "an attribute without a change": (Run((*online_command("n1")[:-1], "--query"), EDITS_CIB), False),
     "an unknown undo": (Run(patch(), EDITS_CIB, REFRESH), False),
     "a script that edits the CIB": (Run(("sh", "edit"), EDITS_CIB), False),
@@ -64,7 +64,7 @@ def test_a_command_that_the_simulation_would_ignore_is_refused(step, is_known):
 
 
 def test_the_cleanup_of_the_planner_is_understood():
-    assert cib_effect(cleanup_command("db", "n2")) == Cleanup("db", "n2")
+    assert cib_effect(forced_cleanup("db", "n2")) == Cleanup("db", "n2")
 
 
 @pytest.mark.real
@@ -247,7 +247,7 @@ def test_a_cleanup_that_was_saved_without_its_losses_still_applies(loss, is_cove
 
 def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
     cluster = Cluster("12")
-    trial = Repair("retry", (), (Run(cleanup_command("app", "n1"), EDITS_CIB),))
+    trial = Repair("retry", (), (Run(forced_cleanup("app", "n1"), EDITS_CIB),))
     predicted = Prediction(("app moves",), checked_events=frozenset(EDITS_CIB))
     gate = Gate(cluster.access, ["n1", "n2"])
     gate.repair = lambda *_, **__: predicted

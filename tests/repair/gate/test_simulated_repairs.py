@@ -3,9 +3,9 @@
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.on_node.fallback import START_UNIT
 from hadoctor.repair.plan.cib_aside import aside_repair
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import Reload
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Repair, Run
 from tests.repair.changes import (
     create,
@@ -108,7 +108,7 @@ def test_a_monitor_resumes(cluster, expected, monkeypatch):
 
 def cleanup(resource, node=None):
     """Without a node, this is the plain command."""
-    command = cleanup_command(resource, node or "n1")
+    command = forced_cleanup(resource, node or "n1")
     steps = (Run(command if node else command[:-1], EDITS_CIB),)
     return Repair("a cleanup", (), steps, cleared_nodes=() if node else ("n1", "n2"))
 

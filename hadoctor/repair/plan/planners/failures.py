@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor import thing
 from hadoctor.collect.probe.applications.agents import FENCE_AGENT_FOLDER, OCF_FOLDER
 from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
@@ -25,12 +26,12 @@ from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cluster_files import chmod_exec
 from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.cleanups import cleanup_commands
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.remote_shell import remote
 from hadoctor.repair.work.step import (
     EDITS_CIB,
     NO_EVENT,
-    Argv,
     Disruption,
     Repair,
     Run,
@@ -75,18 +76,18 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         if hard:
             # The cause may be gone, and only a new start can show that.
             is_wanted = not rsc.nodes or context.lowest is Certainty.PROPOSED
-            cleanups = _cleanup(context, cib, rsc, nodes, cures)
+            cleanups = _cleanup(context, cib, state, rsc, cures)
             cleanup = next(cleanups, None) if is_wanted and not may_have_left_copy(rsc) else None
             cleanup = cleanup and cleanup._replace(is_proposed=True)
             if cleanup and not rsc.nodes:
                 yield cleanup
             chmod = list(_chmod_lines(context, rsc, hard, cluster))
             why = explain_exit_code(hard[0])
-            yield _cleanup_procedure(context, rsc, nodes, cures, why, chmod)._replace(
+            yield _cleanup_procedure(context, state, rsc, cures, why, chmod)._replace(
                 cleanup=cleanup
             )
         else:
-            yield from _cleanup(context, cib, rsc, nodes, cures)
+            yield from _cleanup(context, cib, state, rsc, cures)
 
 
 def may_have_left_copy(resource: Instances) -> bool:
@@ -106,21 +107,19 @@ def _is_only_stopped(reported: Reported) -> bool:
 
 def _cleanup_procedure(
     context: Context,
+    state: ClusterState,
     resource: Instances,
-    nodes: list[str],
     cures: tuple[Reported, ...],
     why: str,
     first_lines: Sequence[str],
 ) -> Procedure:
+    commands = cleanup_commands(resource, nodes_with_failures(resource, state), state)
     return context.procedure(
         f"get '{resource.id}' running again",
         f"the cause may still exist; when it failed, its exit code meant: {why}",
         *first_lines,
         "Only when the cause is fixed:",
-        *(
-            sh("  crm_resource --cleanup --resource={} --node={}", resource.id, node)
-            for node in nodes
-        ),
+        *(sh("  {}", command) for command in commands),
         cures=cures,
     )._replace(is_cleanup=not first_lines)
 
@@ -165,35 +164,28 @@ def is_cleanup(work: object) -> bool:
     if not isinstance(work, Repair):
         return False
     steps = [step for step in work.steps if step != wait_step()]
-    return bool(steps) and all(isinstance(step, Run) and "--cleanup" in step.do for step in steps)
+    return bool(steps) and all(
+        isinstance(step, Run) and not {"--cleanup", "--refresh"}.isdisjoint(step.do)
+        for step in steps
+    )
 
 
 def cleanup_title(resource: str, nodes: Sequence[str]) -> str:
     return f"clear the failures of '{resource}' on {', '.join(nodes)}"
 
 
-def cleanup_command(resource: str, node: str = "", *, is_whole_clone: bool = False) -> Argv:
-    """Without a node, it is for all on which the resource has failed.
-
-    --force limits the cleanup to the named resource; otherwise it covers the whole group or clone. In a
-    clone, it also limits it to the first instance, and can leave the failed action of another on record.
-    So a clone that has only this resource needs the plain command."""
-    force = () if is_whole_clone else ("--force",)
-    place = (f"--node={node}",) if node else ()
-    return ("crm_resource", "--cleanup", *force, f"--resource={resource}", *place)
-
-
 def _cleanup(
-    context: Context, cib: bytes, rsc: Instances, nodes: list[str], cures: tuple[Reported, ...]
+    context: Context, cib: bytes, state: ClusterState, rsc: Instances, cures: tuple[Reported, ...]
 ) -> Iterator[Repair]:
-    prediction = _predict_cleanup(context, cib, rsc, nodes)
+    nodes = nodes_with_failures(rsc, state)
+    prediction = predict_cleanup(context.world, cib, rsc, nodes)
     if isinstance(prediction, str) or prediction.disruption is Disruption.FENCE_RISK:
         return
     # The cluster reacts to each command. With another node first, it would begin to move a group there.
     order = sorted(nodes, key=lambda node: node not in prediction.start_nodes)
     yield context.repair(
         cleanup_title(rsc.id, nodes),
-        *(Run(cleanup_command(rsc.id, node), EDITS_CIB, limit=30.0) for node in order),
+        *(Run(command, EDITS_CIB, limit=30.0) for command in cleanup_commands(rsc, order, state)),
         wait_step(),
         cures=cures,
         disruption=max(prediction.disruption, Disruption.RESTART),
@@ -204,19 +196,19 @@ def _cleanup(
     )
 
 
-def _predict_cleanup(
-    context: Context, cib: bytes, rsc: Instances, nodes: list[str]
+def predict_cleanup(
+    world: World, cib: bytes, rsc: Instances, nodes: Sequence[str]
 ) -> CibPrediction | str:
     """Returns the actions after a cleanup, and those that follow if the start fails again.
 
     The cluster then tries the remaining nodes, and takes along what must run with the resource."""
-    success = predict_cib(cib, without_failures(cib, rsc, nodes), context.world)
+    success = predict_cib(cib, without_failures(cib, rsc, nodes), world)
     if isinstance(success, str):
         return success
     remaining = [node for node in nodes if node not in success.start_nodes]
-    if remaining in ([], nodes):
+    if len(remaining) in (0, len(nodes)):
         return success
-    failure = predict_cib(cib, without_failures(cib, rsc, remaining), context.world)
+    failure = predict_cib(cib, without_failures(cib, rsc, remaining), world)
     if isinstance(failure, str):
         return failure
     if failure.disruption < Disruption.FAILOVER:
