@@ -25,6 +25,7 @@ from hadoctor.collect.probe.changes.cib import (
 )
 from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH
 from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts import Missing, Unknown
@@ -265,7 +266,20 @@ def unread_nodes(access: NodeAccess, status: ClusterStatus, node: str) -> list[s
         return list(status.lost)
     short = {short_name(name) for name in asked}
     others = [name for name in names if name not in asked and short_name(name) not in short]
+    if len(others) > unread_count:
+        found = {name for host in asked for name in _names_by_address(access, host)}
+        others = [name for name in others if name not in found] or others
     return others[-unread_count:]
+
+
+def _names_by_address(access: NodeAccess, host: str) -> list[str]:
+    """Returns the nodes in a host's nodelist that have one of its addresses."""
+    world = access.world(host)
+    text, interfaces = world.read(CONF_PATH), own_interfaces(world)
+    conf = None if isinstance(text, Unknown) else parse_conf(text, access.targets[host])
+    if conf is None or isinstance(interfaces, Unknown):
+        return []
+    return [node.label for node in interfaces.nodes_here(conf)]
 
 
 def read_cibs(

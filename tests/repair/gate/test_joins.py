@@ -10,8 +10,9 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.repair.apply.precautions import losses_after_waiting, save_cibs
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job, repair_plan
-from hadoctor.repair.observe.cib_choice import LAST_UNIT_MESSAGE
+from hadoctor.repair.observe.cib_choice import LAST_UNIT_MESSAGE, unread_nodes
 from hadoctor.repair.observe.health import LossKind
+from hadoctor.repair.observe.status import NodeAccess, poll
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.needs import need_for_other_nodes
@@ -19,6 +20,7 @@ from hadoctor.repair.permit.permissions import Scope, for_scripts
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.changes import repair, restart, restart_corosync, rollout, start
 from tests.repair.decisions.fakes import FakeCluster
 from tests.repair.fake_cluster import APP, POWER, QDEVICE, TWO_NODE, Cluster
@@ -325,3 +327,10 @@ def test_a_script_takes_a_write_as_hacluster_for_an_edit_that_may_win(client, is
     older = cib(8, option="batch-limit")
     gate = stopped([older, cib(9), cib(10, quorum=0, by=client, option="dc-version")], [older]).gate
     assert ("was edited while cut off" in gate.preconditions(start("12")).risk) is is_risk
+
+
+@table("asked, unread", {"at the first node": ("n1", "n2"), "at the second": ("n2", "n1")})
+def test_the_unread_node_is_named_where_hosts_have_other_names(asked, unread):
+    cluster = Cluster(asked[1], down=unread[1])
+    access = NodeAccess(lambda _: cluster.nodes[asked], {"host": None}, {"host": DEFAULT_TARGETS})
+    assert unread_nodes(access, poll(access, ["host"]), "host") == [unread]
