@@ -17,7 +17,7 @@ from hadoctor.repair.observe.failures import (
     is_mended,
     nodes_with_failures,
 )
-from hadoctor.repair.plan.planners.failures import HARD_ERRORS, NOT_EXECUTED, may_have_left_copy
+from hadoctor.repair.plan.planners.failures import HARD_ERRORS, may_have_left_copy, was_not_executed
 
 
 class RetryOffer(Enum):
@@ -56,6 +56,6 @@ def hopeful_nodes(resource: str, snapshots: Snapshots) -> list[str]:
 def _has_hard_error(resource: Instances) -> bool:
     """Returns whether its agent has reported a hard error. One that could not be run has reported nothing."""
     return any(
-        effective_exit_code(failure) in HARD_ERRORS and NOT_EXECUTED not in failure.reason
+        effective_exit_code(failure) in HARD_ERRORS and not was_not_executed(failure)
         for failure in resource.failures
     )

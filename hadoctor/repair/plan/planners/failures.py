@@ -133,12 +133,15 @@ def agent_path(resource: Instances) -> str:
     }.get(kind, "")
 
 
+def was_not_executed(failure: Failure) -> bool:
+    """Returns whether an action has failed because Pacemaker could not execute its agent."""
+    return effective_exit_code(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason
+
+
 def _can_run(context: Context, rsc: Instances, failure: Failure, cluster: ClusterContext) -> bool:
     """Returns whether Pacemaker could not execute the agent on this node, but could now."""
     is_local = failure.node == cluster.uname(cluster.local)
-    if not (
-        is_local and effective_exit_code(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason
-    ):
+    if not (is_local and was_not_executed(failure)):
         return False
     state = context.world.stat(context.world.real(agent_path(rsc)))
     return not isinstance(state, Unknown) and state.kind == "file" and bool(state.mode & 0o111)
