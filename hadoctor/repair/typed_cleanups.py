@@ -58,15 +58,21 @@ def _predicted(
 
 
 def _warnings(prediction: Prediction) -> Iterator[str]:
-    """Yields a clause for the services that would move, one for those that would stop, and each risk."""
+    """Yields a clause for the services that would move, one for those that would stop, and one for each
+    thing that is worse than an outage."""
     moved = {loss.subject for loss in prediction.outages if loss.kind is LossKind.MOVE}
     if moved:
         yield f"it moves {listed(sorted(moved))}, with a short outage"
     if stopped := {loss.subject for loss in prediction.outages} - moved:
         yield f"it interrupts {listed(sorted(stopped))}"
+    restarted = [item.subject for item in prediction.unchecked if item.stake is Stake.RESTART]
+    if restarted and not prediction.outages:
+        yield f"it may restart {listed(restarted)}"
     yield from prediction.objections
-    yield from (risk.sentence or risk.text for risk in prediction.risks)
-    yield from (item.text for item in prediction.unchecked if item.stake)
+    yield from (
+        risk.sentence or risk.text for risk in prediction.risks if risk.stake > Stake.OUTAGE
+    )
+    yield from (item.text for item in prediction.unchecked if (item.stake or 0) > Stake.OUTAGE)
 
 
 def _clears(procedure: Procedure, resource: str) -> bool:

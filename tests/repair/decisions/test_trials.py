@@ -145,6 +145,7 @@ def test_a_cleanup_that_a_script_does_not_get_is_offered(resource, causes, field
 
 MOVES = Prediction(losses=frozenset({LiveLoss(LossKind.MOVE, "ip", "")}))
 RESTARTS = Prediction(losses=frozenset({LiveLoss(LossKind.INTERRUPTION, "site", "")}))
+PROBES = Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subject="app"),))
 
 
 def typed(causes, prediction, procedures=(), *, is_dialogue=True, **fields):
@@ -158,9 +159,9 @@ def typed(causes, prediction, procedures=(), *, is_dialogue=True, **fields):
     "nothing happens": (Prediction(), "", True),
     "a move and a restart":
         (MOVES.plus(RESTARTS), "it moves ip, with a short outage; it interrupts site", True),
-    "a probe may fail":
-        (Prediction(unchecked=(Unchecked("a restart", stake=Stake.RESTART),)), "a restart", True),
-    "an outage may follow": (Prediction(risks=(Risk("an outage", stake=Stake.OUTAGE),)), "an outage", True),
+    "a probe may fail": (PROBES, "it may restart app", True),
+    "that adds nothing to a move": (PROBES.plus(MOVES), "it moves ip, with a short outage", True),
+    "the start may fail": (Prediction(risks=(Risk("an outage", stake=Stake.OUTAGE),)), "", True),
     "writes may be lost": (Prediction(risks=(Risk("old data", stake=Stake.WRITES),)), "old data", False),
     "or that is unknown":
         (Prediction(unchecked=(Unchecked("its age", stake=Stake.WRITES),)), "its age", False),
