@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from hadoctor import thing
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
@@ -23,9 +24,9 @@ from hadoctor.repair.observe.address_copies import (
     doubled_addresses,
     due_announcements,
 )
-from hadoctor.repair.observe.failures import failed_while_unwatched
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
+from hadoctor.repair.observe.unwatched import ResumedMonitors
 from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.operations import Operations
@@ -232,7 +233,7 @@ class JobRun:
             # measure the losses first, as that waits until the cluster has settled.
             return ""
         losses = self._unaccepted_losses()
-        if self._found_stopped():
+        if (resumed := self._resumed_monitors()) and resumed.stopped:
             return ""  # A rollback would stop its recovery halfway.
         reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
         return "; ".join(describe_losses(reversible))
@@ -240,11 +241,11 @@ class JobRun:
     def _new_failures(self) -> tuple[Failure, ...]:
         return self._retry.new_failures(self._planner.diagnosis.snapshots)
 
-    def _found_stopped(self) -> set[str]:
-        """Returns the resources whose resumed monitors have failed. They had stopped before the job."""
+    def _resumed_monitors(self) -> ResumedMonitors | None:
+        """Returns what the monitors have found so far; None unless the job ends maintenance."""
         if ClusterEvent.END_OF_MAINTENANCE not in self._job.events:
-            return set()
-        return failed_while_unwatched(self._snapshots_before, self._planner.diagnosis.snapshots)
+            return None
+        return ResumedMonitors(self._snapshots_before, self._planner.diagnosis.snapshots)
 
     def _watch_new_start(self) -> str:
         """A program may die soon after its start, which only its monitor shows. Returns that failure."""
@@ -296,8 +297,10 @@ class JobRun:
             return True
         if not is_new:
             return self._is_for_other_nodes(finding)
-        if finding.within(FAILURE_CODES) and self._found_stopped():
-            return True
+        if finding.within(FAILURE_CODES) and (resumed := self._resumed_monitors()):
+            failed = thing.resources(*resumed.recovering, *resumed.failed_earlier)
+            if not set(failed).isdisjoint(finding.finding.about):
+                return True
         if self._job.reveals(finding):
             # It was there before, such as behind a firewall that the job has opened.
             return True
@@ -377,10 +380,14 @@ class JobRun:
 
     def _is_recovery(self, loss: LiveLoss) -> bool:
         """Returns whether a loss is only the way in which Pacemaker gets a resource running properly: the
-        restart of one that had stopped unnoticed, or the stop of a copy that a trial has found."""
-        if found := self._found_stopped():
-            is_its_failure = loss.kind is LossKind.FAILURE and loss.subject in found
-            return is_its_failure or loss.kind in (LossKind.INTERRUPTION, LossKind.MOVE)
+        restart of one that had stopped unnoticed, with what depends on it, or the stop of a copy that a trial
+        has found."""
+        if resumed := self._resumed_monitors():
+            subject = without_instance_number(loss.subject)
+            if loss.kind is LossKind.FAILURE:
+                return subject in resumed.stopped | resumed.failed_earlier
+            is_restart = loss.kind in (LossKind.INTERRUPTION, LossKind.MOVE)
+            return is_restart and subject in resumed.recovering
         is_about_it = self._job.is_trial and loss.subject == self._retry.resource
         return is_about_it and loss.kind is LossKind.INTERRUPTION and self._retry.was_down
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from itertools import pairwise
 from typing import Literal, NamedTuple
 
@@ -106,8 +106,12 @@ def _is_started_or_promoted(member: ConstraintMember) -> bool:
     return member.role in (None, "Started") or is_promoted(member.role)
 
 
-def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
-    """Returns a primitive, and all primitives without which it does not run."""
+def prerequisites(
+    pacemaker: Pacemaker,
+    resource: Resource,
+    relations: Collection[Relation] = ("group", "after", "with", "near"),
+) -> list[Resource]:
+    """Returns a primitive, and all primitives without which it does not run because of these relations."""
     dependencies, found = pacemaker.cached(mandatory_dependencies), {resource: None}
     todo = [resource]
     while todo:
@@ -115,7 +119,7 @@ def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
             primitive
             for owner in todo.pop().self_and_ancestors
             for dependency in dependencies.get(owner.id, ())
-            if dependency.relation != "apart"
+            if dependency.relation in relations
             for other in pacemaker.resources_named(dependency.other)
             for primitive in other.primitives()
         )

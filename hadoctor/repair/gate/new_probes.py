@@ -12,11 +12,12 @@ from hadoctor.model.pacemaker.services import UNIT_CLASSES
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.prediction import Unchecked
-from hadoctor.repair.observe.failures import instances_in, is_mended, unwatched
-from hadoctor.repair.observe.health import ResourceHealth, partition_health
+from hadoctor.repair.observe.failures import instances_in, is_mended
+from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import Instance
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import examine
+from hadoctor.repair.observe.unwatched import unwatched
 from hadoctor.repair.work.step import Stake
 
 

@@ -6,7 +6,7 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
 from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.facts.node.lasting_causes import cause_is_gone, lasting_cause
 
@@ -45,23 +45,6 @@ def is_mended(resource: str, node: str, snapshots: Snapshots) -> bool:
     """Returns whether the cause of a resource's failure on a node is seen to be gone."""
     facts = facts_by_uname(snapshots).get(node)
     return facts is not None and cause_is_gone(facts, resource)
-
-
-def unwatched(state: ClusterState) -> list[Instances]:
-    """Returns the resources that Pacemaker takes for running, although it does not look after them."""
-    running = (item for item in by_resource(state) if item.nodes and not item.is_fencing)
-    return [item for item in running if state.maintenance or not item.first.managed]
-
-
-def failed_while_unwatched(before: Snapshots, now: Snapshots) -> set[str]:
-    """Returns the resources that were unwatched, and have failed since."""
-    earlier, latest = best_member_view(before), best_member_view(now)
-    if earlier is None or latest is None:
-        return set()
-    known = {failure[:3] for failure in earlier.state.failures}  # resource, task and node
-    new = (failure for failure in latest.state.failures if failure[:3] not in known)
-    failed = {without_instance_number(failure.resource) for failure in new}
-    return failed & {item.id for item in unwatched(earlier.state)}
 
 
 def has_outage(snapshots: Snapshots) -> bool:

@@ -21,8 +21,8 @@ from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, either, listed
 from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.down_services import down_among
-from hadoctor.repair.observe.failures import unwatched
 from hadoctor.repair.observe.status import why_busy
+from hadoctor.repair.observe.unwatched import unwatched
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
 from hadoctor.repair.plan.sound_peers import SoundPeers
