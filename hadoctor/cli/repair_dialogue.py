@@ -48,6 +48,7 @@ _NEEDS = {
     Need.CAUSE: "The other nodes may be involved.",
     Need.JOIN: "Before a join, hadoctor should see the other nodes.",
     Need.START: "The disk may be mounted on another node.",
+    Need.MAINTENANCE: "A service may have been moved by hand.",
 }
 
 

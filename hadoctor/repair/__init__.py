@@ -24,10 +24,9 @@ These words say what speaks against a change:
 * A **risk** is harm that may follow, and that no precaution prevents. The gate lets the change pass, but the
   user must accept the risk, and `--yes` alone never does.
 * A **doubt** is an objection that only lacks a fact (`Unmet.risk`). If a person can be asked and no other
-  objection remains, it becomes a risk. A script is refused. The functions in `gate/new_probes.py` use the
-  word for something weaker, an `Unchecked`: the change is allowed, and a script is only told.
+  objection remains, it becomes a risk. A script is refused.
 * A **stake** is the kind of harm behind a risk, a doubt or an `Unchecked`, such as an outage or lost writes.
-  Stakes are ordered, and a question names the worst.
+  Stakes are ordered, and a question names the worst. An `Unchecked` asks nothing of a script.
 * A **caution** is a side effect that is shown with a job, such as an edit of a file that Ansible manages.
   It does not come from the gate, and neither refuses the job nor gives it a question of its own.
 

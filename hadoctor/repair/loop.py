@@ -49,7 +49,6 @@ from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import ClusterEvent, Repair
 
 
 class RepairLoop:
@@ -178,7 +177,7 @@ class RepairLoop:
                 self._handled.add(job.key)
                 self._operator.tell(refusal)
                 continue
-            if self._needs_probes(job):
+            if job.has_probes and job.key not in self._probed:
                 # The job stays open, so that its new prediction passes the gate and the consent.
                 if not self._probe_resources(job, sessions, access):
                     return
@@ -260,15 +259,8 @@ class RepairLoop:
                 return events.JobRefused(job, PLAN_CHANGED)
         return None
 
-    def _needs_probes(self, job: Job) -> bool:
-        """Pacemaker does not notice what somebody starts or stops during maintenance. So it must look at
-        its resources again before a repair ends that mode."""
-        if not isinstance(job.work, Repair) or job.key in self._probed:
-            return False
-        return ClusterEvent.END_OF_MAINTENANCE in job.events
-
     def _probe_resources(self, job: Job, sessions: Sessions, access: NodeAccess) -> bool:
-        """Returns whether the run may go on."""
+        """Has the resources probed before a job ends maintenance. Returns whether the run may go on."""
         self._probed.add(job.key)
         with self._showing_progress():
             losses = self._operations.probe_again(

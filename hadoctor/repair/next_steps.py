@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
+from hadoctor import thing
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, sh
 from hadoctor.condition import Condition
@@ -51,6 +52,7 @@ from hadoctor.repair.remainder import (
 )
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.cib_commands import shell_commands
+from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Repair, Run
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
@@ -236,7 +238,14 @@ def _refusal(
     if cause:
         works += manual_work(outcome.last_plan.by_hand) if outcome.failed else remainder.to_mention
     refused = (work for work in works if work.procedure.way_forward)
-    return next((work for work in refused if _is_for(work.procedure.cures, cause)), None)
+    return next((work for work in refused if _may_end(work.procedure, cause)), None)
+
+
+def _may_end(refused: Procedure, cause: Cause | None) -> bool:
+    """Returns whether the way forward of a refusal leads to the end of the cause."""
+    changed = thing.resources(*(name for unmet in refused.unmet for name in unmet.resources))
+    about = {part for item in cause.findings for part in item.finding.about} if cause else set()
+    return _is_for(refused.cures, cause) or not about.isdisjoint(changed)
 
 
 def _way_around_risk(declined: Sequence[Job]) -> NextStep | None:

@@ -205,7 +205,8 @@ class RepairPlanner:
     def plan_for(self, access: NodeAccess, scope: Scope, *, with_proposals: bool) -> RepairPlan:
         permission = permission_for(scope, can_ask=with_proposals)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
-        gate = Gate(access, facts, diagnosis=self.full_diagnosis)
+        has_probes = not self._request.is_dialogue
+        gate = Gate(access, facts, diagnosis=self.full_diagnosis, has_probes=has_probes)
         with self._operator.progress("planning repairs"):
             if scope.is_local:
                 (name,) = facts

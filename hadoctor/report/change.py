@@ -20,6 +20,7 @@ _ANSWER = " [y/N] y"
 _HARM = {
     Stake.PLANNED_WORK: "disturb planned work",
     Stake.OUTAGE: "cause an outage",
+    Stake.SWITCHOVER: "reverse a manual switchover",
     Stake.FENCING: "get a node fenced",
     Stake.SECOND_COPY: "run a service twice",
     Stake.CONFIGURATION: "replace a node's configuration",
@@ -141,7 +142,7 @@ def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
         return ", despite these risks" if count > 1 else ", despite that risk"
     if has_outage and max(stakes) is Stake.OUTAGE:
         return ", although it may get worse"
-    named = {max(stakes)} | (stakes & {Stake.SECOND_COPY})
+    named = {max(stakes)} | (stakes & {Stake.SECOND_COPY, Stake.SWITCHOVER})
     if max(stakes) is Stake.SECOND_COPY:
         named |= stakes & {Stake.FENCING}
     if not has_outage:

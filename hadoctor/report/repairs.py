@@ -12,7 +12,6 @@ from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
     NO_OP,
     Argv,
-    ClusterEvent,
     CuredSymptom,
     Disruption,
     MakeFolder,
@@ -94,9 +93,7 @@ def colored_step(step: Step) -> Lines:
 
     changes = patch_diff(step) if isinstance(step, Run) else []
     lines = ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)
-    if isinstance(step, Run) and ClusterEvent.END_OF_MAINTENANCE in step.events:
-        lines.insert(0, "probe the unmanaged resources again, in maintenance mode")
-    elif isinstance(step, Run) and step.awaited_members > 1:
+    if isinstance(step, Run) and step.awaited_members > 1:
         lines[0] += "    # as soon as it would fence no node"
     return colored_lines(lines)
 

@@ -7,7 +7,7 @@ from hadoctor.repair.observe.failures import instances_in
 from hadoctor.repair.permit.accepted_work import work_digest
 from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.cib_patch import wait_step
-from hadoctor.repair.work.cleanups import cleanup_commands
+from hadoctor.repair.work.cleanups import cleanup_commands, refresh_commands
 from hadoctor.repair.work.step import EDITS_CIB, Repair, Run
 from tests.repair.tables import table
 
@@ -70,3 +70,14 @@ DIGEST_OF_0_9 = "3ead21cca33d036984498b541e9d895c8729b4d48b70525e995f1c2b975646d
 def test_the_cleanup_on_all_nodes(resources, records, at_once, expected):
     chosen = commands(resources, records, ["n1", "n2"], at_once=at_once)
     assert [" ".join(command[1:]) for command in chosen] == expected
+
+
+@table(
+    "resources, names",
+    {"a clone": (CLONE * 2, ["app"]), "a unique one": (UNIQUE, ["app:0", "app:1"])},
+)
+def test_a_refresh_names_each_instance_that_has_a_name_of_its_own(resources, names):
+    chosen = refresh_commands([("app", "n2")], ClusterState("n1", resources=resources))
+    assert [command[3:] for command in chosen] == [
+        (f"--resource={name}", "--node=n2") for name in names
+    ]

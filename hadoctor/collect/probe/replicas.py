@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.collect.probe.applications.drbd_replicas import drbd_replica_reports
+from hadoctor.collect.probe.applications.drbd_replicas import drbd_replica_reports, is_drbd_primary
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
@@ -121,6 +121,16 @@ def ask_replicas(
         *_ask_redis_replicas(pacemaker, cluster, worlds),
         *_ask_mysql_replicas(pacemaker, cluster, worlds),
     )
+
+
+def runs_as_primary(resource: Resource, world: World) -> bool | None:
+    """Returns whether a node's copy calls itself the primary; None if it cannot be asked without a login
+    that may fail."""
+    kind = replication_kind(resource)
+    if kind == "redis":
+        status = _ask_redis(resource, world)
+        return None if isinstance(status, Unknown) else status.is_primary
+    return is_drbd_primary(resource, world) if kind == "drbd" else None
 
 
 def _replicated(pacemaker: Pacemaker, kind: str) -> Iterator[Resource]:

@@ -15,8 +15,8 @@ from hadoctor.facts import Unknown
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.key_relay import relay_key
 from hadoctor.repair.apply.monitor import RunMonitor
-from hadoctor.repair.apply.precautions import probe_again
 from hadoctor.repair.apply.properties import property_command, read_property
+from hadoctor.repair.apply.refresh import probe_again
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import (
     stop_objections,

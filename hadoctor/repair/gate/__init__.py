@@ -8,4 +8,5 @@
   `joining_attributes` and `named_links`.
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a
   restart does. `new_probes` says what a probe or a resumed monitor may set off.
+* `end_of_maintenance` searches for what somebody has done by hand meanwhile.
 * `unseen_join` predicts if the nodes that run the services cannot be asked."""

@@ -31,22 +31,36 @@ from itertools import takewhile
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
 from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of, unsimulated_commands
-from hadoctor.repair.gate.new_probes import doubts_about_monitors, doubts_about_probes
+from hadoctor.repair.gate.end_of_maintenance import EndOfMaintenance
+from hadoctor.repair.gate.new_probes import effects_of_monitors, effects_of_probes
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
 )
-from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, Unchecked, not_predicted
+from hadoctor.repair.gate.prediction import (
+    Concern,
+    NotPredicted,
+    Prediction,
+    Risk,
+    Unchecked,
+    not_predicted,
+)
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.simulation import Simulation, starts_pacemaker
 from hadoctor.repair.observe.down_services import down_services
-from hadoctor.repair.observe.health import LossKind, describe_losses
+from hadoctor.repair.observe.health import (
+    LossKind,
+    ResourceHealth,
+    describe_losses,
+    partition_health,
+)
 from hadoctor.repair.observe.interruptions import Instance
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
@@ -114,7 +128,8 @@ def opens_firewall_links(cures: Iterable[CuredSymptom]) -> bool:
 class Gate:
     """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock.
     `diagnosis` shows whether a node has what the resources need that it would take over. Without it,
-    `already_down` has the services that were down when the change was planned."""
+    `already_down` has the services that were down when the change was planned. `has_probes` says that the
+    resources are probed again before a repair ends maintenance."""
 
     def __init__(
         self,
@@ -123,7 +138,10 @@ class Gate:
         status: ClusterStatus | None = None,
         diagnosis: Diagnosis | None = None,
         already_down: frozenset[str] = frozenset(),
+        *,
+        has_probes: bool = True,
     ) -> None:
+        self.has_probes = has_probes
         self._down_when_planned = already_down
         self._access = access
         self._names = tuple(names)
@@ -295,11 +313,11 @@ class Gate:
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
             if ClusterEvent.END_OF_MAINTENANCE in events:
-                checklist.add(doubts_about_monitors(self._access, self.status))
+                checklist.add(self._changes_by_hand(simulation))
             if cleanups := cleanups_of(repair):
                 # If the start fails again, it is tried on any other node.
                 checklist.add(copies_after_edit(self._access, self.status, None))
-                checklist.add(self._doubts_about_probes(cleanups, simulation.starts or ()))
+                checklist.add(self._effects_of_probes(cleanups, simulation.starts or ()))
 
         refused_losses = _REFUSED_AFTER_REPAIR
         if sets_cib_aside(repair):
@@ -309,12 +327,26 @@ class Gate:
         prediction = self._simulate(follow, refused_losses, says_if_nothing_moves=is_start)
         return checklist.added_to(prediction)
 
-    def _doubts_about_probes(
+    def _changes_by_hand(self, simulation: Simulation) -> Iterator[Concern]:
+        """Yields what speaks against an end of maintenance. The precondition objects to an unread CIB."""
+        access, status = self._access, self.status
+        answer = status.pacemaker()
+        state = partition_health(access, answer[0], answer[1].cluster) if answer else None
+        if not isinstance(state, ResourceHealth):
+            return
+        yield from effects_of_monitors(access, status, state, has_probes=self.has_probes)
+        if not self.has_probes:
+            after = simulation.cluster or ClusterState("")
+            yield from EndOfMaintenance(
+                access, status, state, after, simulation.starts or ()
+            ).concerns()
+
+    def _effects_of_probes(
         self, cleanups: Sequence[Cleanup], starts: Collection[Instance]
     ) -> Iterable[Unchecked]:
         answer = self.status.pacemaker()
         snapshots = self._diagnosis.snapshots if self._diagnosis else None
-        return doubts_about_probes(cleanups, answer[1].cluster, starts, snapshots) if answer else ()
+        return effects_of_probes(cleanups, answer[1].cluster, starts, snapshots) if answer else ()
 
     def members_before(self, node: str, repair: Repair) -> int:
         """Returns `Repair.members_before`: closing a firewall again could get a node fenced."""

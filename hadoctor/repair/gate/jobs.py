@@ -92,6 +92,8 @@ class Job(NamedTuple):
     """What its planner wants the user to know."""
     is_trial: bool = False
     """Whether it is a person's cleanup, which may leave the failures of some nodes on record."""
+    may_probe: bool = True
+    """False for a person, whose end of maintenance the gate has judged without probes."""
 
     @property
     def key(self) -> object:
@@ -121,6 +123,13 @@ class Job(NamedTuple):
     @property
     def events(self) -> frozenset[ClusterEvent]:
         return frozenset() if isinstance(self.work, Transfer) else work_events(self.work)
+
+    @property
+    def has_probes(self) -> bool:
+        """Returns whether the resources are probed first. Pacemaker does not notice what somebody starts or
+        stops during maintenance, and scripts rely on these probes."""
+        is_repair = isinstance(self.work, Repair)
+        return self.may_probe and is_repair and ClusterEvent.END_OF_MAINTENANCE in self.events
 
     @property
     def preview(self) -> tuple[str, ...]:
@@ -469,6 +478,7 @@ def _node_job(
         who=who,
         note=note,
         is_trial=is_trial,
+        may_probe=gate.has_probes,
     )
 
 

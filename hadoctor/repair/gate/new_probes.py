@@ -21,14 +21,16 @@ from hadoctor.repair.observe.unwatched import unwatched
 from hadoctor.repair.work.step import Stake
 
 
-def doubts_about_probes(
+def effects_of_probes(
     cleanups: Sequence[Cleanup],
     cluster: ClusterState,
     starts: Collection[Instance],
     snapshots: Snapshots | None,
 ) -> Iterator[Unchecked]:
-    """Pacemaker takes a resource whose probe has failed for active, and restarts one that is active twice.
-    These doubts ask nothing of a script, as the plain command has the same risk."""
+    """Yields what the probes after a cleanup may set off, or leave untested.
+
+    Pacemaker considers a resource active if its probe has failed, and restarts one that is active twice.
+    This asks nothing of a script, as the plain command has the same risk."""
     resource = instances_in(cleanups[0].resource, cluster)
     if resource is None:
         return
@@ -55,12 +57,12 @@ def doubts_about_probes(
         )
 
 
-def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator[Unchecked]:
-    """The monitor that resumes after maintenance restarts a resource that has stopped meanwhile. In
-    maintenance mode for the whole cluster, the probes have shown that before."""
-    answer = status.pacemaker()
-    state = partition_health(access, answer[0], answer[1].cluster) if answer else None
-    if not isinstance(state, ResourceHealth) or state.cluster.maintenance:
+def effects_of_monitors(
+    access: NodeAccess, status: ClusterStatus, state: ResourceHealth, *, has_probes: bool
+) -> Iterator[Unchecked]:
+    """Yields the restart of what may have stopped during maintenance, and whose monitor resumes. In
+    maintenance mode for the whole cluster, the probes show that before."""
+    if has_probes and state.cluster.maintenance:
         return
     seen = {
         (sighting.resource, status.uname(name))
@@ -74,9 +76,10 @@ def doubts_about_monitors(access: NodeAccess, status: ClusterStatus) -> Iterator
         if any((resource.id, node) not in seen for node in _serving_nodes(resource))
     ]
     if unseen:
+        probed = " or whose new probe fails," if has_probes else ""
         text = (
             f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
-            " or whose new probe fails, with all that depends on it"
+            f"{probed} with all that depends on it"
         )
         yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))
 

@@ -449,8 +449,7 @@ def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
 
 
 def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
-    """The cluster must know where each resource runs. `precautions` has it probe its members before this is
-    asked for the last time, but it cannot probe the other nodes."""
+    """The cluster must know where each resource runs. It cannot probe a node that is not a member."""
     access = occasion.access
     status = occasion.status
     state = resource_health(access, status)
@@ -461,10 +460,10 @@ def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
     for loss in second_copies(state.cluster):
         way_forward = (
             "That record may be out of date. Have the cluster probe again:",
-            sh("  crm_resource --refresh --resource={}", loss.subject),
+            sh("  crm_resource --refresh --force --resource={}", loss.subject),
             "If it still runs twice, stop one copy by hand, and probe once more.",
         )
-        yield Unmet(loss.text, way_forward)
+        yield Unmet(loss.text, way_forward, resources=(loss.subject,))
     if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
         return
     yield from _services_on_absent_nodes(occasion, state)

@@ -41,7 +41,7 @@ class Unchecked(NamedTuple):
 
     text: str
     is_unread_node: bool = False
-    """Whether it only follows from a node that a `Join` names as unread."""
+    """Whether it only follows from a node that was not read. A `Join` names that node too."""
     stake: Stake | None = None
     """What can go wrong because of it. A person's question names that, and a script is only told."""
     subject: str = ""

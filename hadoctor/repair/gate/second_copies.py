@@ -5,7 +5,7 @@ started by hand, and starts another copy as soon as it may."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.command import sh
@@ -27,7 +27,7 @@ from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.history import last_operations
 
 
-class _Copy(NamedTuple):
+class Copy(NamedTuple):
     """A service that runs on a node without Pacemaker's knowledge."""
 
     sighting: Sighting
@@ -177,35 +177,46 @@ def _judge_node(
 ) -> Iterator[Unmet | Risk | Unchecked]:
     if starting is None:
         starting = _waiting_to_start(state.cluster)
-    managed = set(map(without_instance_number, own_partition(status.nodes[name]).running))
     examined = list(examine(access.world(name), state.pacemaker))
     reasons = [
         item.why_unknown for item in examined if item.why_unknown and item.resource in starting
     ]
     if reasons:
         yield _not_searched(name, reasons[0])
+    yield from objections_to(name, copies_among(examined, name, status, state, starting), status)
+
+
+def copies_among(
+    examined: Iterable[Sighting],
+    name: str,
+    status: ClusterStatus,
+    state: ResourceHealth,
+    resources: Collection[str],
+) -> list[Copy]:
+    """Returns the sightings on a node that show a copy of one of these resources."""
+    managed = set(map(without_instance_number, own_partition(status.nodes[name]).running))
     sightings = [item for item in examined if item.runs]
     explained = {item.evidence for item in sightings if item.resource in managed}
     history = last_operations(state.cib)
     copies = []
     for sighting in sightings:
-        if sighting.resource not in starting or sighting.evidence in explained:
+        if sighting.resource not in resources or sighting.evidence in explained:
             continue
         if not sighting.must_be_single:
-            continue
-        if sighting.is_hidden:
-            yield _hidden_mount(name, sighting)
             continue
         last = history.get((sighting.resource, status.uname(name)))
         # A process that is older than the agent's last look is not one that the agent calls its own.
         is_newer = last is not None and sighting.started > last.time
-        copies.append(_Copy(sighting, sighting.is_exact or is_newer))
-    yield from _objections(name, copies, status)
+        copies.append(Copy(sighting, sighting.is_exact or is_newer))
+    return copies
 
 
-def _objections(
-    node: str, copies: Sequence[_Copy], status: ClusterStatus
+def objections_to(
+    node: str, copies: Sequence[Copy], status: ClusterStatus
 ) -> Iterator[Unmet | Risk]:
+    """Yields a refusal for the copies on a node, or their risks if none is certain."""
+    yield from (_hidden_mount(node, copy.sighting) for copy in copies if copy.sighting.is_hidden)
+    copies = [copy for copy in copies if not copy.sighting.is_hidden]
     if not any(copy.is_certain for copy in copies):
         for sighting, _ in copies:
             text = (

@@ -8,7 +8,7 @@ from itertools import product
 
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import have_joined, listed
 from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, after_edit, cib_effect
@@ -148,6 +148,11 @@ class Simulation:
     @property
     def has_asked_scheduler(self) -> bool:
         return self._latest is not None
+
+    @property
+    def cluster(self) -> ClusterState | None:
+        """Returns the status after the steps so far; None if that was not simulated."""
+        return self._latest.cluster if self._latest else None
 
     @property
     def starts(self) -> set[Instance] | None:

@@ -44,6 +44,8 @@ class Need(Enum):
     """This node is about to join them, and cannot see what runs there."""
     START = auto()
     """A file system is about to start, and may be mounted there."""
+    MAINTENANCE = auto()
+    """Maintenance is about to end, and somebody may have started or stopped a service there."""
 
 
 def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
@@ -69,9 +71,11 @@ def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
     """Returns why a person should let hadoctor see the other nodes, although this node's plan needs none."""
     if may_join(plan, diagnosis.report):
         return Need.JOIN
-    stakes = {item.stake for job in plan.jobs for item in job.prediction.unchecked}
-    if Stake.SECOND_MOUNT in stakes:
+    gaps = [item for job in plan.jobs for item in job.prediction.unchecked if item.stake]
+    if any(item.stake is Stake.SECOND_MOUNT for item in gaps):
         return Need.START
+    if any(item.is_unread_node for item in gaps):
+        return Need.MAINTENANCE
     failed_on = {cleanup.node for job in plan.jobs for cleanup in job.cleanups}
     if failed_on - facts_by_uname(diagnosis.snapshots).keys():
         # Only that node has the reason, and the cleanup erases what leads to it.

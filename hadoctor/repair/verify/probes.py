@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from hadoctor.facts.node.cluster import without_instance_number
-from hadoctor.repair.apply.precautions import probe_again
+from hadoctor.repair.apply.refresh import probe_again
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.observe.health import (
     LiveLoss,

@@ -5,10 +5,10 @@ actions of a clone's first instance, and `--refresh` finds those of any."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, without_instance_number
-from hadoctor.facts.node.instances import Instances
+from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.repair.work.step import Argv
 
 
@@ -34,7 +34,7 @@ def _cleanup_on(node: str, resource: Instances, state: ClusterState) -> Argv:
         return "crm_resource", "--cleanup", f"--resource={first.id}", f"--node={node}"
     failed = [failure.resource for failure in resource.failures if failure.node == node]
     if failed and first.parent_kind == "group":
-        return refresh_command(failed[0], node)
+        return _refresh(failed[0], node)
     return forced_cleanup(first.id, node)
 
 
@@ -56,6 +56,14 @@ def forced_cleanup(resource: str, node: str) -> Argv:
     return "crm_resource", "--cleanup", "--force", f"--resource={resource}", *place
 
 
-def refresh_command(resource: str, node: str) -> Argv:
-    """Returns the command that makes Pacemaker probe one resource on one node again."""
+def refresh_commands(places: Iterable[tuple[str, str]], state: ClusterState) -> list[Argv]:
+    """Returns the commands that make Pacemaker probe each of these primitives on its node, and no other."""
+    names = {
+        item.id: dict.fromkeys(instance.id for instance in item.instances)
+        for item in by_resource(state)
+    }
+    return [_refresh(name, node) for resource, node in places for name in names[resource]]
+
+
+def _refresh(resource: str, node: str) -> Argv:
     return "crm_resource", "--refresh", "--force", f"--resource={resource}", f"--node={node}"

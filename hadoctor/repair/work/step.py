@@ -39,11 +39,12 @@ class Stake(IntEnum):
     PLANNED_WORK = 1
     RESTART = 2
     OUTAGE = 3
-    FENCING = 4
-    SECOND_COPY = 5
-    CONFIGURATION = 6
-    SECOND_MOUNT = 7
-    WRITES = 8
+    SWITCHOVER = 4
+    FENCING = 5
+    SECOND_COPY = 6
+    CONFIGURATION = 7
+    SECOND_MOUNT = 8
+    WRITES = 9
 
 
 class ClusterEvent(str, Enum):

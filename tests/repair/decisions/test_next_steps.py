@@ -58,6 +58,11 @@ def steps(code, *, refused=False, **fields):
     return Procedure("restart", cures, "why", lines, unmet=unmet, way_forward=way, **fields)
 
 
+def changed_by_hand(resource):
+    refused = steps("PCM004", refused=True)
+    return refused._replace(unmet=(refused.unmet[0]._replace(resources=(resource,)),))
+
+
 def ended(*, jobs=(), procedures=(), declined=False, **fields):
     plan = RepairPlan((), jobs, {"n1": Plan((), procedures)})
     return RepairOutcome(plan, plan, shown=jobs, declined_jobs=jobs if declined else (), **fields)
@@ -119,6 +124,10 @@ def with_risk(job, **fields):
     "the refusal is about a consequence": (
         ended(procedures=(steps("RUN002", refused=True),)), (PORT,), "on n1: accept tcp/80",
     ),
+    "but its steps end what somebody has done by hand": (
+        ended(procedures=(changed_by_hand("db"),)), (MASKED,), "Stop the copy on n2.",
+    ),
+    "to another resource": (ended(procedures=(changed_by_hand("ip"),)), (MASKED,), "run this again"),
     "the cause has a fix": (ended(), (PORT,), "next, by hand, on n1: accept tcp/80"),
     "on two nodes": (ended(), (PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),

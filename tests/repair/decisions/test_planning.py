@@ -89,7 +89,7 @@ class Scene:
     def jobs(self, scope, **options):
         return [(job.title, job.node) for job in self.planner(scope, **options).plan(ACCESS).jobs]
 
-    def _gate(self, access, names, diagnosis):
+    def _gate(self, access, names, diagnosis, has_probes=None):
         assert diagnosis.snapshots.members
         assert access is ACCESS
         assert "n1" in names
@@ -104,6 +104,7 @@ class Scene:
             predict_printed=predict,
             procedure=predict,
             members_before=lambda *_: 0,
+            has_probes=has_probes,
         )
 
     def _poll(self, access, names):
@@ -191,6 +192,18 @@ class FakeCollector:
 @pytest.fixture
 def scene(monkeypatch):
     return Scene(monkeypatch)
+
+
+@table("is_dialogue", {"a person who is asked": True, "a script or a saved plan": False})
+def test_only_a_person_gets_trials_one_start_and_no_probes(scene, is_dialogue, monkeypatch):
+    calls = []
+    monkeypatch.setattr(planning, "with_trials", lambda plan, *_: calls.append("trials") or plan)
+    monkeypatch.setattr(planning, "start_together", lambda *_: calls.append("start") or ())
+    planner = scene.planner(Scope.CLUSTER)
+    planner._request = planner._request._replace(is_dialogue=is_dialogue)
+    repairs = [job for job in planner.plan(ACCESS).jobs if job.node]
+    assert calls == ["trials", "start"] * is_dialogue
+    assert {job.may_probe for job in repairs} == {not is_dialogue}
 
 
 def wrong_on_n2(file, code):

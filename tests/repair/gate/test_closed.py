@@ -16,7 +16,7 @@ import hadoctor
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.apply.precautions import probe_again
+from hadoctor.repair.apply.refresh import probe_again
 from hadoctor.repair.apply.run import run_rollout
 from hadoctor.repair.apply.sessions import NodeSession
 from hadoctor.repair.gate.gate import Gate
@@ -52,6 +52,7 @@ from hadoctor.repair.work.step import (
     Run,
     Step,
 )
+from hadoctor.report.job_steps import short_steps
 from tests.repair.changes import execute, maintenance, patch, restart, rollout, standby, start
 from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, POWER, Cluster, Resource, _crm_mon
@@ -187,7 +188,8 @@ def test_no_other_module_sends_work_to_the_agent():
         if call.func.attr in ("begin", "execute", "undo", "ask", "ask_all")
         if "session" in ast.unparse(call.func.value)
     }
-    assert senders == {"drill.py", "job_run.py", "precautions.py", "run.py", "steps.py", "undo.py"}
+    modules = "drill job_run precautions refresh run steps undo"
+    assert senders == {f"{name}.py" for name in modules.split()}
 
 
 def in_maintenance(*resources, **settings) -> Cluster:
@@ -293,8 +295,13 @@ UNMANAGED_DB = Resource("db", "12", promoted="1", flags=UNMANAGED.flags)
 UNMANAGED_WEB = NGINX._replace(on="1", flags=UNMANAGED.flags)
 
 
+def web_has_failed_on_n3(**fields) -> Cluster:
+    cluster = in_maintenance(UNMANAGED_WEB._replace(**fields))
+    return cluster.having(failures=(("web", "start", "n3"),))
+
+
 def places(text: str) -> list[str]:
-    return [f" --resource={word[:-1]} --node=n{word[-1]} --force" for word in text.split()]
+    return [f" --force --resource={word[:-1]} --node=n{word[-1]}" for word in text.split()]
 
 
 @table("cluster, affected, options", {
@@ -314,6 +321,10 @@ def places(text: str) -> list[str]:
     "the roles may have been swapped": (Cluster("12").running(UNMANAGED_DB), (), places("db2")),
     "a failed replica keeps its failure":
         (in_maintenance(UNMANAGED_DB).having(failures=(("db", "start", "n3"),)), (), places("db1 db2")),
+    "so does a service on a node without a copy": (web_has_failed_on_n3(), (), places("web2 web1")),
+    "but not on a node with one": (web_has_failed_on_n3().on("3", also="nginx"), (), [""]),
+    "nor if its agent alone could tell": (web_has_failed_on_n3(agent=APP.agent), (), [""]),
+    "nor where it runs": (web_has_failed_on_n3(on="3").on("3", also="nginx"), (), [""]),
     "a node": (Cluster().running(APP).on("2", flags="maintenance"), (), places("app2")),
 })  # fmt: skip
 def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
@@ -394,6 +405,17 @@ def test_maintenance_ends_only_after_new_probes_and_a_new_plan(is_still_planned,
     cluster = fakes.FakeCluster([job], at_probe=lambda: is_still_planned or cluster.faults.clear())
     fakes.run_loop(cluster, Scope.NODE)
     assert cluster.orders == orders
+
+
+def test_a_job_that_the_gate_has_judged_without_probes_gets_none(clock):
+    job = fakes.repair(may_probe=False)
+    job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
+    cluster = fakes.FakeCluster([job])
+    fakes.run_loop(cluster, Scope.NODE)
+    assert cluster.orders == ["apply a", "keep a"]
+    for has_probes in (True, False):
+        shown = str(list(short_steps(job._replace(may_probe=has_probes))))
+        assert ("probe the unmanaged" in shown) is has_probes
 
 
 @table("job, saved_after", {"a join": (fakes.rollout(), [0]), "no join": (fakes.repair(), [])})

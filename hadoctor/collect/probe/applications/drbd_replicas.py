@@ -34,6 +34,13 @@ def drbd_replica_reports(
                 yield ReplicaReport(resource.id, secondary, *verdict, status.command, line)
 
 
+def is_drbd_primary(resource: Resource, world: World) -> bool | None:
+    """Returns whether a node has the role Primary; None if DRBD does not show the resource there."""
+    name, status = setting_text(resource.param("drbd_resource")), drbd(world)
+    known = () if status is None or isinstance(status, Unknown) else status.resources
+    return next((local.role == "Primary" for local in known if local.name == name), None)
+
+
 def _peer(local: DrbdResource, node: str) -> DrbdPeer | None:
     """Returns the connection to a node. DRBD names its peers by their host names, which may differ from
     Pacemaker's names, and 8.4 does not name its only peer."""

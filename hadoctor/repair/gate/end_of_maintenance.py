@@ -1,0 +1,219 @@
+"""Judges an end of maintenance without probes, which is what a person gets.
+
+Pacemaker then only resumes its monitors where it last saw each resource. So it misses a copy on another
+node, and treats a stop or a switchover by hand as a failure. What a search shows of that is refused, and
+what cannot be searched for is named."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.probe.replicas import runs_as_primary
+from hadoctor.command import sh
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.phrase import either, listed
+from hadoctor.repair.gate.prediction import Concern, Unchecked
+from hadoctor.repair.gate.second_copies import Copy, copies_among, objections_to
+from hadoctor.repair.observe.health import ResourceHealth
+from hadoctor.repair.observe.interruptions import Instance, active_instances
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.observe.strays import examine, ruled_out, single_services
+from hadoctor.repair.observe.unwatched import strict_monitors, unwatched_places
+from hadoctor.repair.work.cleanups import refresh_commands
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import Stake
+from hadoctor.scheduler.history import last_operations
+
+_TYPE_FIRST = (
+    "Pacemaker does not look again where services run; if you have moved or stopped one by hand, answer no"
+    " and type this first: crm_resource --refresh --resource={}"
+)
+
+
+class _Change(NamedTuple):
+    """What somebody has done to a resource by hand."""
+
+    resource: str
+    why: str
+    stale: tuple[Instance, ...] = ()
+    """The places to probe, in order."""
+    stop: str = ""
+    """The command that ends a second copy, with its node."""
+
+
+class EndOfMaintenance:
+    """The search before one such end. `after` is the predicted state, and `starts` what starts on the way."""
+
+    def __init__(
+        self,
+        access: NodeAccess,
+        status: ClusterStatus,
+        state: ResourceHealth,
+        after: ClusterState,
+        starts: Collection[Instance],
+    ) -> None:
+        self._access = access
+        self._status = status
+        self._state = state
+        self._starts = starts
+        self._places = unwatched_places(state.cluster) - unwatched_places(after)
+        self._recorded = active_instances(state.cluster)
+        online = state.cluster.online_names
+        self._hosts = {
+            status.uname(name): name for name in status.nodes if status.uname(name) in online
+        }
+        """The names of the members that can be searched, by Pacemaker's names for them."""
+        worlds = {node: access.world(name) for node, name in self._hosts.items()}
+        self._sightings = {node: list(examine(worlds[node], state.pacemaker)) for node in worlds}
+        self._running = {
+            (item.resource, node) for node in worlds for item in self._sightings[node] if item.runs
+        }
+        self._empty = {
+            (id_, node) for node in worlds for id_ in ruled_out(worlds[node], state.pacemaker)
+        }
+
+    def concerns(self) -> Iterator[Concern]:
+        changes: list[_Change] = []
+        for found in (*self._second_copies(), *self._roles(), *self._strict_monitors()):
+            if isinstance(found, _Change):
+                changes.append(found)
+            else:
+                yield found
+        if changes:
+            yield _refusal(changes, self._state.cluster)
+        yield from self._unsearched()
+        if names := sorted({id_ for id_, _ in self._places}):
+            yield Unchecked(sh(_TYPE_FIRST, names[0] if len(names) == 1 else "NAME"))
+
+    def _homes(self, resource: str) -> list[str]:
+        """Returns where Pacemaker considers a resource running, or else where it will start it."""
+        recorded = [node for id_, node in self._recorded if id_ == resource]
+        return recorded or [node for id_, node in self._starts if id_ == resource]
+
+    def _exposed(self) -> list[Instance]:
+        """Returns the places where a copy would be the second one."""
+        single = single_services(self._state.pacemaker)
+        homes = {id_: self._homes(id_) for id_, _ in self._places if id_ in single}
+        return sorted(
+            (id_, node) for id_, node in self._places if homes.get(id_) and node not in homes[id_]
+        )
+
+    def _second_copies(self) -> Iterator[_Change | Concern]:
+        exposed = self._exposed()
+        for node, name in self._hosts.items():
+            resources = {id_ for id_, place in exposed if place == node}
+            copies = copies_among(self._sightings[node], name, self._status, self._state, resources)
+            seen = [copy for copy in copies if copy.is_certain and not copy.sighting.is_hidden]
+            yield from (self._copy_on(node, copy) for copy in seen)
+            yield from objections_to(
+                name, [copy for copy in copies if copy not in seen], self._status
+            )
+
+    def _copy_on(self, node: str, copy: Copy) -> _Change:
+        resource = copy.sighting.resource
+        homes = [(resource, home) for home in self._homes(resource)]
+        if both := [home for _, home in self._running.intersection(homes)]:
+            stop = sh("{}    # on {}", copy.sighting.stop_command, node)
+            return _Change(
+                resource, f"{resource} runs on {listed(sorted((*both, node)))} at once", stop=stop
+            )
+        # The old place comes last, so that the resource is never without one.
+        stale = ((resource, node), *(home for home in homes if home in self._recorded))
+        return _Change(
+            resource, f"{resource} was started by hand on {node}, and would run twice", stale
+        )
+
+    def _roles(self) -> Iterator[_Change | Concern]:
+        for service in self._state.pacemaker.services:
+            places = [place for place in self._recorded if place[0] == service.id]
+            if not service.promotable or self._places.isdisjoint(places):
+                continue
+            expected = {node: is_promoted(self._recorded[id_, node].role) for id_, node in places}
+            real = {
+                node: runs_as_primary(service, self._access.world(self._hosts[node]))
+                for node in expected.keys() & self._hosts.keys()
+            }
+            unknown = [node for node in expected if real.get(node) is None]
+            if wrong := [
+                node for node in expected if node not in unknown and real[node] != expected[node]
+            ]:
+                # The old primary comes last, so that the resource is never without one.
+                nodes = sorted((*wrong, *unknown), key=expected.__getitem__)
+                why = f"the role of {service.id} on {listed(wrong)} was changed by hand"
+                yield _Change(
+                    service.id,
+                    f"{why}, and its monitor would fail",
+                    tuple((service.id, node) for node in nodes),
+                )
+            elif len(unknown) > 1:
+                # A switchover changes two roles, so one node may stay unknown.
+                text = (
+                    f"hadoctor could not look at the roles of {service.id}; if they were swapped by hand,"
+                    " Pacemaker restarts it, and may promote the old primary"
+                )
+                yield Unchecked(text, stake=Stake.SWITCHOVER)
+
+    def _strict_monitors(self) -> Iterator[_Change | Concern]:
+        policies = strict_monitors(self._state.pacemaker)
+        history = last_operations(self._state.cib)
+        for place in sorted(self._places):
+            resource, node = place
+            # With is-managed=false the monitor goes on, and the status then shows the resource as stopped.
+            was_started = place in self._recorded or (
+                place in history and history[place].leaves_running
+            )
+            if resource not in policies or not was_started or place in self._running:
+                continue
+            fences = policies[resource] == "fence" and self._state.cluster.fencing_enabled
+            setting = f"its monitor has on-fail={policies[resource]}"
+            if place in self._empty or place not in self._recorded:
+                yield _Change(
+                    resource, f"{resource} has stopped on {node}, and {setting}", (place,)
+                )
+            else:
+                harm = f"{node} is fenced" if fences else "an outage follows"
+                yield Unchecked(
+                    f"hadoctor has not seen {resource} run on {node}; if it was stopped by hand, {harm},"
+                    f" as {setting}",
+                    is_unread_node=self._could_search(resource, node),
+                    stake=Stake.FENCING if fences else Stake.OUTAGE,
+                )
+
+    def _unsearched(self) -> Iterator[Unchecked]:
+        members = {node.name for node in self._state.cluster.nodes if node.type == "member"}
+        searched = self._running | self._empty
+        places = [
+            place for place in self._exposed() if place not in searched and place[1] in members
+        ]
+        if not places:
+            return
+        resources, nodes = (sorted(set(names)) for names in zip(*places, strict=True))
+        yield Unchecked(
+            f"hadoctor could not look for {listed(resources)} on {either(nodes)}; a copy that was started"
+            " there by hand would keep running beside Pacemaker's",
+            is_unread_node=any(self._could_search(*place) for place in places),
+            stake=Stake.SECOND_COPY,
+        )
+
+    def _could_search(self, resource: str, node: str) -> bool:
+        """Returns whether ssh would show if a resource runs on a node."""
+        return node not in self._hosts and any(
+            id_ == resource for id_, _ in self._running | self._empty
+        )
+
+
+def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
+    """Returns one refusal for all changes. Its steps only touch their resources."""
+    stops = [f"  {change.stop}" for change in changes if change.stop]
+    stale = dict.fromkeys(place for change in changes for place in change.stale)
+    steps: list[str] = []
+    if stops:
+        steps += ("Stop the copy that Pacemaker does not know, or else the other one:", *stops)
+    if stale:
+        steps.append("Let Pacemaker find out what has changed:")
+        steps += (sh("  {}", command) for command in refresh_commands(stale, cluster))
+    why = "; ".join(change.why for change in changes)
+    resources = tuple(change.resource for change in changes)
+    return Unmet(why, (*steps, "Then repair again."), resources=resources)
