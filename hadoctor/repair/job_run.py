@@ -40,7 +40,7 @@ from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
 from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
-from hadoctor.repair.work.actions import Execute, Rollout, flatten
+from hadoctor.repair.work.actions import Execute, Expect, Require, Rollout, Start, flatten, nodes_of
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run
 
@@ -313,7 +313,7 @@ class JobRun:
 
     def _is_for_other_nodes(self, finding: Reported) -> bool:
         """Returns whether a node that the job has not changed still has the fault that its own nodes had."""
-        changed = set(self._job.changed_nodes)
+        changed = set(_started_nodes(self._job) or self._job.changed_nodes)
         if self._job.node or not finding.on or not changed.isdisjoint(finding.on):
             return False
         return any(
@@ -473,6 +473,16 @@ class JobRun:
         if not (self._job.is_trial and loss.kind is LossKind.FAILURE and is_about_it):
             return False
         return {failure.task for failure in self._new_failures()} == {"start"}
+
+
+def _started_nodes(job: Job) -> set[str]:
+    """Returns the nodes of a rollout that only starts daemons. Its first step names all, but only checks."""
+    actions = job.work.actions if isinstance(job.work, Rollout) else ()
+    changes = [action for action in actions if not isinstance(action, (Require, Expect))]
+    if not (changes and isinstance(changes[-1], Start)):
+        return set()
+    is_local = all(isinstance(action, (Start, Execute)) for action in changes)
+    return {node for action in changes for node in nodes_of(action)} if is_local else set()
 
 
 def _may_disconnect(work: Transfer | Repair | Rollout) -> bool:

@@ -6,7 +6,7 @@ the step if hadoctor's connection to the node ends."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from functools import partial
 
@@ -21,6 +21,7 @@ from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
+    why_not_idle,
     why_not_joined,
     why_offline,
 )
@@ -198,14 +199,27 @@ def start(
     for node in nodes:
         _start_dependents(monitor, node, dependents.get(node, ()))
     if PACEMAKER in action.units:
-        monitor.wait_idle(
-            obstacles=lambda status: _unjoined(action, status) or why_offline(status, nodes)
-        )
+        monitor.wait_until(partial(_unsettled, action, nodes), times=2)
     elif monitor.rollout.peers:
         _meets_peers(monitor, action)
     elif not (alone or may_stay_alone):
         monitor.wait_until(partial(_unjoined, action))
     sessions.ask_all(nodes, "disarm", START_UNIT)
+
+
+def _unsettled(
+    action: Start | WhileStopped, nodes: Collection[str], status: ClusterStatus
+) -> list[str]:
+    """Returns why the start of Pacemaker is not over. A member without Pacemaker stays pending until
+    somebody starts it, so a plain start only waits for the nodes that are seen to run it."""
+    expected = {status.uname(name) for name in status.running(PACEMAKER)}
+    views = (node.cluster for node in status.nodes.values() if node.cluster)
+    absent = {node.name for view in views for node in view.nodes} - expected
+    excused = absent if isinstance(action, Start) else ()
+    return [
+        *(_unjoined(action, status) or why_offline(status, nodes)),
+        *why_not_idle(status, excused),
+    ]
 
 
 def _joins_soon(monitor: RunMonitor, action: Start | WhileStopped) -> bool:

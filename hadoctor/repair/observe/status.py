@@ -20,6 +20,7 @@ from hadoctor.facts.node.votequorum import QuorumState, Voter
 from hadoctor.repair.work.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Disruption, Repair
+from hadoctor.repair.work.step_events import started_units
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -206,7 +207,7 @@ def why_busy(world: World, cluster: ClusterState) -> str:
 def is_reacting(repair: Repair, facts: Facts, world: World) -> bool:
     if repair.may_disconnect and _is_disconnected(facts):
         return True
-    return repair.disruption >= Disruption.RESTART and _is_pacemaker_busy(facts, world)
+    return repair.disruption >= Disruption.RESTART and _is_pacemaker_busy(repair, facts, world)
 
 
 def _is_disconnected(facts: Facts) -> bool:
@@ -219,8 +220,14 @@ def _is_disconnected(facts: Facts) -> bool:
     return bool(listed - running.member_ids) or not all(link.connected for link in links)
 
 
-def _is_pacemaker_busy(facts: Facts, world: World) -> bool:
-    stack, cluster = facts.get(Stack), facts.get(ClusterState)
+def _is_pacemaker_busy(repair: Repair, facts: Facts, world: World) -> bool:
+    stack, cluster, quorum = facts.get(Stack), facts.get(ClusterState), facts.get(QuorumState)
     if isinstance(stack, Unknown) or stack.pacemaker is None:
         return False
-    return isinstance(cluster, Unknown) or bool(why_busy(world, cluster))
+    if isinstance(cluster, Unknown):
+        return True
+    if PACEMAKER in started_units(repair) and isinstance(quorum, QuorumState):
+        # Another member stays pending until somebody starts Pacemaker there too.
+        nodes = (node for node in cluster.nodes if node.unclean or node.id == str(quorum.nodeid))
+        cluster = cluster._replace(nodes=tuple(nodes))
+    return bool(why_busy(world, cluster))
