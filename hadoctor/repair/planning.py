@@ -36,6 +36,7 @@ from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures, without_separate_key_copy
 from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.first_start import start_together
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
@@ -258,6 +259,8 @@ class RepairPlanner:
             procedures = cluster_procedures(
                 copies, self.hosts(), findings, selected, permission.lowest
             )
+            if self._request.is_dialogue:
+                procedures = [*start_together(self.hosts(), findings, selected), *procedures]
             planned = repair_plan(
                 files, procedures, plans, facts, gate, cache(gate.rollout), can_ask=with_proposals
             )

@@ -507,7 +507,7 @@ def _cluster_job(
             prediction = prediction.with_doubts(procedure.doubts)
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)
-            who = next(_orderly_stops(rollout, facts), "")
+            who = procedure.who or next(_orderly_stops(rollout, facts), "")
             title = _job_title(procedure, rollout)
             cures = procedure.cures
             return Job(

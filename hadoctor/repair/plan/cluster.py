@@ -94,7 +94,7 @@ def cluster_procedures(
         wanted := choose(hosts, findings, selected, lowest)
     ):
         planned += _reach(observe(hosts, wanted.conf), wanted, problems)
-    if settled := _settled(transfers, hosts):
+    if settled := settled_cluster(transfers, hosts):
         planned += _Activation(*settled, transfers, problems, selected).procedures()
     planned += (*plan_upgrade(causes, hosts), *plan_watchdogs(causes, hosts))
     return [procedure for procedure in planned if procedure.rollouts]
@@ -116,7 +116,7 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
     start = observed.down if is_needed else ()
     cured = {cure.code for cure in wanted.cures}
     others = [item for item in problems if cured.isdisjoint((item.code, item.follows_from))]
-    if _blocked(observed, others) or (not wanted.new_key and _keys_differ(observed.hosts)):
+    if blocked_nodes(observed, others) or (not wanted.new_key and _keys_differ(observed.hosts)):
         if restarts:
             return
         start = ()
@@ -128,8 +128,8 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
         return
     cures = (
         *wanted.cures,
-        *_on(problems, DOWN_CODES, start),
-        *_on(problems, _OUTDATED_CODES, needs if restarts else ()),
+        *findings_on(problems, DOWN_CODES, start),
+        *findings_on(problems, _OUTDATED_CODES, needs if restarts else ()),
     )
     actions = converge(observed, needs, installs(observed, wanted), start)
     variants = [actions]
@@ -163,7 +163,7 @@ class _Activation(NamedTuple):
         observed, needs = self.observed, self._needs(self.observed.members)
         copied = {copy.node for copy in self.transfers}
         rejected = {host.name for host in observed.hosts if host.has_rejected_conf}
-        blocked = _blocked(observed, self.problems, copied)
+        blocked = blocked_nodes(observed, self.problems, copied)
         blocked |= (self._with_right_key() | rejected) - copied
         yield from self._new_key()
         is_outdated = bool(observed.outside or observed.down) and any(
@@ -171,7 +171,9 @@ class _Activation(NamedTuple):
         )
         if {*needs.values()} == {Requires.FULL_STOP} and (copied or is_outdated):
             if not blocked:
-                cures = _on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), observed.cluster.nodes)
+                cures = findings_on(
+                    self.problems, (*_OUTDATED_CODES, *DOWN_CODES), observed.cluster.nodes
+                )
                 yield self._procedure(
                     "restart the cluster on all nodes",
                     cures,
@@ -223,7 +225,7 @@ class _Activation(NamedTuple):
         )
         copied = {copy.node for copy in self.transfers}
         # If several nodes run with an address that they do not have, none can join after its restart alone.
-        deaf = {name for name in needs if _on(self.problems, (DEAD_ADDRESS,), [name])}
+        deaf = {name for name in needs if findings_on(self.problems, (DEAD_ADDRESS,), [name])}
         deaf = deaf if len(deaf) > 1 else set()
         restart = [
             host
@@ -231,7 +233,7 @@ class _Activation(NamedTuple):
             if host.name not in blocked and self._is_requested(_OUTDATED_CODES, host.name)
             if host.name in copied | deaf
             or needs[host.name] >= Requires.ROLLING_RESTART
-            or _on(self.problems, _REJECTED_CODES, [host.name])
+            or findings_on(self.problems, _REJECTED_CODES, [host.name])
         ]
         # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
         together = not observed.members and not blocked and (restart or not observed.outside)
@@ -256,7 +258,7 @@ class _Activation(NamedTuple):
             )
             yield self._procedure(
                 f"restart the cluster on {listed(nodes)}{RUNS_SAMPLE if is_sample else ''}",
-                _on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), nodes),
+                findings_on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), nodes),
                 dict.fromkeys(names_of(restart), Requires.FULL_STOP),
                 along,
                 is_proposed=is_doubtful
@@ -266,7 +268,10 @@ class _Activation(NamedTuple):
         if start and cluster.peers:
             place = "all nodes" if start == cluster.nodes else listed(start)
             yield self._procedure(
-                f"start the cluster on {place}", _on(self.problems, DOWN_CODES, start), {}, start
+                f"start the cluster on {place}",
+                findings_on(self.problems, DOWN_CODES, start),
+                {},
+                start,
             )
 
     def _procedure(
@@ -290,7 +295,7 @@ class _Activation(NamedTuple):
     def _is_requested(self, codes: tuple[str, ...], name: str) -> bool:
         is_copied = any(copy.node == name for copy in self.transfers)
         return is_copied or any(
-            item.code in self.selected for item in _on(self.problems, codes, [name])
+            item.code in self.selected for item in findings_on(self.problems, codes, [name])
         )
 
     def _members_keep_others_out(self) -> bool:
@@ -312,13 +317,13 @@ class _Activation(NamedTuple):
         """Returns the outsiders whose packets are rejected, although they run with the files."""
         pending = (copy for copy in self.transfers if why_unverified(copy, self.observed.hosts))
         old = self._with_old_key() | {copy.node for copy in pending if copy.is_key}
-        if not (old and _on(self.problems, ("CLU029",), self.observed.cluster.nodes)):
+        if not (old and findings_on(self.problems, ("CLU029",), self.observed.cluster.nodes)):
             return set()
         return {name for name, need in self._needs(self.observed.outside).items() if not need} - old
 
 
 def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> Iterator[ManualStep]:
-    if not (settled := _settled(transfers, hosts) if transfers else None):
+    if not (settled := settled_cluster(transfers, hosts) if transfers else None):
         return
     receivers = dict.fromkeys(copy.node for copy in transfers)
     for host in (host for name in receivers for host in hosts if host.name == name):
@@ -359,7 +364,7 @@ def _step_by_hand(observed: Observed, conf: Corosync, host: LiveHost) -> tuple[s
     return text, WhileStopped((host.name,), units)
 
 
-def _settled(
+def settled_cluster(
     transfers: Sequence[Transfer], hosts: Sequence[LiveHost]
 ) -> tuple[Observed, Corosync] | None:
     """Returns the cluster with the file that all nodes have after the transfers; None if they differ."""
@@ -375,13 +380,13 @@ def _settled(
     return None
 
 
-def _on(
+def findings_on(
     problems: Iterable[Reported], codes: tuple[str, ...], nodes: Collection[str]
 ) -> list[Reported]:
     return [item for item in problems if item.code in codes and {*item.on}.intersection(nodes)]
 
 
-def _blocked(
+def blocked_nodes(
     observed: Observed, problems: Iterable[Reported], repaired: Collection[str] = ()
 ) -> set[str]:
     """Returns the nodes that would not start or join. A restart would only stop their services."""

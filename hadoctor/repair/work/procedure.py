@@ -75,6 +75,8 @@ class Procedure(NamedTuple):
     """The cleanup that it replaces, after a hard error or a failed retry. A person may still try it."""
     doubts: tuple[Unmet, ...] = ()
     """What a person must decide before hadoctor carries it out."""
+    who: str = ""
+    """A state that it ends, and that somebody may have set on purpose."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:

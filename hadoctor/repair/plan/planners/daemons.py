@@ -136,7 +136,7 @@ def _can_start_device(conf: Corosync | Unknown, stack: Stack, services: Services
     unit = services.get(DEVICE)
     if unit is None or isinstance(conf, Unknown) or not conf.votes.device:
         return False
-    is_broken = unit.unit_file_state.startswith("masked") or unit.has_bad_setting
+    is_broken = is_masked(unit) or unit.has_bad_setting
     return not (is_broken or unit.lasting_failure or lacks_certificates(stack, conf))
 
 
@@ -214,11 +214,7 @@ def _start_actions(
 ) -> Iterator[Action]:
     if any(unit.drop_ins or unit.has_bad_setting for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
-    yield from (
-        unmask_action(cluster, unit.name)
-        for unit in units
-        if unit.unit_file_state.startswith("masked")
-    )
+    yield from (unmask_action(cluster, unit.name) for unit in units if is_masked(unit))
     yield Start((cluster.local,), tuple(names))
 
 
@@ -256,9 +252,27 @@ def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
 
 
 def _objection(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
+    if masked := [unit.name for unit in units if is_masked(unit)]:
+        return masked_reason(masked[0])
+    if why := _state_objection(stack, services, units) or _missing_library(context.world, units):
+        return why
+    sbd = services.get("sbd")
+    if stack.sbd is not None or (sbd is not None and sbd.enabled):
+        return _STARTS_SBD
+    return _blocker(context, stack) or _repeated_failure(units)
+
+
+def is_masked(unit: Service) -> bool:
+    return unit.unit_file_state.startswith("masked")
+
+
+def can_start(stack: Stack, services: Services, units: list[Service]) -> bool:
+    """Returns whether nothing that systemd shows, except a mask, keeps these stopped units from starting."""
+    return not (_state_objection(stack, services, units) or _repeated_failure(units))
+
+
+def _state_objection(stack: Stack, services: Services, units: list[Service]) -> str:
     for unit in units:
-        if unit.unit_file_state in ("masked", "masked-runtime"):
-            return masked_reason(unit.name)
         if unit.has_bad_setting:
             return f"systemd cannot load {unit.name}.service"
         if unit.active_state not in ("inactive", "failed"):
@@ -268,14 +282,10 @@ def _objection(context: Context, stack: Stack, services: Services, units: list[S
         return f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}"
     if stack.corosync is None and stack.pacemaker is not None:
         return "pacemakerd still runs: it would give up when corosync starts without it"
-    corosync, sbd = services.get("corosync"), services.get("sbd")
+    corosync = services.get("corosync")
     if stack.corosync is not None and corosync is not None and corosync.active_state != "active":
         return _NOT_BY_SYSTEMD
-    if why := _missing_library(context.world, units):
-        return why
-    if stack.sbd is not None or (sbd is not None and sbd.enabled):
-        return _STARTS_SBD
-    return _blocker(context, stack) or _repeated_failure(units)
+    return ""
 
 
 def _missing_library(world: World, units: list[Service]) -> str:
