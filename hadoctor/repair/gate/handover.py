@@ -21,6 +21,7 @@ from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_se
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
@@ -108,8 +109,11 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
 def starts_without_primary(
     before: ResourceHealth, after: ResourceHealth, live: ResourceHealth
 ) -> Prediction:
-    """While no replica is promoted, any that starts may be. Its agent only sets its score after the start,
-    so no simulation shows that. Only data that is known to be older stops a script."""
+    """Predicts lost writes if replicas start while none is promoted. Only data that is known to be older
+    stops a script.
+
+    Any of them may be promoted. Its agent only sets its score after the start, so no simulation shows that.
+    If all start together and none has failed, the agent chooses among them, as at any other start."""
     pacemaker = before.pacemaker
     earlier, later = (active_nodes(state.cluster, pacemaker) for state in (before, after))
     risks, gaps = [], []
@@ -127,13 +131,32 @@ def starts_without_primary(
                 " primary did, so the writes since then may be lost"
             )
             risks.append(Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES))
-        elif has_failed and (unknown := [name for name in started if name not in ages.newest]):
-            text = (
-                f"{service.id} may be promoted on {either(unknown)}, whose data is not known to be"
-                " the newest, so writes may be lost"
-            )
-            gaps.append(Unchecked(text, stake=Stake.WRITES))
+        elif has_failed or len(new.nodes) < _replica_count(service, live):
+            unknown = [name for name in started if name not in ages.newest]
+            gaps += [_unknown_age(service, unknown)] if unknown else []
     return Prediction(unchecked=tuple(gaps)).with_risks(risks)
+
+
+def starts_without_others(pacemaker: Pacemaker, nodes: Sequence[str]) -> Iterator[Unchecked]:
+    """Yields the writes that may be lost if Pacemaker first starts on these nodes, and another stays out."""
+    for service in pacemaker.services:
+        if has_single_primary(service) and not service.is_left_inactive:
+            yield _unknown_age(service, nodes)
+
+
+def _replica_count(service: Resource, state: ResourceHealth) -> int:
+    """Returns on how many nodes a clone may have a copy of its data."""
+    members = sum(node.type == "member" for node in state.cluster.nodes)
+    limit = setting_text(service.clone.meta("clone-max")) if service.clone else ""
+    return int(limit) if limit.isdecimal() else members
+
+
+def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:
+    text = (
+        f"{service.id} may be promoted on {either(nodes)}, whose data is not known to be"
+        " the newest, so writes may be lost"
+    )
+    return Unchecked(text, stake=Stake.WRITES)
 
 
 def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:

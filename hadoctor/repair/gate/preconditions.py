@@ -14,6 +14,7 @@ from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
@@ -22,6 +23,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import holds_data
 from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
+from hadoctor.repair.gate.handover import starts_without_others
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
     proxmox_objections,
@@ -33,6 +35,7 @@ from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.gate.second_copies import (
     copies_after_join,
+    copies_outside,
     mounts_before_join,
     second_primaries,
     waiting_services,
@@ -75,7 +78,7 @@ from hadoctor.repair.work.actions import (
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
 from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Stake, Step
 from hadoctor.repair.work.step_events import step_events
-from hadoctor.scheduler.cib_xml import expected_members
+from hadoctor.scheduler.cib_xml import expected_members, in_maintenance
 
 _RESTART_IF_ALL_ARE_SILENT = (
     "If 'crm_mon -1' still fails on every node after a minute, no service can move. If you accept that"
@@ -229,10 +232,26 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     yield from _data_at_stake(pacemaker, unread)
     if pacemaker:
         yield from mounts_before_join(occasion.access, status, pacemaker)
+    if right and pacemaker:
+        yield from _first_start(
+            occasion, joining, ResourceHealth(ClusterState(""), right.xml, pacemaker)
+        )
     is_restart = isinstance(occasion.step, WhileStopped)
     yield from CibMeeting(cibs, unread, cluster_size, is_restart).concerns()
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared", is_unread_node=True)
+
+
+def _first_start(
+    occasion: Occasion, joining: set[str], stored: ResourceHealth
+) -> Iterator[Concern]:
+    """Yields what speaks against starting Pacemaker on only some nodes, while it runs on none."""
+    status = occasion.status
+    is_first = occasion.starts_pacemaker and not status.running(PACEMAKER)
+    if not is_first or joining.issuperset(status.nodes) or in_maintenance(stored.cib):
+        return
+    yield from copies_outside(occasion.access, status, joining, stored)
+    yield from starts_without_others(stored.pacemaker, sorted(joining))
 
 
 def _configuration(occasion: Occasion, cib: PartitionCib | None) -> Pacemaker | None:

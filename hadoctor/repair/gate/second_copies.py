@@ -85,6 +85,19 @@ def copies_after_join(
             yield from _judge_node(access, status, name, waiting)
 
 
+def copies_outside(
+    access: NodeAccess, status: ClusterStatus, joining: Collection[str], stored: ResourceHealth
+) -> Iterator[Unmet | Risk | Unchecked]:
+    """Judges the start of the first Pacemakers, on the `joining` nodes. Each takes over what runs on its
+    node, and starts the rest without a look at the nodes that stay out."""
+    pacemaker = stored.pacemaker
+    sightings = (item for name in joining for item in examine(access.world(name), pacemaker))
+    wanted = {service.id for service in pacemaker.services if not service.is_left_inactive}
+    starting = wanted - {item.resource for item in sightings if item.runs}
+    for name in sorted(status.nodes.keys() - set(joining)):
+        yield from _judge_node(access, status, name, stored, starting)
+
+
 def waiting_services(status: ClusterStatus, restarting: Collection[str]) -> set[str]:
     """Returns the services that run in no partition, and that a running Pacemaker starts without a probe."""
     clusters = {name: node.cluster for name, node in status.nodes.items() if node.cluster}

@@ -3,6 +3,8 @@
 import xml.etree.ElementTree as ET
 from types import SimpleNamespace
 
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.repair.gate import new_probes
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.handover import starts_without_primary
@@ -17,6 +19,7 @@ from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
 from hadoctor.scheduler.cib_xml import in_maintenance
 from hadoctor.scheduler.transition import ClusterAction
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, Cluster, Resource
 from tests.repair.tables import table
@@ -56,6 +59,12 @@ def test_which_replica_has_the_newest_data(histories, newest, older):
     assert data_ages(health(REPLICAS, histories), "db") == (newest, older)
 
 
+def with_one_instance(state):
+    limit = b'<nvpair id="limit" name="clone-max" value="1"/></meta_attributes><primitive'
+    cib = state.cib.replace(b"</meta_attributes><primitive", limit)
+    return state._replace(pacemaker=pacemaker_of(NodeText("cib.xml", cib), DEFAULT_TARGETS))
+
+
 BOTH_CRASHED = [PRIMARY_UNTIL_20, PRIMARY_UNTIL_50]
 NEVER_RAN = [FAILED_START_AT_60, FAILED_START_AT_60]
 WITH_PRIMARY = REPLICAS._replace(on="2", promoted="2")
@@ -67,6 +76,10 @@ WITH_PRIMARY = REPLICAS._replace(on="2", promoted="2")
     "both": (health(REPLICAS, BOTH_CRASHED), "12", True, True),
     "nothing is known": (health(REPLICAS, NEVER_RAN), "1", True, False),
     "a first start": (health(REPLICAS, failed=False), "12", False, False),
+    "one replica starts without the other": (health(REPLICAS, failed=False), "1", True, False),
+    "it was the last primary": (health(REPLICAS, BOTH_CRASHED, failed=False), "2", False, False),
+    "all start after a failure": (health(REPLICAS, NEVER_RAN), "12", True, False),
+    "the clone has only one instance": (with_one_instance(health(REPLICAS, failed=False)), "1", False, False),
     "there is a primary": (health(WITH_PRIMARY, BOTH_CRASHED), "12", False, False),
 })  # fmt: skip
 def test_any_start_may_become_a_promotion(before, started, names_writes, stops_script):
@@ -89,7 +102,7 @@ def test_a_new_probe_can_fail(resource, node, is_mended, stakes, monkeypatch):
     monkeypatch.setattr(new_probes, "is_mended", lambda *_: is_mended)
     cluster = Cluster("12").running(resource).having(failures=(("app", "start", node),))
     state = cluster.status.nodes["n1"].cluster
-    doubts = tuple(new_probes.doubts_about_probes([Cleanup("app", node)], state, (), "snapshots"))
+    doubts = tuple(new_probes.effects_of_probes([Cleanup("app", node)], state, (), "snapshots"))
     assert [doubt.stake for doubt in doubts] == stakes
     job = fakes.repair(prediction=Prediction(unchecked=doubts))
     assert covers(fakes.repair(), job), "a saved plan needs nothing more"
