@@ -16,7 +16,7 @@ from tests.stacks.stack import STACKS
 
 LAB = "tests/lab/"
 LONGEST = """
-    lab/test_situations
+    lab/test_situations lab/test_end_of_maintenance
     lab/test_plain_command lab/test_production lab/test_erased_history lab/test_failed_resources
     lab/test_dormant_differences lab/test_unpredicted_joins lab/test_later_effects lab/test_patch_day
     lab/test_drbd lab/test_everyday_faults lab/test_tutorial lab/test_plan_stop lab/test_from_outside

@@ -33,7 +33,8 @@ def await_failure(cluster: Cluster, node: Node, resource: str) -> None:
     """Returns when Pacemaker has recorded the failure, and has reacted to it."""
 
     def has_failed() -> bool:
-        return any(action.startswith(f"{resource}_") for action in failed(cluster, node))
+        names = (f"{resource}_", f"{resource}:")  # The instances of a unique clone have numbers.
+        return any(action.startswith(names) for action in failed(cluster, node))
 
     assert until(has_failed, bool, LIMIT), f"{resource} has not failed on {node.name}"
     settle(cluster)

@@ -233,15 +233,15 @@ def test_a_reload_for_a_timer_does_not_activate_another_key(pair: Cluster) -> No
 
 
 @alternates
-def test_the_end_of_maintenance_starts_no_second_copy(pair: Cluster) -> None:
+def test_a_script_starts_no_second_copy_at_the_end_of_maintenance(pair: Cluster) -> None:
     (name,) = with_address(pair)
     old, new = sorted(pair.nodes, key=lambda node: node.name != name)
     sh(old, "crm_attribute -n maintenance-mode -v true; crm_resource --wait")
     sh(old, "crm_resource -r app --force-stop")
     sh(new, "crm_resource -r app --force-start --force")
-    session = fix(old, "--all")
+    said = script(old, "--select", "PCM004")
     assert sum(node.run("test", "-e", STATE_OF_APP).code == 0 for node in pair.nodes) == 1
-    assert not FAILURE.search(session.text)
+    assert not FAILURE.search(said)
     assert "true" not in old.run("crm_attribute", "-n", "maintenance-mode", "-G").out
 
 

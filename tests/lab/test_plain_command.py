@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from . import executed
+from . import executed, soundness
 from .administrator import in_a_script, in_person, sh
 from .cluster import Cluster
 from .everyday import KNET
@@ -19,50 +19,22 @@ from .lab import Lab
 from .layout import LIMIT, Layout, built, everywhere
 from .mishaps import START, STOP, edit
 from .node import Node
+from .plan import FLOATING
 from .polling import until
-from .service_faults import clean_up
+from .released import on_lab_nodes
+from .service_faults import failed
 from .services import REDIS, options, settle
+from .shop import SHOPS, WAIT, configured, copies, stops_during
 from .terminal import no_to
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
 FIX = ("diagnose", "--fix")
 SCRIPT = ("--yes", "--allow", "failover")
-WAIT = "crm_resource --wait"
-AGENT = "/usr/lib/ocf/resource.d/heartbeat/Shop"
-SHOP = """#!/bin/sh
-state=/run/$OCF_RESOURCE_INSTANCE.runs
-case $1 in
-start) [ ! -e /run/no-start ] && touch $state;;
-stop) rm -f $state;;
-monitor) [ -e $state ] && exit 0; [ -e /run/no-probe ] && exit 1; exit 7;;
-meta-data) exec /usr/lib/ocf/resource.d/heartbeat/Dummy meta-data;;
-esac
-"""
-"""hadoctor can neither look for a copy of this agent's service, nor see why it fails."""
-SHOPS = """
-primitive shop Shop op monitor interval=2s
-primitive site Shop op monitor interval=2s
-location here shop 1000: n1
-order first Mandatory: shop site
-"""
 
 
 def cleanup(resource: str) -> str:
     return f"crm_resource --cleanup --resource {resource}"
-
-
-def copies(cluster: Cluster, resource: str) -> list[str]:
-    runs = f"test -e /run/{resource}.runs"
-    return [node.name for node in cluster.nodes if node.sh(runs).code == 0]
-
-
-def stops_during(cluster: Cluster, act: Callable[[], object]) -> list[str]:
-    earlier = executed.logs(cluster)
-    act()
-    settle(cluster)
-    actions = executed.actions_between(earlier, executed.logs(cluster))
-    return sorted(action.subject for action in actions if action.task in ("stop", "fence"))
 
 
 class TestOwnAgent:
@@ -71,16 +43,8 @@ class TestOwnAgent:
     @pytest.fixture
     def cluster(self, lab: Lab) -> Iterator[Cluster]:
         cluster = lab.shared(**KNET)
-        for node in cluster.nodes:
-            node.write(AGENT, SHOP, 0o755)
-        cluster["n1"].run("crm", "-F", "configure", "load", "update", "-", stdin=SHOPS, check=True)
-        settle(cluster)
-        yield cluster
-        everywhere(cluster, "rm -f /run/no-start /run/no-probe")
-        stop = (set_meta(name, "target-role", "Stopped") for name in ("site", "shop"))
-        sh(cluster["n1"], *stop, WAIT, "crm -F configure delete site shop", WAIT)
-        everywhere(cluster, "rm -f /run/shop.runs /run/site.runs")
-        clean_up(cluster)
+        with configured(cluster, SHOPS, "site shop"):
+            yield cluster
 
     def test_a_retry_starts_no_second_copy(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
@@ -99,42 +63,18 @@ class TestOwnAgent:
         assert after(lambda: sh(one, cleanup("shop"))) == ([], ["n2"])
         assert after(lambda: in_person(one, *FIX)) == ([], ["n2"])
 
-    def test_the_end_of_maintenance_leaves_nothing_down(self, cluster: Cluster) -> None:
+    def test_a_run_tries_once(self, cluster: Cluster) -> None:
         one = cluster["n1"]
+        everywhere(cluster, "touch /run/no-start; rm -f /run/shop.runs")
+        for node in cluster.nodes:
+            await_failure(cluster, node, "shop")
+        assert len(in_person(one, *FIX).about_changes) == 1
 
-        def stops_by(act: Callable[[], object]) -> list[str]:
-            sh(one, set_meta("shop", "maintenance", "true"), WAIT, "rm /run/shop.runs")
-            stops = stops_during(cluster, lambda: (act(), await_failure(cluster, one, "shop")))
-            assert (len(copies(cluster, "shop")), len(copies(cluster, "site"))) == (1, 1)
-            clean_up(cluster)
-            return stops
-
-        def is_site_up(_: str) -> bool:
-            return bool(copies(cluster, "site")) or pytest.fail("it is down during a question")
-
-        def with_a_plan() -> None:
-            select = (*FIX, "--select", "RES022")
-            in_a_script(one, *select, "--dry-run", "--output", "plan=/root/plan.json")
-            assert in_a_script(one, *select, "--approve", "/root/plan.json").code == 0
-
-        typed = stops_by(lambda: sh(one, "crm_resource -r shop --meta -d maintenance"))
-        asked = stops_by(lambda: in_person(one, *FIX, "--select", "RES022", policy=is_site_up))
-        assert asked == typed
-        assert stops_by(with_a_plan) == typed
-        assert "interrupted" not in in_a_script(one, "undo", "--list").out
-
-    @pytest.mark.exhaustive
-    def test_a_probe_that_fails_does_not_prolong_the_maintenance(self, cluster: Cluster) -> None:
-        one, two = cluster.nodes
-        sh(one, set_meta("shop", "maintenance", "true"), WAIT)
-        sh(two, "touch /run/no-probe")
-        session = in_person(one, *FIX, "--select", "RES022")
-        assert session.agreed_to("restart shop")
-        assert "true" not in one.sh("crm_attribute --query --name maintenance-mode").out
-        if not copies(cluster, "site"):
-            sh(one, session.text[session.text.rindex("crm_resource") :].replace("\\\n", ""))
-        settle(cluster)
-        assert (len(copies(cluster, "shop")), len(copies(cluster, "site"))) == (1, 1)
+        everywhere(cluster, "rm /run/no-start")
+        session = in_person(one, *FIX)
+        assert (len(session.about_changes), copies(cluster, "shop")) == (1, ["n1"])
+        assert not any(failed(cluster, node) for node in cluster.nodes)
+        assert "shop has not been tried on n2" in session.text
 
     def test_the_question_names_the_restart_after_a_failed_probe(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
@@ -153,32 +93,175 @@ class TestOwnAgent:
         assert "site" in stops_during(cluster, lambda: sh(two, cleanup("shop")))
 
 
-def test_the_retry_of_a_clone_clears_each_instance(lab: Lab) -> None:
+UNIT = "/etc/systemd/system/invoices.service"
+WITH_UNIT = """
+primitive invoices systemd:invoices op monitor interval=60s timeout=100s
+primitive site Shop
+group billing site invoices
+location billing-here billing inf: n1
+"""
+
+
+def test_no_cleanup_is_printed_without_the_move_that_it_causes(lab: Lab) -> None:
     cluster = lab.shared(**KNET)
     one, two = cluster.nodes
-    for node in cluster.nodes:
-        node.write(AGENT, SHOP, 0o755)
-    clone = "primitive shop Shop op monitor interval=2s\nclone shops shop"
-    one.run("crm", "-F", "configure", "load", "update", "-", stdin=clone, check=True)
-    settle(cluster)
 
-    def after(act: Callable[[], object]) -> tuple[list[str], bool]:
-        """Pacemaker gives the first instance to the node that runs the clone, which is not n1 here."""
-        sh(one, "touch /run/no-start; rm /run/shop.runs")
-        await_failure(cluster, one, "shop")
-        sh(one, "rm /run/no-start")
+    def install_unit(node: Node) -> None:
+        node.write(UNIT, "[Service]\nExecStart=/bin/sleep infinity\n")
+        sh(node, "systemctl daemon-reload")
+
+    install_unit(two)
+    with configured(cluster, WITH_UNIT, "billing", "site invoices"):
+        await_failure(cluster, one, "invoices")
+        install_unit(one)
+        screens = []
+
+        def ask_and_decline() -> None:
+            screens.append(in_person(one, *FIX, policy=no_to("outage")).text)
+            screens.append(" ".join(in_a_script(one, *FIX, "--yes").out.split()))
+
+        assert stops_during(cluster, ask_and_decline) == []
+        for text in screens:
+            assert re.search("outage|interrupts", text)
+        assert "site" in stops_during(cluster, lambda: sh(one, cleanup("invoices")))
+    everywhere(cluster, f"rm {UNIT}; systemctl daemon-reload")
+
+
+SHOP = "primitive shop Shop op monitor interval=2s\n"
+SITE = "primitive site Shop op monitor interval=2s\n"
+CLONES = {
+    "plain": (f"{SHOP}clone shops shop", "shop"),
+    "unique": (f"{SHOP}clone shops shop meta globally-unique=true clone-node-max=1", "shop"),
+    "group": (f"{SHOP}{SITE}group both shop site\nclone shops both", "both shop site"),
+}
+
+
+def failure_records(cluster: Cluster) -> set[tuple[str, str]]:
+    """Returns each resource and node with a failed action or a fail count."""
+    status = soundness.status_of(cluster["n1"])
+    records = {
+        (item.get("op_key"), item.get("node")) for item in status.iterfind("failures/failure")
+    }
+    for node in cluster.nodes:
+        counts = node.sh("cibadmin --query --xpath \"//node_state[@uname='$(hostname)']\"").out
+        records |= {(name, node.name) for name in re.findall(r'name="fail-count-(\w+)', counts)}
+    return {(re.match("[a-z]+", name)[0], node) for name, node in records}
+
+
+@pytest.mark.parametrize("kind", CLONES)
+def test_a_cleanup_reaches_each_instance_of_a_clone(lab: Lab, kind: str) -> None:
+    """Pacemaker gives the first instance to the first node that runs the clone."""
+    cluster = lab.shared(**KNET)
+    one = cluster["n1"]
+    text, inner = CLONES[kind]
+
+    def after_crashes(act: Callable[[], object]) -> tuple[list[str], set[tuple[str, str]]]:
+        for node in cluster.nodes:
+            sh(node, "rm /run/shop*.runs")
+            await_failure(cluster, node, "shop")
         act()
         settle(cluster)
-        return copies(cluster, "shop"), "Failed Resource Actions" in two.sh("crm_mon -1").out
+        return copies(cluster, "shop"), failure_records(cluster)
 
-    try:
-        assert after(lambda: sh(one, cleanup("shop"))) == (["n1", "n2"], False)
-        assert after(lambda: in_person(one, *FIX)) == (["n1", "n2"], False)
-    finally:
-        everywhere(cluster, "rm -f /run/no-start")
-        stop = set_meta("shops", "target-role", "Stopped")
-        sh(one, stop, WAIT, "crm -F configure delete shops shop", WAIT)
-        clean_up(cluster)
+    with configured(cluster, text, "shops", inner):
+        typed = after_crashes(lambda: sh(one, cleanup("shops")))
+        assert typed == (["n1", "n2"], set())
+        assert after_crashes(lambda: in_a_script(one, *FIX, *SCRIPT)) == typed
+        assert after_crashes(lambda: in_person(one, *FIX)) == typed
+
+
+def test_the_cleanup_of_a_cloned_group_spares_its_other_member(lab: Lab) -> None:
+    cluster = lab.shared(**KNET)
+    one, plan = cluster["n1"], "/root/plan.json"
+    text, inner = CLONES["group"]
+
+    def crash(resource: str) -> None:
+        for node in cluster.nodes:
+            sh(node, f"rm /run/{resource}.runs")
+            await_failure(cluster, node, resource)
+
+    with configured(cluster, text, "shops", inner):
+        crash("shop")
+        in_a_script(one, *FIX, "--dry-run", "--output", f"plan={plan}")
+        crash("site")
+        assert in_a_script(one, *FIX, "--approve", plan).code == 0
+        assert failure_records(cluster) == {("site", "n1"), ("site", "n2")}
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("release", ["a99013fd", "9875fc9e"], ids=["0.8", "0.9"])
+def test_a_saved_cleanup_of_a_clone_still_applies(lab: Lab, release: str) -> None:
+    with on_lab_nodes(release) as old:
+        cluster = lab.shared(**KNET)
+        one, plan = cluster["n1"], "/root/plan.json"
+        with configured(cluster, CLONES["plain"][0], "shops", "shop"):
+            sh(one, "touch /run/no-start; rm /run/shop.runs")
+            await_failure(cluster, one, "shop")
+            sh(one, "rm /run/no-start")
+            released = ("env", f"PYTHONPATH={old}", one.python, "-Bm", "hadoctor", *FIX)
+            print(one.run(*released, "--dry-run", "--output", f"plan={plan}", timeout=LIMIT).out)
+            assert "--force" in one.read(plan)
+            assert in_a_script(one, *FIX, "--approve", plan).code == 0
+            assert (copies(cluster, "shop"), failure_records(cluster)) == (["n1", "n2"], set())
+
+
+def test_the_start_of_a_stopped_pair_starts_no_second_copy(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(fencing=False, **KNET) as cluster:
+        one, two = cluster.nodes
+        address = f"{FLOATING}/24 dev eth0"
+
+        def starts_of_the_address(act: Callable[[], object]) -> list[str]:
+            everywhere(cluster, "systemctl stop pacemaker")
+            sh(two, f"ip address add {address}")
+            earlier = executed.logs(cluster)
+            act()
+            settle_after_start(cluster)
+            actions = executed.actions_between(earlier, executed.logs(cluster))
+            return [item.node for item in actions if (item.task, item.subject) == ("start", "vip")]
+
+        def in_one_job() -> None:
+            session = in_person(one, *FIX)
+            assert len(session.about_changes) == 1
+            assert "FAILED" not in session.text
+
+        def as_a_script() -> None:
+            ran = in_a_script(one, "diagnose", "--fix-cluster", *SCRIPT, "--select", "RUN018")
+            assert ran.code == 0
+
+        # Pacemaker takes over the address that it finds.
+        assert starts_of_the_address(lambda: everywhere(cluster, "systemctl start pacemaker")) == []
+        assert starts_of_the_address(in_one_job) == []
+        assert starts_of_the_address(as_a_script) == []
+
+
+def test_the_end_of_a_standby_names_the_writes_that_it_loses(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:
+        primary, replica = REDIS.active(cluster), REDIS.standby(cluster)
+        standby = f"crm_attribute --node {replica.name} --name standby"
+        sh(
+            replica,
+            "crm_attribute --name stonith-action --update off",
+            f"{standby} --update on",
+            WAIT,
+        )
+        write(cluster, "during-the-standby")
+        REDIS.ask(cluster, "SAVE", primary)
+        primary.power("off")
+        sh(
+            replica,
+            f"until crm_mon -1 | grep -q 'OFFLINE: . {primary.name} '; do sleep 0.5; done",
+            WAIT,
+        )
+
+        session = in_person(replica, *FIX, policy=no_to(f"Connect|{LOST_WRITES}"))
+        assert any(LOST_WRITES in question.text for question in session.questions)
+        assert replica.sh("pidof redis-server").code != 0
+
+        sh(replica, f"{standby} --delete", WAIT)
+        assert until(lambda: REDIS.answers(cluster), bool, LIMIT)
+        assert "during-the-standby" not in REDIS.read(cluster), "the typed command loses the write"
 
 
 def test_a_retry_promotes_the_replica_with_the_last_write(lab: Lab) -> None:
