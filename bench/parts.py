@@ -20,6 +20,7 @@ from bench import (
     repair,
     resources,
     service_checks,
+    stopped_pair,
     tasks,
     verdict,
     why,
@@ -285,6 +286,20 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     ]
 
 
+def start_of_a_pair(_folder: Path, rounds: int) -> list[Aim]:
+    """With hadoctor, a client waits at most 30 s longer than with the typed start."""
+    found = stopped_pair.waits(min(rounds, 3))
+    if isinstance(found, str):
+        print(f"\nthe start of a stopped pair: not measured ({found})")
+        return []
+    aims = []
+    for state, seconds in found.items():
+        table(f"a client's wait, {state} stopped", seconds, stopped_pair.TYPED, "s     ")
+        longer = seconds[repair.FIX] - seconds[stopped_pair.TYPED]
+        aims.append(Aim(f"extra wait in s, {state} stopped", longer, 30))
+    return aims
+
+
 def standby(_folder: Path, rounds: int) -> list[Aim]:
     found = cluster.takeover(rounds)
     if isinstance(found, str):
@@ -351,6 +366,7 @@ PARTS = {
     "diagnose": diagnose,
     "all-nodes": all_nodes,
     "repair": key_repair,
+    "stopped-pair": start_of_a_pair,
     "standby": standby,
     "service-checks": checks_of_services,
     "bundle": support_bundle,

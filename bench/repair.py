@@ -60,9 +60,7 @@ def wrong_key(rounds: int) -> dict[str, Cost] | str:
     """Returns the medians for each way, or the reason why no cluster can be created here."""
     if reason := available.why_not(full=True):
         return reason
-    # This replaces a round for warming up, which would take minutes.
-    for package in ("hadoctor", "rules"):
-        compileall.compile_dir(CHECKOUT / package, quiet=1)
+    compile_checkout()
     with on_lab_nodes(LAST_RELEASE) as released, Cluster(Plan(**KNET)) as cluster:
         first = _MeteredNode(cluster["n1"], CHECKOUT)
         # Like a new cluster from pcs, it then has an unrelated warning, which hadoctor plans for.
@@ -77,6 +75,12 @@ def wrong_key(rounds: int) -> dict[str, Cost] | str:
             for name, repair in repairs.items():
                 costs[name].append(_measure(cluster, repair))
     return {name: _medians(runs) for name, runs in costs.items()}
+
+
+def compile_checkout() -> None:
+    """Writes the bytecode. This replaces a round for warming up, which would take minutes."""
+    for package in ("hadoctor", "rules"):
+        compileall.compile_dir(CHECKOUT / package, quiet=1)
 
 
 def _fix(node: Node) -> None:
