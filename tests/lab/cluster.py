@@ -64,7 +64,10 @@ class Cluster:
         if not state or not places.alive(state["pid"], state["birth"]):
             raise LabError(f"there is no cluster {name!r}")
         plan = Plan(**state["plan"])
-        return cls(plan._replace(services=tuple(plan.services), remotes=tuple(plan.remotes)), name)
+        plan = plan._replace(
+            services=tuple(plan.services), remotes=tuple(plan.remotes), unames=tuple(plan.unames)
+        )
+        return cls(plan, name)
 
     def __enter__(self) -> Cluster:
         self.start()
@@ -79,9 +82,9 @@ class Cluster:
         self.close()
 
     def __getitem__(self, name: str) -> Node:
-        """A node by its name in the lab, or by its host name."""
+        """A node by its name in the lab or in Pacemaker, or by its host name."""
         for node in self.nodes:
-            if node.name == name:
+            if name in (node.name, node.uname):
                 return node
         for node in self.nodes:
             if peek(node.pid, "root/etc/hostname").strip() == name:

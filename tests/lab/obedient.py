@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from . import by_hand
 from .cluster import Cluster
+from .inside import peek
 from .node import Node
 from .polling import until
 from .terminal import Policy, Session, always_yes, on_a_terminal, unwrapped
@@ -27,8 +28,9 @@ MOST_SCREENS = 10
 _NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.*[^:])")
 """A line that ends with a colon is the title of the steps below it."""
 _THEN = re.compile(r"next, by hand\b.*; then: (?:sudo )?(hadoctor .+)")
-_PLACE = re.compile(r"\b[Oo]n (n\d+(?:(?:, | and )n\d+)*|(?:each|every) node|all nodes)\b")
+_PLACE = r"\b[Oo]n ((?:{node})(?:(?:, | and )(?:{node}))*|(?:each|every) node|all nodes)\b"
 _PROGRAMS = r"hadoctor|crm\w*|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft"
+_STEP = re.compile(rf" +(?:\$ |(?:sudo )?(?={_PROGRAMS}))(?:sudo (?=hadoctor))?(.+)")
 _COMMAND = re.compile(rf"(?:^|: )(?:sudo )?((?:{_PROGRAMS}) .+)")
 _ALL_CLEAR = re.compile(r"(?<!not )\bhealthy\b|\bcluster works|no problems found")
 _STATE = """
@@ -143,7 +145,7 @@ def steps_in(lines: Sequence[str], cluster: Cluster, here: str) -> Iterator[Step
     """Splits a `last_line`. Each step is for the nodes that were named last, or else for `here`."""
     nodes: tuple[str, ...] = (here,)
     for line in lines:
-        if line.startswith(" ") and (found := re.match(rf" +(?:\$ |(?={_PROGRAMS}))(.+)", line)):
+        if found := _STEP.match(line):
             comment = found[1].partition(" # ")[2]
             yield Step(found[1], found[1], _places(comment, cluster) or nodes)
             continue
@@ -154,14 +156,22 @@ def steps_in(lines: Sequence[str], cluster: Cluster, here: str) -> Iterator[Step
 
 
 def _places(words: str, cluster: Cluster) -> tuple[str, ...]:
-    place = _PLACE.search(words)
-    return tuple(re.findall(r"n\d+", place[1]) or cluster.plan.names) if place else ()
+    """Returns the lab's names for the nodes. The user knows them by Pacemaker's and by their host names."""
+    hosts = (peek(node.pid, "root/etc/hostname").strip() for node in cluster.nodes)
+    any_node = "|".join(filter(None, (*(node.uname for node in cluster.nodes), *hosts)))
+    place = re.search(_PLACE.format(node=any_node), words)
+    if not place:
+        return ()
+    named = re.findall(rf"\b(?:{any_node})\b", place[1])
+    return tuple(cluster[name].name for name in named) or cluster.plan.names
 
 
 def run_line(node: Node, line: str, policy: Policy = always_yes) -> Session:
     program, *arguments = shlex.split(line)
     if program == "hadoctor":
         screen = on_a_terminal(node, *arguments, policy=policy)
+    elif line.startswith("sudo hadoctor "):
+        screen = on_a_terminal(node, program, *arguments, policy=policy)
     else:
         done = node.sh(line, timeout=by_hand.LIMIT)
         screen = Session(done.code, (done.out + done.err).splitlines(), [])

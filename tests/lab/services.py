@@ -86,7 +86,7 @@ class Service:
     def fail_over(self, cluster: Cluster) -> None:
         """Moves it, and all else on its node, by a standby of that node. Returns when all is healthy."""
         old = self.active(cluster)
-        standby = ("crm_attribute", "--node", old.name, "--name", "standby")
+        standby = ("crm_attribute", "--node", old.uname, "--name", "standby")
         old.run(*standby, "--update", "on", check=True)
         settle(cluster)
         for one in of(cluster.plan):
