@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
@@ -43,14 +44,14 @@ class Lab:
             required.require(remoted.why_not())
         return plan
 
-    def shared(self, **options: Any) -> Cluster:
+    def shared(self, set_up: Callable[[Cluster], None] | None = None, **options: Any) -> Cluster:
         """A running, healthy cluster, possibly an existing one.
 
         Tests that change something in it should revert that. If it does not become healthy again,
-        it is restarted; harmless leftovers stay.
+        it is restarted; harmless leftovers stay. `set_up` makes a healthy cluster from blank nodes.
         """
         plan = self._plan(options)
-        key = repr(plan)
+        key = repr((plan, set_up))
         known = self._shared.pop(key, None)
         if known is not None:
             try:
@@ -61,8 +62,7 @@ class Lab:
         if known is None:
             while len(self._shared) >= MOST_SHARED:
                 self._shared.pop(next(iter(self._shared))).close()
-            known = Cluster(plan)
-            known.start()
+            known = _started(plan, set_up)
         self._shared[key] = known
         return known
 
@@ -71,3 +71,15 @@ class Lab:
         while self._shared:
             with suppress(LabError):
                 self._shared.popitem()[1].close()
+
+
+def _started(plan: Plan, set_up: Callable[[Cluster], None] | None) -> Cluster:
+    cluster = Cluster(plan, wait=not set_up)
+    cluster.start()
+    try:
+        if set_up:
+            set_up(cluster)
+    except BaseException:
+        cluster.close()
+        raise
+    return cluster

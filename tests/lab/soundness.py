@@ -62,10 +62,15 @@ def _corosync(plan: Plan, node: Node) -> Iterator[str]:
     links = node.run("corosync-cfgtool", "-s", timeout=LIMIT)
     if links.code != 0:
         yield f"corosync-cfgtool -s: exit code {links.code}: {links.err.strip()}"
-    elif plan.transport == "knet":
+    elif _has_knet(plan, links.out):
         good = len(re.findall(r"^\s*nodeid:\s+\d+:\s+connected$", links.out, re.MULTILINE))
         if good != (plan.nodes - 1) * plan.links:
             yield f"{good} connected links of {(plan.nodes - 1) * plan.links}"
+
+
+def _has_knet(plan: Plan, links: str) -> bool:
+    """Blank nodes get their transport from whoever sets them up, so the plan may not know it."""
+    return plan.transport == "knet" and not (plan.blank and "transport udp" in links)
 
 
 def status_of(node: Node) -> ET.Element:

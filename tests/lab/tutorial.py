@@ -5,20 +5,26 @@ cannot log in."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 from . import mishaps
+from .administrator import sh
 from .by_hand import install
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .lab import Lab
 from .layout import LIMIT, blank, everywhere
 from .plan import FLOATING, Plan
+from .services import NGINX
 from .terminal import ADMIN, PASSWORD
 
 HOSTS = ["primary", "secondary"]
+"""The tutorial's corosync.conf has these names for the nodes."""
+OTHER_HOSTS = ["lb-a", "lb-b"]
+"""The tutorial never sets a host name, so its reader may well have these."""
 _OPTIONS = {"links": 2, "chrony": True, "fencing": False}
 """chrony stands in for the tutorial's ntp."""
 PASSWORD_ACCOUNT = f"""
@@ -27,6 +33,15 @@ echo {ADMIN}:{PASSWORD} | chpasswd
 rm -f /root/.ssh/*
 """
 TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
+_ADD_NGINX = f"""crm configure <<END
+primitive nginx-ip ocf:heartbeat:IPaddr2 params ip={NGINX.address} cidr_netmask=32 \
+  op monitor interval=30s
+primitive {NGINX.resource} ocf:heartbeat:nginx params configfile={NGINX.config} \
+  op start timeout=40s op stop timeout=60s op monitor interval=10s timeout=30s
+group web virtual_public_ip nginx-ip {NGINX.resource}
+commit
+END"""
+"""The lab's clients expect nginx at an address of its own."""
 
 
 def from_the_tutorial(name: str) -> str:
@@ -57,16 +72,16 @@ def follow_the_tutorial(cluster: Cluster) -> None:
     primary.run("crm_resource", "--wait", timeout=LIMIT, check=True)
 
 
-def _files() -> dict[str, str]:
+def _files(hosts: Sequence[str] = HOSTS) -> dict[str, str]:
     files = {CONF: mishaps.SAMPLE}
-    for number, host in enumerate(HOSTS, 1):
+    for number, host in enumerate(hosts, 1):
         files[f"n{number}:/etc/hostname"] = f"{host}\n"
         files[f"n{number}:/etc/hosts"] = from_the_tutorial("hosts").replace("primary", host)
     return files
 
 
-def site_plan() -> Plan:
-    files = _files() | {"/etc/ssh/sshd_config.d/no-root.conf": "PermitRootLogin no\n"}
+def site_plan(hosts: Sequence[str] = HOSTS) -> Plan:
+    files = _files(hosts) | {"/etc/ssh/sshd_config.d/no-root.conf": "PermitRootLogin no\n"}
     return Plan(blank=True, full=True, pacemaker=True, desk=True, files=files, **_OPTIONS)
 
 
@@ -78,13 +93,31 @@ def set_up_site(cluster: Cluster) -> None:
     follow_the_tutorial(cluster)
 
 
+def _options(plan: Plan) -> dict[str, Any]:
+    return {name: value for name, value in plan._asdict().items() if name != "stack"}
+
+
 @contextmanager
 def tutorial_site(lab: Lab) -> Iterator[Cluster]:
-    options = site_plan()._asdict()
-    del options["stack"]
-    with lab.cluster(wait=False, **options) as cluster:
+    with lab.cluster(wait=False, **_options(site_plan())) as cluster:
         set_up_site(cluster)
         yield cluster
+
+
+def shared_web_site(lab: Lab) -> Cluster:
+    """Returns the site at work, with nginx. Its hosts have other names than its nodes."""
+    plan = site_plan(OTHER_HOSTS)._replace(unames=tuple(HOSTS), services=(NGINX.name,))
+    return lab.shared(_set_up_web_site, **_options(plan))
+
+
+def _set_up_web_site(cluster: Cluster) -> None:
+    """The user restarts the daemons, so that they read the tutorial's files, and adds nginx with crm."""
+    set_up_site(cluster)
+    everywhere(cluster, mishaps.STOP)
+    everywhere(cluster, mishaps.START)
+    both_online = f"until crm_mon -1 | grep -qF 'Online: [ {' '.join(HOSTS)} ]'; do sleep 1; done"
+    sh(cluster.nodes[0], both_online, _ADD_NGINX)
+    cluster.wait_sound(LIMIT)
 
 
 @contextmanager
