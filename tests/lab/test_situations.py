@@ -1,6 +1,7 @@
 """Each simple fault ends in each situation, for a user who only does what the last line says.
 
-The user starts with `diagnose --fix`, and agrees to everything. The judges are the nodes and a client."""
+The user starts with `diagnose --fix`, and agrees to everything. The judges are the nodes and a client.
+The table runs on two sites, because a friendly one hides faults."""
 
 from __future__ import annotations
 
@@ -15,10 +16,11 @@ from tests.docs.pages import shows
 from tests.docs.readme import PORT_IS_FREE, PORT_IS_TAKEN, Dialogue
 from tests.tiers import by_tier, typical
 
-from . import executed, soundness
+from . import executed, soundness, tutorial
 from .administrator import sh
 from .cluster import Cluster
 from .failed_resources import set_meta
+from .faults import CONF
 from .fixtures import lab
 from .inside import LabError
 from .lab import Lab
@@ -38,6 +40,22 @@ WAIT = "crm_resource --wait"
 LOGS = "/var/log/nginx"
 TYPO = BY_NAME["nginx-typo"]
 AGAIN, CHECK_POWER, USE_ALL = "run this again", "check the power", "(use --all)"
+ACCEPT_OWN_TOKEN = f"if grep -q udpu {CONF}; then iptables -I INPUT -i lo -j ACCEPT; fi"
+"""With udpu, a lone node sends the token to itself. Pacemaker never comes up if that is dropped."""
+
+
+class Site(NamedTuple):
+    """`pair` returns its healthy cluster with nginx. `firewall` is the script that makes its own rules."""
+
+    pair: Callable[[Lab], Cluster]
+    sudo: str = ""
+    firewall: str = "true"
+
+
+WITH_FENCING = Site(lambda lab: lab.shared(**options(NGINX) | {"links": 1}))
+"""Nodes and hosts have the same names, and root can log in everywhere."""
+TUTORIAL = Site(tutorial.shared_web_site, "sudo ", tutorial.from_the_tutorial("firewall.sh"))
+"""Nodes and hosts have different names, fencing is off, and the only login needs a password."""
 
 
 def running(cluster: Cluster) -> list[Node]:
@@ -57,7 +75,7 @@ def failures(cluster: Cluster) -> set[str]:
             status = soundness.status_of(node)
         except LabError:
             continue
-        found |= {failure.attrib["node"] for failure in status.iterfind("failures/failure")}
+        found |= {cluster[one.attrib["node"]].name for one in status.iterfind("failures/failure")}
     return found
 
 
@@ -79,7 +97,7 @@ def break_start(script: str) -> Callable[[Cluster, Sequence[Node]], None]:
 
 def start_behind_closed_port(_: Cluster, nodes: Sequence[Node]) -> None:
     together(nodes, "systemctl stop pacemaker")
-    together(nodes, STOP, CLOSE_PORTS)
+    together(nodes, STOP, CLOSE_PORTS, ACCEPT_OWN_TOKEN)
     together(nodes, START, AWAIT_ELECTION)
 
 
@@ -103,15 +121,21 @@ def crash(cluster: Cluster, nodes: Sequence[Node]) -> None:
 
 class Fault(NamedTuple):
     """`is_there` and `correction` are scripts for a node. `advice` finds the words that ask a person for
-    that correction; without it, hadoctor must make the change, or print its command."""
+    that correction; without it, hadoctor must make the change, or print its command.
+
+    A fault that `splits` the pair leaves Pacemaker running on a node without quorum."""
 
     name: str
     make: Callable[[Cluster, Sequence[Node]], None]
     is_there: str
     correction: str
     advice: str = ""
+    splits: bool = False
 
 
+PACEMAKER_STOPPED = Fault(
+    "pacemaker-stopped", stop_pacemaker, "! pidof pacemakerd", "systemctl start pacemaker"
+)
 FAULTS = (
     Fault(
         "typo",
@@ -139,15 +163,24 @@ FAULTS = (
         start_behind_closed_port,
         "iptables -S INPUT | grep -m 1 5405 | grep -q DROP",
         "iptables -F INPUT",
+        splits=True,
     ),
-    Fault("pacemaker-stopped", stop_pacemaker, "! pidof pacemakerd", "systemctl start pacemaker"),
+    PACEMAKER_STOPPED,
     Fault(
         "crash",
         crash,
-        'crm_mon --output-as=xml | grep -q "<node name=.$(hostname). .*standby_onfail=.true"',
-        "crm_resource --cleanup --node $(hostname)",
+        'crm_mon --output-as=xml | grep -q "<node name=.$(crm_node -n). .*standby_onfail=.true"',
+        "crm_resource --cleanup --node $(crm_node -n)",
     ),
 )
+
+
+def assert_no_node_is_spared(cluster: Cluster, fault: Fault) -> None:
+    """The service is down. Only the tutorial's site ignores quorum, so each part of a split runs it there."""
+    if fault.splits and not cluster.plan.fencing:
+        together(running(cluster), "until pidof nginx; do sleep 0.5; done", WAIT)
+    else:
+        assert not NGINX.answers(cluster)
 
 
 # Each situation makes a fault, and returns the node at which the user sits.
@@ -165,7 +198,7 @@ def on_one_node(cluster: Cluster, fault: Fault) -> Node:
 def on_both(cluster: Cluster, fault: Fault) -> Node:
     active = NGINX.active(cluster)
     fault.make(cluster, cluster.nodes)
-    assert not NGINX.answers(cluster)
+    assert_no_node_is_spared(cluster, fault)
     assert with_cause(cluster, fault) == {"n1", "n2"}
     return active
 
@@ -175,10 +208,10 @@ def on_the_last_node(cluster: Cluster, fault: Fault) -> Node:
     # The usual fencing would switch it on again.
     sh(last, "crm_attribute --name stonith-action --update off", WAIT)
     lost.power("off")
-    sh(last, f"until crm_mon -1 | grep -q 'OFFLINE: . {lost.name} '; do sleep 0.5; done", WAIT)
+    sh(last, f"until crm_mon -1 | grep -q 'OFFLINE: . {lost.uname} '; do sleep 0.5; done", WAIT)
     sh(last, "crm_attribute --name stonith-action --delete", WAIT)
     fault.make(cluster, [last])
-    assert not NGINX.answers(cluster)
+    assert_no_node_is_spared(cluster, fault)
     assert (running(cluster), with_cause(cluster, fault)) == ([last], {last.name})
     return last
 
@@ -252,13 +285,16 @@ def is_over(cluster: Cluster, fault: Fault) -> bool:
     return not (with_cause(cluster, fault) or failures(cluster)) and NGINX.answers(cluster)
 
 
-def follow_last_lines(cluster: Cluster, node: Node, fault: Fault) -> None:
+def follow_last_lines(site: Site, cluster: Cluster, node: Node, fault: Fault) -> None:
     """Returns when the fault is over. Fails if a last line is stale, or leads nowhere."""
     command: Command | None = Command(node.name, FIX)
     for _ in range(MOST_RUNS):
         assert command, "the fault is not over, but the last line asks for no further run"
         evidence = failures(cluster) & with_cause(cluster, fault)
-        screen = run_line(cluster[command.node], command.line)
+        screen = run_line(cluster[command.node], site.sudo + command.line)
+        if fault is PACEMAKER_STOPPED:
+            # Nothing hinders a start here.
+            assert "FAILED" not in screen.screen, "a start that has worked is reported as FAILED"
         erased = (evidence & with_cause(cluster, fault)) - failures(cluster)
         assert not erased, "a failure was erased, although its cause is still there"
 
@@ -312,26 +348,34 @@ def switch_on(cluster: Cluster) -> None:
             node.wait_booted()
 
 
-@pytest.fixture
-def pair(lab: Lab) -> Iterator[Cluster]:
+def lend(site: Site, lab: Lab) -> Iterator[Cluster]:
     """A cell that fails ends its cluster, so that its fault does not reach the next one."""
-    cluster = lab.shared(**options(NGINX) | {"links": 1})
+    cluster = site.pair(lab)
     yield cluster
     if cluster.sound() or any(with_cause(cluster, fault) for fault in FAULTS):
         cluster.close()
         return
-    together(cluster.nodes, "iptables -F INPUT")
+    together(cluster.nodes, "iptables -F", site.firewall)
     forget_fencing = "stonith_admin --cleanup --history '*'"
     sh(cluster["n1"], set_monitor("10s", "restart"), forget_fencing, WAIT)
 
 
-@pytest.mark.parametrize("cell", by_tier(cells()), ids=str)
-def test_the_last_line_ends_the_fault(pair: Cluster, cell: Cell) -> None:
+@pytest.fixture
+def pair(lab: Lab) -> Iterator[Cluster]:
+    yield from lend(WITH_FENCING, lab)
+
+
+@pytest.fixture
+def tutorial_pair(lab: Lab) -> Iterator[Cluster]:
+    yield from lend(TUTORIAL, lab)
+
+
+def assert_the_fault_ends(site: Site, pair: Cluster, cell: Cell) -> None:
     node = cell.situation(pair, cell.fault)
     boots = {each: each.pid for each in running(pair)}
     earlier = executed.logs(pair)
 
-    follow_last_lines(pair, node, cell.fault)
+    follow_last_lines(site, pair, node, cell.fault)
 
     later = executed.logs(pair)
     # The log of a node that was off cannot be compared.
@@ -344,6 +388,17 @@ def test_the_last_line_ends_the_fault(pair: Cluster, cell: Cell) -> None:
     NGINX.fail_over(pair)
     assert NGINX.active(pair) is not old
     assert {each: each.pid for each in boots} == boots, "a node was fenced"
+
+
+@pytest.mark.parametrize("cell", by_tier(cells()), ids=str)
+def test_the_last_line_ends_the_fault(pair: Cluster, cell: Cell) -> None:
+    assert_the_fault_ends(WITH_FENCING, pair, cell)
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("cell", list(cells()), ids=str)
+def test_on_the_site_of_the_tutorial(tutorial_pair: Cluster, cell: Cell) -> None:
+    assert_the_fault_ends(TUTORIAL, tutorial_pair, cell)
 
 
 def assert_shown(node: Node, dialogue: Dialogue) -> None:
