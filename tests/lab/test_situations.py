@@ -205,11 +205,13 @@ def on_both(cluster: Cluster, fault: Fault) -> Node:
 
 def on_the_last_node(cluster: Cluster, fault: Fault) -> Node:
     last, lost = NGINX.active(cluster), NGINX.standby(cluster)
-    # The usual fencing would switch it on again.
-    sh(last, "crm_attribute --name stonith-action --update off", WAIT)
+    if cluster.plan.fencing:
+        # The usual fencing would switch it on again.
+        sh(last, "crm_attribute --name stonith-action --update off", WAIT)
     lost.power("off")
     sh(last, f"until crm_mon -1 | grep -q 'OFFLINE: . {lost.uname} '; do sleep 0.5; done", WAIT)
-    sh(last, "crm_attribute --name stonith-action --delete", WAIT)
+    if cluster.plan.fencing:
+        sh(last, "crm_attribute --name stonith-action --delete", WAIT)
     fault.make(cluster, [last])
     assert_no_node_is_spared(cluster, fault)
     assert (running(cluster), with_cause(cluster, fault)) == ([last], {last.name})
