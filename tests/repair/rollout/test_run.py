@@ -710,20 +710,21 @@ def test_a_rollback_starts_pacemaker_if_the_node_joins_after_all(predicting):
 
 # Runs that stay unfinished.
 
+START_COROSYNC = "systemctl start corosync"  # "start corosync" would match `arm_start` too
+
 
 def test_a_unit_that_does_not_start_leaves_the_run_unfinished():
-    sessions = FakeSessions(Cluster()).failing("start corosync", ALWAYS)
+    sessions = FakeSessions(Cluster()).failing(START_COROSYNC, ALWAYS)
     outcome = run(sessions, maintenance(restart("1")))
     assert_ends(outcome, UNDOING, START_UNIT)
     assert outcome.why.count("start corosync has failed") == 1  # although the way back meets it too
+    assert sessions.cluster.status.running(COROSYNC) == names("23")
     assert not outcome.holds_maintenance
     assert sessions.cluster.properties == {}
 
 
 def test_maintenance_mode_stays_while_a_service_may_run_on_the_node_that_did_not_start():
-    sessions = FakeSessions(Cluster().running(APP._replace(on=""))).failing(
-        "start corosync", ALWAYS
-    )
+    sessions = FakeSessions(Cluster().running(APP._replace(on=""))).failing(START_COROSYNC, ALWAYS)
     sessions._move_resources = lambda _: None
     outcome = run(sessions, maintenance(restart("1")))
     assert_ends(outcome, UNDOING, "the cluster stays in maintenance mode")
