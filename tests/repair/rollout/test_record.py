@@ -37,6 +37,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.step import Disruption
 from hadoctor.repair.work.tasks import all_tasks, reverse_tasks, tasks_of
+from tests.repair.tables import table
 
 RELEASED = Path(__file__).parents[3] / "fixtures" / "released" / "ad235615"
 ID = "20260101T000000Z-all-00ff"
@@ -175,3 +176,16 @@ def test_what_remains_of_an_interrupted_run() -> None:
     assert [one.number for one in all_tasks(run.remaining)] == [1, 3]
     back = run._replace(state=RunState.UNDOING, backward=RunProgress((0, 1, 3), (0, 3)))
     assert [one.number for one in all_tasks(back.remaining)] == [1, 2]
+
+
+@table("held, before, expected", {
+    "it has turned the mode on": ((0,), "", True),
+    "it has also stopped a node": ((0, 1), "", True),
+    "the mode was set to false before": ((0,), "false", True),
+    "somebody had turned it on before": ((0,), "true", False),
+    "only a node is still stopped": ((1,), "", False),
+    "it has ended the mode": ((), "", False),
+})  # fmt: skip
+def test_whether_a_run_holds_maintenance_mode(held, before, expected) -> None:
+    run = run_of(InMaintenance(RESTARTS))._replace(held=held, maintenance=before)
+    assert run.holds_maintenance is expected

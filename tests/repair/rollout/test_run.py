@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.repair.apply import steps
 from hadoctor.repair.apply.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
 from hadoctor.repair.apply.run import predict_undo, read_runs, resume, run_rollout, undo_run
 from hadoctor.repair.gate.gate import Gate
@@ -732,6 +733,42 @@ def test_maintenance_mode_stays_while_a_service_may_run_on_the_node_that_did_not
     assert outcome.holds_maintenance
 
 
+SERVING = APP._replace(on="2")
+DOWN = APP._replace(id="db", on="")
+SWITCHED_OFF = APP._replace(id="mail", on="", flags={"target_role": "Stopped"})
+
+
+@table("resources, meanwhile, stays_on", {
+    "each service runs on a member": ([SERVING], ("", {}), False),
+    "another node is lost at that moment": ([SERVING], ("3", {"reachable": False}), True),
+    "Pacemaker stops answering": ([SERVING], ("23", {"hangs": "crm_mon"}), True),
+    "a service was stopped on purpose": ([SERVING, SWITCHED_OFF], ("", {}), False),
+    "one was, but another may run on that node": ([SWITCHED_OFF, DOWN], ("", {}), True),
+})  # fmt: skip
+def test_maintenance_mode_after_corosync_has_not_started(resources, meanwhile, stays_on):
+    cluster = Cluster().running(*resources)
+    sessions = FakeSessions(cluster).failing(START_COROSYNC, ALWAYS)
+    sessions.after("reset-failed corosync", lambda: cluster.on(meanwhile[0], **meanwhile[1]))
+    outcome = run(sessions, maintenance(restart("1")))
+    assert_reason(outcome.why, "start corosync has failed")
+    assert (bool(cluster.properties), outcome.holds_maintenance) == (stays_on, stays_on)
+
+
+def test_the_gate_may_keep_maintenance_mode_on_after_corosync_has_not_started(monkeypatch):
+    monkeypatch.setattr(Gate, "end_of_maintenance", lambda _: OBJECTION)
+    sessions = FakeSessions(Cluster()).failing(START_COROSYNC, ALWAYS)
+    outcome = run(sessions, maintenance(restart("1")))
+    assert sessions.cluster.properties == {"maintenance-mode": "true"}
+    assert outcome.holds_maintenance
+
+
+def test_a_node_stays_on_standby_while_its_corosync_does_not_start():
+    sessions = FakeSessions(Cluster()).failing(START_COROSYNC, ALWAYS)
+    assert run(sessions, maintenance(standby("1", restart("1")))).state is UNDOING
+    assert sessions.cluster.properties == {}
+    assert not sessions.made(f"disarm {ONLINE_UNIT}")
+
+
 def test_an_interrupted_rollback_is_resumed_backwards():
     sessions = FakeSessions(Cluster()).failing("n2: put_back", error=StoppedError)
     before = picture(sessions.cluster)
@@ -810,13 +847,34 @@ def test_maintenance_mode_that_has_ended_must_begin_again():
     assert not sessions.made("cfgtool")
 
 
-def test_a_resumed_run_does_not_take_its_own_maintenance_mode_for_the_earlier_value():
+def left_in_maintenance(*inner) -> FakeSessions:
+    """Returns the sessions of an interrupted run, after its lost node has come back."""
     sessions = FakeSessions(Cluster()).failing("maintenance-mode --delete")
     sessions.after("--update=true", lambda: sessions.cluster.on("3", reachable=False))
-    assert run(sessions, maintenance(MASK)).state is RUNNING
+    assert run(sessions, maintenance(*inner)).state is RUNNING
     sessions.cluster.on("3", reachable=True)
+    return sessions
+
+
+def test_a_resumed_run_does_not_take_its_own_maintenance_mode_for_the_earlier_value():
+    sessions = left_in_maintenance(MASK)
     assert_ends(go_on(sessions), DONE)
     assert sessions.cluster.properties == {}
+
+
+@table("end, is_probed", {
+    "the run is resumed": (lambda: go_on(left_in_maintenance(MASK)), True),
+    "it is undone": (lambda: undo(left_in_maintenance(MASK)), True),
+    "it was never interrupted": (lambda: run(FakeSessions(Cluster()), maintenance(MASK)), False),
+    "it is rolled back at once": (lambda: unverified(FakeSessions(Cluster()), maintenance(MASK)), False),
+})  # fmt: skip
+def test_resources_are_probed_if_the_maintenance_may_have_lasted_long(end, is_probed, monkeypatch):
+    modes = []
+    monkeypatch.setattr(
+        steps, "probe_again", lambda sessions, *_: modes.append({**sessions.cluster.properties})
+    )
+    assert end().state in (DONE, UNDONE)
+    assert modes == [{"maintenance-mode": "true"}] * is_probed
 
 
 def unfinished() -> FakeSessions:
