@@ -85,6 +85,14 @@ def test_a_rollout_and_its_undo_start_them_again():
     assert node.daemons.split() == ["corosync", NOTIFYD, "traps.service"]
 
 
+def test_an_undo_does_not_start_a_unit_that_somebody_has_stopped_since():
+    sessions, node = with_units()
+    run(sessions, edit("123", NEW), restart_corosync("1"))
+    node.daemons = f"corosync {NOTIFYD}"
+    assert undo(stopping_them(sessions)).state is RunState.UNDONE
+    assert node.daemons.split() == ["corosync", NOTIFYD]
+
+
 @pytest.mark.parametrize("action", [restart("1"), start("1")])
 def test_a_second_run_starts_the_units_that_still_waited_after_the_first(action, monkeypatch):
     command = f"/bin/sh /run/hadoctor-start-again.sh 3 pacemaker {NOTIFYD}"

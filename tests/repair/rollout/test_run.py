@@ -6,12 +6,14 @@ from collections.abc import Callable
 
 import pytest
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.apply import steps
 from hadoctor.repair.apply.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
 from hadoctor.repair.apply.run import predict_undo, read_runs, resume, run_rollout, undo_run
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.preconditions import PRECONDITIONS
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import SYNC_TIME, Approval, LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RunOutcome, RunState
@@ -29,8 +31,8 @@ from hadoctor.repair.work.actions import (
     Require,
     SetProperty,
 )
-from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import FILE_ARG, Disruption
+from hadoctor.repair.work.refusal import RefusedError, Unmet
+from hadoctor.repair.work.step import FILE_ARG, ClusterEvent, Disruption
 from tests.repair.changes import (
     copy,
     edit,
@@ -210,6 +212,7 @@ def losing(kind: LossKind, subject: str = "app") -> Prediction:
 
 
 SHOWN = Approval(Disruption.FAILOVER, losing(LossKind.OUTAGE).losses)
+UNPREDICTED = Prediction(not_predicted=(NotPredicted("the scheduler has failed"),))
 
 
 @table("prediction, accepted, why", {
@@ -220,6 +223,8 @@ SHOWN = Approval(Disruption.FAILOVER, losing(LossKind.OUTAGE).losses)
     "an outage that was shown": (losing(LossKind.OUTAGE), SHOWN, ""),
     "an objection despite consent": (losing(LossKind.OUTAGE)._replace(objections=("no",)), SHOWN, "no"),
     "a link": (losing(LossKind.LINK), NOTHING, ""),
+    "an unknown effect without consent": (UNPREDICTED, Approval(Disruption.RESTART), "scheduler has failed"),
+    "an unknown effect with consent to a failover": (UNPREDICTED, Approval(Disruption.FAILOVER), ""),
 })  # fmt: skip
 def test_a_step_does_no_more_harm_than_was_accepted(prediction, accepted, why, predicting):
     predicting(lambda _: prediction)
@@ -238,6 +243,12 @@ def test_a_step_does_no_more_harm_than_was_accepted(prediction, accepted, why, p
 def test_harm_that_passes(action, kind, seconds, state, predicting, clock):
     predicting(lambda _: losing(kind) if clock.elapsed < seconds else Prediction())
     assert run(FakeSessions(Cluster()), action).state is state
+
+
+def test_a_standby_waits_for_a_replica_that_is_not_the_only_harm(predicting, clock):
+    harm = Prediction(losses=losing(LossKind.PRIMARY).losses | losing(LossKind.OUTAGE).losses)
+    predicting(lambda _: harm if clock.elapsed < ATTRIBUTE_TIMEOUT + 30 else Prediction())
+    assert_ends(run(FakeSessions(Cluster()), standby("1")), DONE)
 
 
 def test_a_patient_step_is_judged_in_the_latest_state(clock):
@@ -281,6 +292,9 @@ DUMP = Expect(("n1",), ("sbd", "-d", "/dev/a", "dump"))
     "no peer has another key": (Cluster, restart("1", copy("1", "23")), UNDONE, "has a different"),
     "the peer's key is too short":
         (lambda: Cluster().on("2", files={AUTHKEY: b"short"}), copy("1", "2"), UNDONE,
+         "n2 has no usable key"),
+    "the new key cannot be read":
+        (lambda: Cluster().on("2", on_node=lambda *_: Unknown("no answer")), new_key("21"), UNDONE,
          "n2 has no usable key"),
     "a reload with differing files":
         (lambda: Cluster().on("3", files={CONF: NEW}), RELOAD, UNDONE, f"{CONF} is not the same"),
@@ -329,7 +343,15 @@ def test_a_peer_that_sends_no_text_is_not_copied():
 
 def test_only_the_first_file_is_checked_before_a_stop():
     sessions = FakeSessions(Cluster())
-    assert_ends(run(sessions, restart("123", INSTALL, edit("123", conf(), before=NEW))), DONE)
+    second = edit("123", conf(totem=f"{ENCRYPTED}, token: 9000"), before=NEW)
+    assert_ends(run(sessions, restart("123", INSTALL, second)), DONE)
+
+
+def test_maintenance_mode_only_begins_if_the_cib_may_be_changed(monkeypatch):
+    monkeypatch.setitem(PRECONDITIONS, ClusterEvent.CIB_CHANGE, lambda _: [Unmet("not now", ())])
+    sessions = FakeSessions(Cluster())
+    assert_ends(run(sessions, maintenance(MASK)), UNDONE, "not now")
+    assert sessions.changes == []
 
 
 @table("action, state", {"a command": (MASK, DONE), "a file": (edit("1", NEW), REFUSED)})
@@ -404,6 +426,9 @@ def test_a_cluster_that_is_idle_only_for_a_moment_is_not_stopped(clock):
     "Pacemaker does not come online":
         ("n1: systemctl start pacemaker", ("1", {"flags": "shutdown"}), restart("1"),
          "'n1' is not yet online", "n2: systemctl"),
+    "the node leaves again when Pacemaker starts":
+        ("n1: systemctl start pacemaker", ("1", {"side": 9}), restart("1"), "n1 did not join",
+         "n2: systemctl"),
     "another node is unclean afterwards":
         ("n1: systemctl start pacemaker", ("3", {"flags": "unclean"}), restart("1"), "'n3' is unclean",
          "n2: systemctl"),
@@ -466,6 +491,13 @@ def test_each_partition_with_a_new_file_is_reloaded_once(partitions, down, reloa
     assert [line[1] for line in sessions.changes if "cfgtool" in line] == list(reloaded)
 
 
+def test_no_partition_is_reloaded_if_the_files_differ_in_another():
+    sessions = FakeSessions(Cluster("123|45"))
+    install = edit("1234", conf(5, totem=f"{ENCRYPTED}, token: 5000"), before=conf(5))
+    assert_ends(run(sessions, install, RELOAD), UNDONE, f"{CONF} is not the same")
+    assert not sessions.made("cfgtool")
+
+
 @table("cluster, action, ignored, why", {
     "maintenance mode does not begin":
         (Cluster, maintenance(MASK), "--update=true", "not in maintenance mode"),
@@ -482,6 +514,13 @@ def test_a_standby_is_not_assumed_to_work_without_an_answer():
     sessions = FakeSessions(Cluster())
     sessions.after("--update on", lambda: sessions.cluster.on("123", hangs="crm_mon"))
     assert_reason(run(sessions, standby("1", MASK)).why, "Pacemaker does not answer on any node")
+    assert not sessions.made(" mask")
+
+
+def test_maintenance_mode_is_not_assumed_to_be_on_without_an_answer():
+    sessions = FakeSessions(Cluster())
+    sessions.after("--update=true", lambda: sessions.cluster.on("123", hangs="crm_mon"))
+    assert_reason(run(sessions, maintenance(MASK)).why, "not in maintenance mode")
     assert not sessions.made(" mask")
 
 
@@ -644,6 +683,13 @@ def test_a_file_that_somebody_has_edited_since_is_restored_nowhere():
     assert not sessions.made("put_back")
 
 
+def test_no_file_is_restored_while_the_state_of_a_node_is_not_known():
+    sessions = FakeSessions(Cluster())
+    sessions.after("n3: put", lambda: sessions.cluster.on("3", processes=lambda _: Unknown("?")))
+    assert_ends(unverified(sessions, INSTALL), STUCK, "n3 cannot be reached")
+    assert not sessions.made("put_back")
+
+
 def test_a_rollback_obeys_the_gate_too():
     sessions = FakeSessions(Cluster())
     assert_ends(unverified(sessions, LINK_UP), STUCK, "cannot go back: the cluster would be worse")
@@ -691,6 +737,15 @@ def test_pacemaker_stays_stopped_on_a_node_that_is_alone_after_a_rollback():
     assert cluster.status.running(COROSYNC) == names("123")
     assert cluster.status.running(PACEMAKER) == names("23")
     assert not sessions.made("disarm")
+
+
+@table("action", {"with Pacemaker": restart("1"), "corosync alone": restart_corosync("1")})
+def test_a_node_that_is_predicted_to_stay_alone_starts_no_pacemaker(action, predicting, clock):
+    predicting(lambda _: Prediction(isolated_nodes=frozenset({"n1"})))
+    sessions = FakeSessions(Cluster("1|23").on("1", daemons=" ".join(action.units)))
+    assert_ends(run(sessions, action), DONE)
+    assert sessions.cluster.status.running(PACEMAKER) == names("23")
+    assert clock.elapsed < WAIT_TIMEOUT
 
 
 def test_a_rollback_does_not_wait_again_for_a_join_that_never_worked(predicting, clock):
@@ -831,6 +886,14 @@ def test_a_run_is_resumed_once_all_nodes_are_back():
     assert sessions.cluster.properties == {}
 
 
+def test_a_node_is_not_stopped_again_for_steps_that_are_done():
+    sessions = losing_n3("n1: systemctl mask", restart("1", MASK))
+    sessions.cluster.on("3", reachable=True)
+    sessions.log.clear()
+    assert_ends(go_on(sessions), DONE)
+    assert not sessions.made("systemctl stop")
+
+
 def test_a_full_stop_in_maintenance_mode_is_resumed_without_pacemaker():
     sessions = losing_n3("n3: systemctl stop corosync", maintenance(restart("123", INSTALL)))
     assert_reason(go_on(sessions).why, "the cluster stays in maintenance mode")
@@ -860,6 +923,36 @@ def test_a_resumed_run_does_not_take_its_own_maintenance_mode_for_the_earlier_va
     sessions = left_in_maintenance(MASK)
     assert_ends(go_on(sessions), DONE)
     assert sessions.cluster.properties == {}
+
+
+@table("is_begun", {"before its first step": False, "after its first step": True})
+def test_a_resumed_run_turns_on_maintenance_mode_that_somebody_has_ended(is_begun):
+    sessions, modes = FakeSessions(Cluster()).failing("maintenance-mode --delete"), []
+    lost_after = " mask" if is_begun else "--update=true"
+    sessions.after(lost_after, lambda: sessions.cluster.on("3", reachable=False))
+    assert run(sessions, maintenance(MASK, restart("1"))).holds_maintenance
+    sessions.cluster.on("3", reachable=True).properties.clear()
+    sessions.after("systemctl stop", lambda: modes.append({**sessions.cluster.properties}))
+    assert_ends(go_on(sessions), DONE)
+    assert modes == [{"maintenance-mode": "true"}]
+
+
+def test_maintenance_mode_that_may_never_have_begun_is_not_relied_on():
+    sessions = left_in_maintenance(MASK)
+    sessions.cluster.on("123", daemons=COROSYNC)
+    assert_reason(go_on(sessions).why, "Pacemaker does not answer")
+    assert not sessions.made(" mask")
+
+
+def test_the_gate_judges_the_end_of_maintenance_by_what_the_probes_have_found(monkeypatch):
+    def end_of_maintenance(gate):
+        return OBJECTION if gate.status.pacemaker()[1].cluster.resources else Prediction()
+
+    sessions = left_in_maintenance(MASK)
+    monkeypatch.setattr(Gate, "end_of_maintenance", end_of_maintenance)
+    monkeypatch.setattr(steps, "probe_again", lambda *_: sessions.cluster.running(APP))
+    assert_ends(go_on(sessions), UNDOING, "the gate objects")
+    assert sessions.cluster.properties == {"maintenance-mode": "true"}
 
 
 @table("end, is_probed", {
@@ -968,6 +1061,7 @@ def minority() -> Cluster:
     "SBD has got quorum since":
         (minority, [MASK], ("12", {"daemons": "corosync sbd"}), "the cluster had no quorum before"),
     "only corosync has got quorum since": (minority, [MASK], ("12", {"daemons": "corosync"}), ""),
+    "only one node had no quorum before": (lambda: Cluster("12|3"), [MASK], ("", {}), ""),
     "there is still no quorum": (minority, [MASK], ("1", {"also": PACEMAKER}), ""),
 })  # fmt: skip
 def test_whether_a_run_may_be_undone(cluster, actions, since, expected):
@@ -1024,3 +1118,19 @@ def test_only_the_changed_node_logs_a_run_and_its_undo():
     undo(sessions)
     run(sessions, MASK, verify=lambda: "it has not helped")
     assert sessions.system_logs == {"n1": ["done", "undone", "rolled back"]}
+
+
+@table("error, logged", {
+    "it fails": (RefusedError, "could not be rolled back"),
+    "it is interrupted": (StoppedError, "interrupted"),
+})  # fmt: skip
+def test_a_rollback_that_has_not_ended_well_is_not_logged_as_one(error, logged):
+    sessions = FakeSessions(Cluster()).failing("systemctl unmask", error=error)
+    unverified(sessions, MASK)
+    assert sessions.system_logs == {"n1": [logged]}
+
+
+def test_the_nodes_log_the_undo_of_a_file():
+    sessions = finished(INSTALL)
+    undo(sessions)
+    assert sessions.system_logs == {name: ["done", "undone"] for name in names("123")}

@@ -104,6 +104,21 @@ def test_pacemaker_waits_for_the_other_node(cluster, action):
     assert [line for line in sessions.log if "arm" in line][-1] == "n1: arm_start pacemaker 2"
 
 
+@table("quorum, starts", {"they have quorum": ("Yes", True), "they do not": ("No", False)})
+def test_pacemaker_waits_for_quorum_although_the_other_node_is_there(quorum, starts):
+    cluster = stopped()
+    node = cluster.nodes["n1"]
+    answer = node.run
+
+    def run_program(*command, limit=0):
+        result = answer(*command)
+        return result._replace(out=result.out.replace("Quorate: Yes", f"Quorate: {quorum}"))
+
+    node.run = run_program
+    carry_out(cluster, start("1"))
+    assert node.runs(PACEMAKER) is starts
+
+
 def test_an_undo_restores_and_reloads_the_file():
     cluster = serving_alone()
     sessions = carry_out(cluster, *NEW_TOKEN)
