@@ -95,6 +95,20 @@ def test_a_damaged_record(data: bytes) -> None:
     assert run.why_blocked.startswith("the record on n1 cannot be used")
 
 
+@table("fields, is_usable", {
+    "ordinary values":
+        ({"maintenance": "false", "properties": {"a": "60s"}, "dependents": {"n1": ("a.service",)}}, True),
+    "an odd maintenance mode": ({"maintenance": "1;2", "properties": {"a": "60s"}}, False),
+    "one odd property": ({"properties": {"a": "60s", "b": "1;2"}}, False),
+    "one unit is an option": ({"dependents": {"n1": ("a.service", "--force")}}, False),
+    "it is the record of another run": ({"identity": ID.replace("ff", "aa")}, False),
+})  # fmt: skip
+def test_a_record_is_only_used_if_all_its_values_are_safe(fields, is_usable) -> None:
+    record = encode_record(run_of(CONF)._replace(**fields))
+    (run,) = merge_records({node: {ID: record} for node in NODES})
+    assert (run.is_unfinished, not run.why_blocked) == (is_usable, is_usable)
+
+
 def test_a_newer_record() -> None:
     with pytest.raises(ValueError, match="upgrade hadoctor"):
         read_record(ID, encode_record(run_of()).replace(b"rollout-1", b"rollout-2"))
