@@ -1,0 +1,66 @@
+"""What the agent's notes and the running replicas add to the history of a promotable resource."""
+
+import xml.etree.ElementTree as ET
+
+from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
+from tests.repair.fake_cluster import APP, DATABASE, Cluster, nvset
+from tests.repair.tables import table
+
+# Each entry of a history is an operation and its time.
+PRIMARY_AT_50 = [("start", 5), ("promote", 50)]
+STOPPED_AT_30 = [("start", 5), ("stop", 30)]
+ERASED_AT_60 = [("stop", 60)]
+
+
+def health(cluster):
+    return resource_health(cluster.access, cluster.status)
+
+
+def without_primary(histories, noted="", running=""):
+    """The agent has `noted` that these nodes have the latest data."""
+    cluster = Cluster("12").running(DATABASE._replace(on=running, promoted=""))
+    state = health(cluster.on(noted, attributes={"db-data-status": "LATEST"}))
+    cib = ET.fromstring(state.cib)
+    for history, entries in zip(cib.iter("lrm_resource"), histories, strict=True):
+        history[:] = []
+        for task, time in entries:
+            result = {"rc-code": "0", "last-rc-change": str(time)}
+            ET.SubElement(history, "lrm_rsc_op", result, operation=task)
+    return state._replace(cib=ET.tostring(cib))
+
+
+@table("histories, facts, newest, older", {
+    "only the history is known": ([PRIMARY_AT_50, STOPPED_AT_30], {}, {"n1"}, {"n2"}),
+    "the agent says that the other is current too":
+        ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "2"}, {"n1", "n2"}, set()),
+    "the other still runs, and so has followed":
+        ([PRIMARY_AT_50, [("start", 5)]], {"running": "2"}, {"n1"}, set()),
+    "it has stopped in the second of the promotion":
+        ([PRIMARY_AT_50, [("start", 5), ("stop", 50)]], {}, {"n1"}, {"n2"}),
+    "a history is erased, but the agent knows":
+        ([PRIMARY_AT_50, ERASED_AT_60], {"noted": "2"}, {"n2"}, set()),
+    "there is no history, but the agent knows": ([[], []], {"noted": "2"}, {"n2"}, set()),
+    "nothing is known": ([[], []], {}, set(), set()),
+})  # fmt: skip
+def test_which_nodes_have_the_newest_data(histories, facts, newest, older):
+    assert data_ages(without_primary(histories, **facts), "db") == (newest, older)
+
+
+def test_a_resource_without_replicas_has_no_newest_data():
+    assert data_ages(health(Cluster("12").running(APP)), "app") == (set(), set())
+
+
+@table("meta, expected", {
+    "by default": ({"promotable": "true"}, True),
+    "one is set": ({"promotable": "true", "promoted-max": "1"}, True),
+    "two are allowed": ({"promotable": "true", "promoted-max": "2"}, False),
+    "under the older name": ({"promotable": "true", "master-max": "2"}, False),
+    "a plain clone": ({}, False),
+})  # fmt: skip
+def test_whether_only_one_replica_is_promoted(meta, expected):
+    cluster = Cluster("12").running(DATABASE)
+    usual = nvset("meta_attributes", "db-meta", {"promotable": "true"})
+    cib = health(cluster).cib.decode().replace(usual, nvset("meta_attributes", "db-meta", meta))
+    state = health(cluster.on("12", answers={"cibadmin --query": cib}))
+    assert has_single_primary(state.pacemaker.resources["db"]) is expected
