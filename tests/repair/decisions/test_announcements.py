@@ -12,14 +12,25 @@ from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair.job_run import JobRun
 from hadoctor.repair.observe.address_copies import due_announcements
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
-from .fakes import NODES, FakeCluster, FakeSessions, member, node_result, rollout
+from .fakes import (
+    NODES,
+    FakeCluster,
+    FakeOperator,
+    FakePlanner,
+    FakeSessions,
+    member,
+    node_result,
+    rollout,
+)
 
 ADDRESS = "10.0.0.100"
 VIP = f"primitive vip ocf:heartbeat:IPaddr2 params ip={ADDRESS}\n"
@@ -131,3 +142,34 @@ def test_a_failed_announcement_is_left_to_the_user(diagnose, monkeypatch):
     assert "n1 cannot be reached" in said
     assert COMMAND in said
     assert cluster.orders == ["apply a", "keep a"]
+
+
+def announced(cluster):
+    """Returns the announcements after the cluster's job, which a person has allowed."""
+    planner = FakePlanner(cluster, Scope.CLUSTER)
+    sessions = FakeSessions(cluster, planner.diagnosis.snapshots.ssh_results)
+    run = JobRun(rollout(), sessions, planner, FakeOperator(), cluster.operations, [ADDRESS])
+    return [(item.node, item.is_sent) for item in run.carry_out(ask=False).announcements]
+
+
+@table("unlockable, is_sent", {"the holder is reached": ((), True), "it is not": (("n1",), False)})
+def test_an_announcement_only_counts_as_sent_if_its_node_has_made_it(unlockable, is_sent, sent):
+    assert announced(SplitBrain([rollout()], unlockable=unlockable)) == [("n1", is_sent)]
+    assert sent == ({("n1", COMMAND)} if is_sent else set())
+
+
+def test_a_copy_that_only_goes_when_the_cluster_settles_is_announced(sent):
+    class SlowJoin(FakeCluster):
+        def diagnosis(self, scope):
+            is_kept = "keep a" in self.orders
+            snapshots = seen("n1" if is_kept else "n1 n2", is_joined=is_kept)
+            return super().diagnosis(scope)._replace(snapshots=snapshots)
+
+    assert announced(SlowJoin([rollout()])) == [("n1", True)]
+
+
+def test_clients_need_not_wait_for_the_verification(monkeypatch):
+    cluster, orders = SplitBrain([rollout()]), []
+    monkeypatch.setattr(FakeSessions, "execute", lambda *_: orders.append(cluster.orders[-1]))
+    announced(cluster)
+    assert orders == ["apply a", "keep a"]

@@ -7,6 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from hadoctor.collect.probe.world import CommandResult
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -16,12 +18,16 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.cib_aside import aside_repair
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Execute
 from hadoctor.repair.work.cleanups import forced_cleanup
+from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import (
     NO_EVENT,
+    CuredSymptom,
     Disruption,
     MakeFolder,
     Run,
@@ -29,6 +35,7 @@ from hadoctor.repair.work.step import (
 from hadoctor.report.job_result import result_lines
 from hadoctor.thing import resources
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.fake_cluster import Cluster
 from tests.repair.tables import table
 
 from .fakes import (
@@ -37,6 +44,7 @@ from .fakes import (
     FakeCluster,
     FakeOperator,
     FakePlanner,
+    FakeSession,
     FakeSessions,
     Fault,
     finding,
@@ -322,6 +330,13 @@ def test_a_signal_rolls_a_job_back_without_marking_it_as_failed(job, number):
     assert number.name in result.why
 
 
+def test_the_node_is_told_why_a_repair_is_withdrawn(monkeypatch):
+    monkeypatch.setattr(FakeSession, "withdraw", FakeSession.decide)
+    fault = Fault(repair(), meanwhile=lambda _: signal.raise_signal(signal.SIGTERM))
+    cluster, result = carry_out(fault)
+    assert cluster.reasons == [result.why]
+
+
 def test_a_signal_does_not_force_a_harmful_rollback():
     fault = Fault(repair(), meanwhile=lambda _: signal.raise_signal(signal.SIGTERM))
     cluster, result = carry_out(fault, prediction=HARMFUL_ROLLBACK)
@@ -417,6 +432,18 @@ def test_a_resumed_run_must_reach_its_own_goal(direction, answer, losses, verifi
     assert "verified" not in next(result_lines(result))
 
 
+@table("answer, verified", {
+    "it runs again": (CommandResult(0, "ActiveState=active\n", ""), True),
+    "it stays down": (CommandResult(0, "ActiveState=inactive\n", ""), False),
+    "systemd does not answer": (Unknown("systemctl timed out"), False),
+})  # fmt: skip
+def test_a_resumed_run_must_bring_back_a_unit_that_it_had_stopped(answer, verified):
+    cluster, nodes = FakeCluster(), Cluster("12").on("1", run=lambda *_, **__: answer)
+    cluster.locked_access = nodes.access
+    run = stored_run(dependents={"n1": ("corosync-notifyd.service",)})
+    assert job_run(cluster, rollout()).resume(run).verified is verified
+
+
 def with_work(job, **fields):
     return job._replace(work=job.work._replace(**fields))
 
@@ -424,6 +451,7 @@ def with_work(job, **fields):
 @table("job, logouts", {
     "a small repair": (repair(), 0),
     "a firewall": (with_work(repair(), may_disconnect=True), 1),
+    "a repair of the network": (with_work(repair(), steps=(Run(("nmcli",), NO_EVENT),)), 1),
     "a harmless command": (with_work(rollout(), actions=(Execute(("n1",), ("mkdir",)),)), 0),
     "a command": (with_work(rollout(), actions=(Execute(("n1",), ("ip",)),)), 1),
     "a restart": (rollout(), 0),
@@ -463,29 +491,85 @@ def test_a_move_after_a_failure(command, affected, is_worse):
     assert bool(result.worse) == is_worse
 
 
+def test_a_move_after_a_cleanup_is_harm_unless_a_failover_was_allowed():
+    job = repair("a", Disruption.RESTART, prediction=Prediction(affected=frozenset(["db"])))
+    job = with_work(job, steps=(Run(forced_cleanup("web", "n1"), NO_EVENT),))
+    assert carry_out(Fault(job, helps=False, scars=(MOVE,)))[1].worse == (MOVE.text,)
+
+
 def test_a_key_that_does_not_arrive_changes_nothing():
     key = with_work(transfer("a"), old=None, new=None)
     cluster, result = carry_out(Fault(key), silent=("n1",))
     assert (result.state, cluster.orders) == (Status.UNCHANGED, [])
 
 
-@table("severity, members, is_locked_out, is_kept", {
-    "corosync has passed before": (Severity.WARNING, 2, True, False),
-    "it was blocked": (Severity.ERROR, 2, True, True),
-    "a node has joined": (Severity.WARNING, 3, True, True),
-    "ssh still works": (Severity.WARNING, 2, False, True),
+def test_the_copy_of_a_text_needs_no_connection_to_its_origin():
+    cluster = FakeCluster([transfer("a")])
+    cluster.relay_key = lambda *_: pytest.fail("only a key is relayed")
+    assert job_run(cluster, transfer("a")).carry_out(ask=False).verified
+
+
+def test_a_cib_is_not_set_aside_unless_the_empty_one_is_ready(monkeypatch):
+    def refuse(_sessions, node, call):
+        raise RefusedError(f"{node}: {call} has failed")
+
+    monkeypatch.setattr(FakeSessions, "ask", refuse)
+    cluster = FakeCluster([repair()._replace(work=aside_repair("n1", is_running=False))])
+    with pytest.raises(RefusedError, match="n1: prepare_empty_cib"):
+        run_loop(cluster, Scope.NODE)
+    assert cluster.orders == []
+
+
+WARNING, ERROR = Severity.WARNING, Severity.ERROR
+
+
+@table("severities, members, ssh, is_kept", {
+    "corosync has passed before": ([WARNING], (2, 2), "refused", False),
+    "and the node no longer answers at all": ([WARNING], (2, 2), "silent", False),
+    "it was blocked": ([ERROR], (2, 2), "refused", True),
+    "one of two ports was blocked": ([WARNING, ERROR], (2, 2), "refused", True),
+    "a node has joined": ([WARNING], (2, 3), "refused", True),
+    "the members are not known": ([WARNING], (0, 0), "refused", True),
+    "ssh still works": ([WARNING], (2, 2), "works", True),
 })  # fmt: skip
-def test_the_rollback_of_an_opened_firewall(severity, members, is_locked_out, is_kept):
-    job = with_work(repair(code="FW001"), members_before=2)
-    run = job_run(FakeCluster([Fault(job)]), job)
+def test_the_rollback_of_an_opened_firewall(severities, members, ssh, is_kept):
+    findings = tuple(map(finding, ("FW001", "FW003"), severities))
+    cures = tuple(CuredSymptom(item.code, "") for item in findings)
+    job = with_work(repair(), cures=cures, members_before=members[0])._replace(cures=cures)
+    cluster = FakeCluster([Fault(job)])
+    run = job_run(cluster, job)
     gate = SimpleNamespace(
-        members_before=lambda *_: members,
+        members_before=lambda *_: members[1],
         undo=lambda _node, cures, _commands: HARMFUL_ROLLBACK if cures else Prediction(),
     )
     run._operations = run._operations._replace(gate=lambda *_: gate)
-    run._before = run._before._replace(findings=(finding("FW001", severity),))
-    run._is_locked_out = lambda: is_locked_out
+    run._before = run._before._replace(findings=findings)
+    run._lock_out = "refused" if ssh == "refused" else ""
+    cluster.silent = ("n1",) if ssh == "silent" else ()
+    cluster.planner.diagnose_again()
     assert bool(run._rollback_harm(job.work)) is is_kept
+
+
+@table("job, losses, outages", {
+    "the cluster is worse": (repair(), (MOVE,), ()),
+    "an outage was accepted": (rollout(), (), (Outage("db", "db is down"),)),
+    "the repair has moved a service":
+        (repair("a", Disruption.FAILOVER, prediction=Prediction(losses=frozenset([MOVE]))), (), ()),
+})  # fmt: skip
+def test_a_job_that_disturbs_a_service_ends_with_a_diagnosis_of_the_settled_cluster(
+    job, losses, outages
+):
+    cluster = FakeCluster([job])
+
+    def settle(_accepted):
+        cluster.faults.append(Fault(repair("c")))
+        return losses
+
+    cluster._baseline = lambda *_: SimpleNamespace(
+        losses=settle, outages=outages, save_cibs=lambda _: None
+    )
+    job_run(cluster, job).carry_out(ask=False)
+    assert [found.code for found in cluster.planner.diagnosis.report.findings] == ["RUN002"]
 
 
 def test_a_yes_to_one_job_does_not_cover_a_risk_that_appears_meanwhile():
