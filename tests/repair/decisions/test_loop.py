@@ -7,15 +7,18 @@ import signal
 import pytest
 
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.observe.run_record import RunOutcome, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.work.actions import InMaintenance
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import (
     NO_EVENT,
+    ClusterEvent,
     Disruption,
     Run,
 )
@@ -142,6 +145,19 @@ def test_what_follows_a_failure(scope, first, goes_on):
     assert outcome.failed
 
 
+@table("losses", {"the second job does harm": (MOVE,), "none does": ()})
+def test_the_cluster_is_worse_if_any_job_has_left_it_so(losses):
+    outcome = run_loop(FakeCluster([A, Fault(B, losses=losses)]), Scope.NODE)
+    assert outcome.is_worse == bool(losses)
+
+
+@table("is_trial, expected", {"a trial": (True, ["a", "b"]), "another job": (False, ["a"])})
+def test_a_run_for_the_cluster_only_goes_on_after_a_failed_trial(is_trial, expected):
+    cluster = FakeCluster([Fault(A._replace(is_trial=is_trial), helps=False), B])
+    run_loop(cluster, Scope.CLUSTER)
+    assert applied(cluster) == expected
+
+
 @pytest.mark.parametrize("helps", [True, False])
 def test_only_a_verified_copy_counts_as_installed(helps):
     cluster = FakeCluster([Fault(transfer(), helps), A])
@@ -242,6 +258,70 @@ def test_the_rollback_of_an_interrupted_repair_leads_to_a_new_plan(before):
     assert applied(cluster) == ["b"]
 
 
+def test_a_rollback_on_one_of_two_nodes_leads_to_a_new_diagnosis():
+    cluster = FakeCluster([A], recovered={"n2": (journal_entry("old", EntryState.UNDONE),)})
+    cluster.at_lock = lambda: setattr(cluster, "faults", [Fault(B)])
+    run_loop(cluster, Scope.CLUSTER)
+    assert applied(cluster) == ["b"]
+
+
+END_OF_MAINTENANCE = A._replace(
+    work=A.work._replace(steps=(Run(("end",), (ClusterEvent.END_OF_MAINTENANCE,)),)),
+    prediction=Prediction(affected=frozenset({"db"})),
+)
+FENCING = LiveLoss(LossKind.FENCED, "n2", "n2 was fenced")
+
+
+@table("losses, expected", {
+    "no loss": ((), ["a", "b"]),
+    "what has stopped needs the job": ((OUTAGE,), ["a", "b"]),
+    "a fencing ends the run": ((FENCING,), []),
+    "an outage and a fencing end the run": ((OUTAGE, FENCING), []),
+})  # fmt: skip
+def test_what_follows_the_probes_before_the_end_of_maintenance(losses, expected):
+    cluster, operator = FakeCluster([END_OF_MAINTENANCE, B], losses=losses), FakeOperator()
+    outcome = run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
+    assert (cluster.orders[0], applied(cluster)) == ("probe", expected)
+    assert outcome.failed == outcome.is_worse == bool(losses)
+    told = [text for (texts,) in operator.told(events.ProbesDidHarm) for text in texts]
+    assert sorted(told) == sorted(loss.text for loss in losses)
+
+
+def test_a_rollout_is_not_probed_for_as_its_maintenance_mode_has_yet_to_begin():
+    job = rollout()
+    cluster = FakeCluster([job._replace(work=job.work._replace(actions=(InMaintenance(()),)))])
+    run_loop(cluster, Scope.CLUSTER)
+    assert cluster.orders == ["apply a", "keep a"]
+
+
+def test_the_probes_cover_what_the_job_would_stop():
+    cluster, asked = FakeCluster([END_OF_MAINTENANCE]), []
+    cluster._probe_again = lambda sessions, affected, _: (
+        asked.append((sessions.is_open, affected)) or ()
+    )
+    run_loop(cluster, Scope.NODE)
+    assert asked == [(True, {"db"})]
+
+
+@table("jobs_afterwards, refused", {
+    "it is still planned": ([END_OF_MAINTENANCE, B], []),
+    "only another job is": ([B], [END_OF_MAINTENANCE]),
+})  # fmt: skip
+def test_a_job_that_the_probes_rule_out_is_named(jobs_afterwards, refused):
+    cluster, operator = FakeCluster([END_OF_MAINTENANCE, B]), FakeOperator()
+    cluster.at_probe = lambda: setattr(cluster, "faults", [*map(Fault, jobs_afterwards)])
+    run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
+    assert applied(cluster) == [job.title for job in jobs_afterwards]
+    assert [event.job for event in operator.told(events.JobRefused) if event.why] == refused
+
+
+def test_probes_that_end_the_run_are_followed_by_a_new_diagnosis():
+    cluster = FakeCluster([END_OF_MAINTENANCE], losses=(FENCING,))
+    cluster.at_probe = lambda: cluster.faults.append(Fault(B))
+    run_loop(cluster, Scope.NODE)
+    assert B.cures[0].code in [found.code for found in cluster.planner.diagnosis.report.findings]
+
+
 OLD = stored_run(identity="old")
 STOPS_ALL = stored_run(identity="old", job=rollout(stops=NODES))
 MOVES = {"prediction": Prediction(losses=frozenset([MOVE]))}
@@ -281,6 +361,22 @@ def test_nothing_is_repaired_before_an_interrupted_rollout(run, state, consent, 
     assert refused == ([] if expected else [run])
 
 
+IN_MAINTENANCE = OLD._replace(rollout=OLD.rollout._replace(actions=(InMaintenance(()),)), held=(0,))
+
+
+@table("run, consent, still_holds, expected", {
+    "it is not allowed to go on": (IN_MAINTENANCE, Consent(yes=True), False, True),
+    "the same without maintenance mode": (OLD, Consent(yes=True), False, False),
+    "it is interrupted again": (IN_MAINTENANCE, ALLOW_ALL, True, True),
+    "it ends the mode before that": (IN_MAINTENANCE, ALLOW_ALL, False, False),
+})  # fmt: skip
+def test_the_outcome_knows_that_maintenance_mode_is_left_on(run, consent, still_holds, expected):
+    cluster = FakeCluster(runs=(run,))
+    cluster._resume_run = lambda *_: RunOutcome("old", RunState.RUNNING, "n2 is lost", still_holds)
+    outcome = run_loop(cluster, Scope.CLUSTER, consent)
+    assert (outcome.failed, outcome.has_left_maintenance) == (True, expected)
+
+
 @pytest.mark.parametrize("state", [RunState.DONE, RunState.UNDONE, RunState.STUCK])
 def test_a_run_that_has_ended_is_not_resumed(state):
     cluster = FakeCluster([A], runs=(stored_run(state),))
@@ -306,6 +402,15 @@ def test_only_fix_cluster_resumes_a_rollout(scope, job):
     cluster = FakeCluster([job], runs=(OLD,))
     run_loop(cluster, scope)
     assert cluster.orders == ["apply a", "keep a"]
+
+
+@table(
+    "peers, expected", {"its own share": (("n2",), ["resume old"]), "a run of all nodes": ((), [])}
+)
+def test_without_ssh_a_node_only_resumes_its_share(peers, expected):
+    cluster = FakeCluster(runs=(OLD._replace(rollout=OLD.rollout._replace(peers=peers)),))
+    run_loop(cluster, Scope.OWN_SHARE)
+    assert cluster.orders == expected
 
 
 @pytest.mark.parametrize("state", [RunState.RUNNING, RunState.DONE])
