@@ -206,6 +206,10 @@ def make_busy(cluster: Cluster) -> Cluster:
     return cluster.having(controller="S_TRANSITION_ENGINE")
 
 
+def make_pending(cluster: Cluster) -> Cluster:
+    return cluster.on("3", flags="pending")
+
+
 def recover(cluster: Cluster) -> None:
     cluster.running(APP, DATABASE).having(controller="S_IDLE")
     cluster.on("2", attributes={"db-data-status": "STREAMING|ASYNC"})
@@ -248,6 +252,21 @@ def test_the_end_of_a_transition_is_awaited_after_a_disruptive_change(accepted, 
     baseline = Baseline(make_busy(cluster).access, [].append)
     clock.after(SOON, lambda: stop_app(cluster).having(controller="S_IDLE"))
     assert summary(baseline.losses(accepted)) == expected
+
+
+@table("reaction, seconds, expected", {
+    "the cluster works on the join": (make_busy, 4 * RECOVERY_TIMEOUT, "OUTAGE app"),
+    "Pacemaker has yet to admit the node": (make_pending, 25, "OUTAGE app"),
+    "the cluster is idle for a moment": (lambda cluster: cluster, 5, "OUTAGE app"),
+    "it stays idle": (lambda cluster: cluster, 25, ""),
+})  # fmt: skip
+@table("before", {"a node joins": "", "a member starts Pacemaker": "corosync"})
+def test_the_harm_of_a_join_may_come_late(before, reaction, seconds, expected, clock):
+    cluster = Cluster().on("3", daemons=before).running(APP, DATABASE)
+    baseline = Baseline(cluster.access, [].append)
+    reaction(cluster.on("3", daemons="corosync pacemaker"))
+    clock.after(seconds, lambda: stop_app(cluster).having(controller="S_IDLE").on("3", flags=""))
+    assert summary(baseline.losses(NOTHING)) == expected
 
 
 ANSWER = RequestResult("app", Outcome.ANSWERED, node="n1", is_site_request=True)
