@@ -353,6 +353,22 @@ def test_the_nodes_that_are_missing_afterwards(cluster, work, awaited, absent):
     assert absent_nodes(facts) == tuple(absent.split())
 
 
+START_COROSYNC = repair(("systemctl", "start", "corosync"))
+WITH_QUORUM = Cluster("12", down="3", daemons="corosync")
+WITHOUT_QUORUM = Cluster("1", down="23", daemons="corosync")
+
+
+@table("cluster, work, is_share, waits", {
+    "corosync has started, and lacks quorum": (WITHOUT_QUORUM, START_COROSYNC, True, True),
+    "it has quorum": (WITH_QUORUM, START_COROSYNC, True, False),
+    "nobody will go on to the other nodes": (WITHOUT_QUORUM, START_COROSYNC, False, False),
+    "a restart of the whole cluster": (WITHOUT_QUORUM, rollout(restart("1")), False, False),
+    "the repair starts no daemon": (WITHOUT_QUORUM, repair(("true",)), True, False),
+})  # fmt: skip
+def test_only_a_start_excuses_a_node_for_waiting(cluster, work, is_share, waits):
+    assert bool(awaited_nodes(work, diagnosed(cluster).facts, is_share=is_share)) is waits
+
+
 @table("code, subject, is_new, expected", {
     "no quorum": ("RUN002", "corosync", True, True),
     "Pacemaker is still down": ("RUN018", "pacemaker", False, True),
