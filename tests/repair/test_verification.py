@@ -32,6 +32,7 @@ UNCHECKED = WELL._replace(checked=frozenset())
 SKIPPED = Skipped("SEC003", "", "the key cannot be read", "n1")
 CRASH = Broken("SEC003", "", "KeyError", "n1")
 NO_TIME = CuredSymptom("TIM007", "")
+REMARK = found(severity=Severity.INFO)
 STILL = "still found: SEC003"
 
 
@@ -40,6 +41,8 @@ STILL = "still found: SEC003"
     "it is still there": (FAULTY, [CURE], FAULTY, STILL),
     "it is there in other words": (FAULTY, [CURE], report(found(message="other")), STILL),
     "it is only a warning now": (FAULTY, [CURE], report(found(severity=Severity.WARNING)), STILL),
+    "it is only a remark now": (FAULTY, [CURE], report(REMARK), ""),
+    "it was a remark, and still is": (report(REMARK), [CURE], report(REMARK), STILL),
     "it was not in the earlier report": (WELL, [CURE], FAULTY, STILL),
     "the same rule about another file remains":
         (report(OPEN, found(path="/b")), [CURE], report(found(path="/b")), ""),
@@ -61,6 +64,11 @@ STILL = "still found: SEC003"
     "a time source works": (WELL, [NO_TIME], WELL, ""),
     "the time service has died":
         (WELL, [NO_TIME], report(found("TIM005", severity=Severity.WARNING)), "still found: TIM005"),
+    "it has died in a repair that cures more":
+        (FAULTY, [CURE, NO_TIME], report(found("TIM005", severity=Severity.WARNING)), "still found: TIM005"),
+    "it works, and another warning is new":
+        (WELL, [NO_TIME], report(found("RUN002", severity=Severity.WARNING)), ""),
+    "it works, and another rule was skipped": (WELL, [NO_TIME], WELL._replace(skipped=(SKIPPED,)), ""),
     "it has only just started":
         (WELL, [NO_TIME], WELL._replace(skipped=(SKIPPED._replace(code="TIM007", at=AT),)), "TIM007 could"),
     "the rule no longer applies": (FAULTY, [CURE], UNCHECKED, ""),
@@ -97,6 +105,23 @@ def test_a_look_does_not_count_while_the_cluster_reacts(reacts_for, looks, expec
         [CURE], FAULTY, lambda: next(answers), 60.0, lambda: clock.elapsed < reacts_for
     )
     assert_reason(why, expected)
+
+
+@table("reacts_for, well_after, options, expected", {
+    "a patient wait outlasts the reaction": (200, 150, {"is_patient": True}, ""),
+    "any other ends at its limit": (200, 150, {}, STILL),
+    "a patient one too, if nothing happens": (0, 150, {"is_patient": True}, STILL),
+    "a hopeless one ends at once": (0, 20, {"is_hopeless": lambda: True}, STILL),
+    "but not while the cluster reacts": (30, 20, {"is_hopeless": lambda: True}, ""),
+})  # fmt: skip
+def test_how_long_a_finding_may_take_to_go(reacts_for, well_after, options, expected, clock):
+    def diagnose() -> Report:
+        return FAULTY if clock.elapsed < well_after else WELL
+
+    def is_reacting() -> bool:
+        return clock.elapsed < reacts_for
+
+    assert_reason(why_unresolved([CURE], FAULTY, diagnose, 60.0, is_reacting, **options), expected)
 
 
 FIXABLE = OPEN._replace(finding=OPEN.finding._replace(fix=Fix("close it", (Edit(AT, "y"),))))
