@@ -18,6 +18,7 @@ from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.cautions import ManagedFile
+from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.needs import Need, is_advice, need_for_other_nodes, other_nodes
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
@@ -467,3 +468,19 @@ def test_accepted_jobs_are_finished_before_the_next_question(diagnose):
     cluster = FakeCluster([A, B, Fault(repair("c"), after="a")])
     said = diagnose(cluster, "--fix", "y\ny\n").stdout
     assert said.index("change 2: done") < said.index("3. C")
+
+
+@table("jobs_afterwards, expected", {
+    "nothing changes": ([A, B], ["a", "b"]),
+    "the gate now objects to one": ([B], ["b"]),
+})  # fmt: skip
+def test_the_plan_is_made_again_after_a_slow_yes(diagnose, monkeypatch, jobs_afterwards, expected):
+    cluster, ask = FakeCluster([A, B]), JobConsent.ask
+
+    def ask_slowly(consent, jobs):
+        cluster.faults = [*map(Fault, jobs_afterwards)]
+        return ask(consent, jobs)
+
+    monkeypatch.setattr(JobConsent, "ask", ask_slowly)
+    diagnose(cluster, "--fix", answers("y"))
+    assert applied(cluster) == expected
