@@ -5,8 +5,8 @@ from types import SimpleNamespace
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.verify.retries import MAX_WATCH
+from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import NO_EVENT, ClusterEvent, Run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, Cluster
@@ -38,7 +38,7 @@ def job_with(step, **fields):
 
 
 def cleanup(resource="app", node="n1", *, is_trial=True, title="a"):
-    return job_with(Run(cleanup_command(resource, node), NO_EVENT), is_trial=is_trial, title=title)
+    return job_with(Run(forced_cleanup(resource, node), NO_EVENT), is_trial=is_trial, title=title)
 
 
 class ChangingCluster(FakeCluster):
