@@ -148,43 +148,44 @@ def failure_records(cluster: Cluster) -> set[tuple[str, str]]:
     return {(re.match("[a-z]+", name)[0], node) for name, node in records}
 
 
+def fail_start(cluster: Cluster, node: Node) -> None:
+    """Leaves the instance on a node stopped after a failed start, whose cause is gone."""
+    sh(node, "touch /run/no-start; rm /run/shop*.runs")
+    await_failure(cluster, node, "shop")
+    sh(node, "rm /run/no-start")
+
+
 @pytest.mark.parametrize("kind", CLONES)
 def test_a_cleanup_reaches_each_instance_of_a_clone(lab: Lab, kind: str) -> None:
-    """Pacemaker gives the first instance to the first node that runs the clone."""
+    """Each node has its turn, because only one of them has the first instance."""
     cluster = lab.shared(**KNET)
-    one = cluster["n1"]
+    one, two = cluster.nodes
     text, inner = CLONES[kind]
 
-    def after_crashes(act: Callable[[], object]) -> tuple[list[str], set[tuple[str, str]]]:
-        for node in cluster.nodes:
-            sh(node, "rm /run/shop*.runs")
-            await_failure(cluster, node, "shop")
+    def after(node: Node, act: Callable[[], object]) -> tuple[list[str], set[tuple[str, str]]]:
+        fail_start(cluster, node)
         act()
         settle(cluster)
         return copies(cluster, "shop"), failure_records(cluster)
 
     with configured(cluster, text, "shops", inner):
-        typed = after_crashes(lambda: sh(one, cleanup("shops")))
+        typed = after(two, lambda: sh(one, cleanup("shops")))
         assert typed == (["n1", "n2"], set())
-        assert after_crashes(lambda: in_a_script(one, *FIX, *SCRIPT)) == typed
-        assert after_crashes(lambda: in_person(one, *FIX)) == typed
+        for node in cluster.nodes:
+            assert after(node, lambda: in_a_script(one, *FIX, *SCRIPT)) == typed
+        assert after(two, lambda: in_person(one, *FIX)) == typed
 
 
 def test_the_cleanup_of_a_cloned_group_spares_its_other_member(lab: Lab) -> None:
     cluster = lab.shared(**KNET)
-    one, plan = cluster["n1"], "/root/plan.json"
     text, inner = CLONES["group"]
-
-    def crash(resource: str) -> None:
-        for node in cluster.nodes:
-            sh(node, f"rm /run/{resource}.runs")
-            await_failure(cluster, node, resource)
-
     with configured(cluster, text, "shops", inner):
-        crash("shop")
-        in_a_script(one, *FIX, "--dry-run", "--output", f"plan={plan}")
-        crash("site")
-        assert in_a_script(one, *FIX, "--approve", plan).code == 0
+        for node in cluster.nodes:
+            sh(node, "rm /run/site.runs")
+            await_failure(cluster, node, "site")
+            fail_start(cluster, node)
+            assert in_a_script(cluster["n1"], *FIX, *SCRIPT).code == 0
+        assert copies(cluster, "shop") == copies(cluster, "site") == ["n1", "n2"]
         assert failure_records(cluster) == {("site", "n1"), ("site", "n2")}
 
 
@@ -195,9 +196,7 @@ def test_a_saved_cleanup_of_a_clone_still_applies(lab: Lab, release: str) -> Non
         cluster = lab.shared(**KNET)
         one, plan = cluster["n1"], "/root/plan.json"
         with configured(cluster, CLONES["plain"][0], "shops", "shop"):
-            sh(one, "touch /run/no-start; rm /run/shop.runs")
-            await_failure(cluster, one, "shop")
-            sh(one, "rm /run/no-start")
+            fail_start(cluster, one)
             released = ("env", f"PYTHONPATH={old}", one.python, "-Bm", "hadoctor", *FIX)
             print(one.run(*released, "--dry-run", "--output", f"plan={plan}", timeout=LIMIT).out)
             assert "--force" in one.read(plan)
