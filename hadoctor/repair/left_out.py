@@ -31,7 +31,7 @@ def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job], say: Notify)
     try:
         with planner.access() as access:
             scope = Scope.OWN_SHARE if planner.scope.is_local else Scope.CLUSTER
-            jobs = planner.plan_for(access, scope, with_proposals=True).jobs
+            jobs = planner.plan_for(access, scope, is_reviewed=True).jobs
     except (RefusedError, ConnectionLostError, RemoteCallError) as error:
         # A failure here must not change the result of the repairs.
         say(f"not checked: which repairs were left out: {error}")

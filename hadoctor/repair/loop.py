@@ -70,7 +70,7 @@ class RepairLoop:
         self._operator = operator
         self._operations = operations
         self._is_local = planner.scope.is_local
-        self._permission = permission_for(planner.scope, can_ask=options.is_reviewed(operator))
+        self._permission = permission_for(planner.scope, is_reviewed=options.is_reviewed(operator))
         self._consent = JobConsent(options, operator, planner.diagnosis, approvals)
         self._agenda = Agenda(
             options, self._consent, operator, operations, outage_codes, outage or OutageOrder()

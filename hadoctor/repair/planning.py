@@ -81,7 +81,7 @@ class PlanRequest(NamedTuple):
     """Whether --select has chosen the rules."""
     with_infos: bool = False
     """Whether info findings are repaired too."""
-    can_ask: bool = False
+    is_reviewed: bool = False
     """Whether a person confirms the plan, so that it may contain choices that are only probably right."""
     is_dialogue: bool = False
     """Whether that person is asked during the run, so that each cleanup can be a trial."""
@@ -104,7 +104,7 @@ class RepairPlanner:
     ) -> None:
         self.scope, self._request, self._operator = request.scope, request, operator
         self._diagnoser, self._full_diagnoser = diagnoser, full_diagnoser
-        self._lowest = permission_for(request.scope, can_ask=request.can_ask).lowest
+        self._lowest = permission_for(request.scope, is_reviewed=request.is_reviewed).lowest
         self._selected = {code for kind in SCOPES for code, _ in self._diagnoser.rules.names(kind)}
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
@@ -196,15 +196,15 @@ class RepairPlanner:
         """Plans for the cluster once it is idle, and returns the jobs of the scope."""
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
-        plan = self.plan_for(access, self.scope, with_proposals=self._request.can_ask)
+        plan = self.plan_for(access, self.scope, is_reviewed=self._request.is_reviewed)
         snapshots = self.diagnosis.snapshots
         gate = Gate(
             access, [node.name for node in snapshots.members], diagnosis=self.full_diagnosis
         )
         return with_typed_cleanups(plan, snapshots, gate, is_dialogue=self._request.is_dialogue)
 
-    def plan_for(self, access: NodeAccess, scope: Scope, *, with_proposals: bool) -> RepairPlan:
-        permission = permission_for(scope, can_ask=with_proposals)
+    def plan_for(self, access: NodeAccess, scope: Scope, *, is_reviewed: bool) -> RepairPlan:
+        permission = permission_for(scope, is_reviewed=is_reviewed)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
         has_probes = not self._request.is_dialogue
         gate = Gate(access, facts, diagnosis=self.full_diagnosis, has_probes=has_probes)
@@ -230,7 +230,7 @@ class RepairPlanner:
                         return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
                     return gate_of_node().predict_printed(rollout)
 
-                planned = repair_plan((), (), plans, facts, gate, predict, can_ask=with_proposals)
+                planned = repair_plan((), (), plans, facts, gate, predict, is_reviewed=is_reviewed)
                 return permission.jobs(planned)._replace(nodes_with_share=absent)
             files = tuple(
                 permission.copies(proposal, self.hosts())
@@ -262,7 +262,7 @@ class RepairPlanner:
             if self._request.is_dialogue:
                 procedures = [*start_together(self.hosts(), findings, selected), *procedures]
             planned = repair_plan(
-                files, procedures, plans, facts, gate, cache(gate.rollout), can_ask=with_proposals
+                files, procedures, plans, facts, gate, cache(gate.rollout), is_reviewed=is_reviewed
             )
         return permission.jobs(planned)
 

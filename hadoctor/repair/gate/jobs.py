@@ -278,17 +278,17 @@ def repair_plan(
     gate: Gate,
     predict: Callable[[Rollout], Prediction],
     *,
-    can_ask: bool = False,
+    is_reviewed: bool = False,
 ) -> RepairPlan:
     """Turns all plans into ordered jobs. `cluster_procedures` has the procedures for the whole cluster,
     and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
-    all nodes. With `can_ask`, work for which only a fact is missing becomes a job with a question."""
+    all nodes. With `is_reviewed`, work for which only a fact is missing becomes a job with a question."""
     copies = [
         Job(copy.order.title, copy, copy.node, is_proposed=copy.is_proposed)
         for file in proposals
         for copy in file.transfers
     ]
-    sorter = _WorkSorter(plans, facts, gate, predict, can_ask=can_ask)
+    sorter = _WorkSorter(plans, facts, gate, predict, is_reviewed=is_reviewed)
     repairs = sorter.node_repairs()
     has_prerequisites = any(job.is_prerequisite for job in copies + repairs)
     shared = sorter.cluster_changes(cluster_procedures, after_other_jobs=has_prerequisites)
@@ -313,13 +313,13 @@ class _WorkSorter:
         gate: Gate,
         predict: Callable[[Rollout], Prediction],
         *,
-        can_ask: bool,
+        is_reviewed: bool,
     ) -> None:
         self._plans = plans
         self._facts = facts
         self._gate = gate
         self._predict_rollout = predict
-        self._can_ask = can_ask
+        self._can_ask = is_reviewed
         self._manual: dict[str, list[Procedure]] = {name: [] for name in plans}
 
     def node_repairs(self) -> list[Job]:

@@ -86,10 +86,10 @@ _PERMISSIONS = {
 }
 
 
-def permission_for(scope: Scope, *, can_ask: bool) -> Permission:
+def permission_for(scope: Scope, *, is_reviewed: bool) -> Permission:
     """A person who is asked, on a terminal or with a saved plan, may also accept what is only proposed."""
     permission = _PERMISSIONS[scope]
-    return permission._replace(lowest=Certainty.PROPOSED) if can_ask else permission
+    return permission._replace(lowest=Certainty.PROPOSED) if is_reviewed else permission
 
 
 def for_scripts(plan: RepairPlan) -> RepairPlan:

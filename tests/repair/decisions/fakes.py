@@ -443,11 +443,11 @@ class FakePlanner:
 
     def plan(self, access):
         self.accesses.append(access)
-        return self.plan_for(access, self.scope, with_proposals=False)
+        return self.plan_for(access, self.scope, is_reviewed=False)
 
-    def plan_for(self, access, scope, *, with_proposals):
+    def plan_for(self, access, scope, *, is_reviewed):
         plan = RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()})
-        return permission_for(scope, can_ask=with_proposals).jobs(plan)
+        return permission_for(scope, is_reviewed=is_reviewed).jobs(plan)
 
     def plan_here(self, *_):
         works = (job.work for job in self._jobs if job.node == "n1")

@@ -365,15 +365,15 @@ def test_which_nodes_are_diagnosed_again(scene, scope, running_nodes, polls):
 
 
 @pytest.mark.parametrize(
-    ("can_ask", "polls"), [(True, ["by known routes from ['n2']"]), (False, [])]
+    ("is_reviewed", "polls"), [(True, ["by known routes from ['n2']"]), (False, [])]
 )
-def test_only_a_person_is_led_to_the_peers_of_a_sample_file(scene, monkeypatch, can_ask, polls):
+def test_only_a_person_is_led_to_the_peers_of_a_sample_file(scene, monkeypatch, is_reviewed, polls):
     monkeypatch.setattr(planning, "lost_peers", lambda _: ("n2",))
     monkeypatch.setattr(planning, "has_sample_file", lambda _: True)
     scene.running_nodes = ["n1", "n2"]
     collector = FakeCollector(scene, Options(), ())
     first = collector.diagnose(Snapshots((member("n1"),), ssh_results=[node_result("n1")]))
-    request = planning.PlanRequest(Scope.CLUSTER, DEFAULT_TARGETS, can_ask=can_ask)
+    request = planning.PlanRequest(Scope.CLUSTER, DEFAULT_TARGETS, is_reviewed=is_reviewed)
     planning.RepairPlanner(request, first, collector, collector, None)
     assert scene.polls == polls
 

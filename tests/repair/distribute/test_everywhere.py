@@ -18,7 +18,7 @@ def test_plain_fix_only_points_to_it(old):
     hosts = [one._replace(**old) for one in HOSTS]
     (proposal,) = proposals(hosts)
     plain, everywhere = (
-        permission_for(scope, can_ask=False).copies(proposal, hosts)
+        permission_for(scope, is_reviewed=False).copies(proposal, hosts)
         for scope in (Scope.FILES, Scope.CLUSTER)
     )
     assert (plain.transfers, "--fix-cluster" in plain.manual[0].why) == ((), True)

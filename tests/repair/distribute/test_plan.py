@@ -143,13 +143,13 @@ def test_an_edit_that_never_ran_needs_consent():
 PROXMOX = [ClusterFiles((FileState("/etc/pve/corosync.conf", "file", 0o640, "root", "root"),))]
 
 
-@pytest.mark.parametrize("can_ask", [False, True])
+@pytest.mark.parametrize("is_reviewed", [False, True])
 @pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
-def test_on_proxmox_only_the_key_is_copied_and_only_after_a_question(scope, can_ask):
+def test_on_proxmox_only_the_key_is_copied_and_only_after_a_question(scope, is_reviewed):
     hosts = [host(1, also=PROXMOX), host(2), host(3, SLOW, key=None)]
-    key, file = proposals(hosts, permission_for(scope, can_ask=can_ask).lowest)
+    key, file = proposals(hosts, permission_for(scope, is_reviewed=is_reviewed).lowest)
     assert (file.transfers, file.manual, file.alternatives) == ((), (), ())
-    assert (len(key.transfers), len(key.manual)) == ((1, 0) if can_ask else (0, 1))
+    assert (len(key.transfers), len(key.manual)) == ((1, 0) if is_reviewed else (0, 1))
 
 
 @pytest.mark.parametrize("also", [[], PROXMOX])
@@ -185,7 +185,7 @@ def test_nodes_that_must_not_get_the_file(odd, why):
     ],
 )
 def test_by_hand(hosts, why):
-    proposal = permission_for(Scope.FILES, can_ask=False).copies(proposals(hosts)[0], hosts)
+    proposal = permission_for(Scope.FILES, is_reviewed=False).copies(proposals(hosts)[0], hosts)
     assert (proposal.transfers, why in proposal.manual[0].why) == ((), True)
 
 

@@ -184,22 +184,22 @@ ASKED = {
 }
 
 
-def moves(hosts, *, can_ask):
-    files = proposals(hosts, permission_for(Scope.CLUSTER, can_ask=can_ask).lowest)
+def moves(hosts, *, is_reviewed):
+    files = proposals(hosts, permission_for(Scope.CLUSTER, is_reviewed=is_reviewed).lowest)
     return " ".join(f"{copy.order.origin.node}>{copy.node}" for f in files for copy in f.transfers)
 
 
 @pytest.mark.parametrize(("hosts", "expected"), ASKED.values(), ids=ASKED)
 def test_only_a_person_gets_the_probable_version(hosts, expected):
-    assert (moves(hosts, can_ask=True), moves(hosts, can_ask=False)) == (expected, "")
+    assert (moves(hosts, is_reviewed=True), moves(hosts, is_reviewed=False)) == (expected, "")
 
 
 def test_nothing_is_proposed_for_a_change_under_way_or_without_all_nodes():
     slow = PAIR.replace(b"totem {", b"totem {\n token: 9000")
-    assert moves([node(1), node(2, slow, runs=slow)], can_ask=True) == ""
+    assert moves([node(1), node(2, slow, runs=slow)], is_reviewed=True) == ""
     three = conf()
     unseen = [alone(1, three, runs=three), alone(2, three, runs=three, key=OTHER_KEY)]
-    assert moves(unseen, can_ask=True) == ""
+    assert moves(unseen, is_reviewed=True) == ""
 
 
 def test_members_reload_if_the_key_that_all_get_is_new_too():
@@ -210,7 +210,7 @@ def test_members_reload_if_the_key_that_all_get_is_new_too():
 
 @pytest.mark.parametrize("text", [None, b"", PAIR[:60], SAMPLE])
 def test_a_node_without_a_usable_file_gets_that_of_its_peer(text):
-    assert moves([alone(1, quorate=True), node(2, text, runs=None)], can_ask=False) == "n1>n2"
+    assert moves([alone(1, quorate=True), node(2, text, runs=None)], is_reviewed=False) == "n1>n2"
 
 
 def hosts_file(*names):

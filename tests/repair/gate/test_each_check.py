@@ -227,18 +227,24 @@ CHANGE = Procedure("change", CURES, "it needs all nodes", ("$ true",), rollouts=
 STOPPED_IN_ORDER = Changes(origins=(Origin(STOP_INTENTS["corosync"].key, 0.0),), now=600.0)
 
 
-def planned(for_cluster=(), plans=None, prediction=HARMLESS, facts=None, *, can_ask=False):
+def planned(for_cluster=(), plans=None, prediction=HARMLESS, facts=None, *, is_reviewed=False):
     gate = corosync_only().gate
     return repair_plan(
-        (), for_cluster, plans or {}, facts or {}, gate, lambda _: prediction, can_ask=can_ask
+        (),
+        for_cluster,
+        plans or {},
+        facts or {},
+        gate,
+        lambda _: prediction,
+        is_reviewed=is_reviewed,
     )
 
 
-@table("can_ask, jobs", {"a person": (True, 1), "a script": (False, 0)})
-def test_a_rollout_that_only_lacks_a_fact(can_ask, jobs):
+@table("is_reviewed, jobs", {"a person": (True, 1), "a script": (False, 0)})
+def test_a_rollout_that_only_lacks_a_fact(is_reviewed, jobs):
     doubt = Unmet("n2 was not read", (), risk="n2 may run it")
     prediction = Prediction(objections=(doubt.why,), unmet=(doubt,))
-    assert len(planned([CHANGE], prediction=prediction, can_ask=can_ask).jobs) == jobs
+    assert len(planned([CHANGE], prediction=prediction, is_reviewed=is_reviewed).jobs) == jobs
 
 
 @table("changes, stake", {

@@ -252,5 +252,5 @@ def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
     gate = Gate(cluster.access, ["n1", "n2"])
     gate.repair = lambda *_, **__: predicted
     plans = {"n1": Plan((trial,), (), trials=(trial,))}
-    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=True).jobs
+    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=True).jobs
     assert (job.preview, job.is_trial) == (("app moves",), True)

@@ -279,16 +279,16 @@ def test_the_resources_are_counted_after_a_join(after, kinds):
     assert len(list(losses_after_waiting(cluster.access))) == len(kinds)
 
 
-def planned_alone(cluster, *, can_ask):
+def planned_alone(cluster, *, is_reviewed):
     gate = Gate(cluster.access, ["n1"])
     plans = {"n1": Plan((OPEN_FIREWALL,), ())}
-    return repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=can_ask)
+    return repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=is_reviewed)
 
 
 def test_a_person_may_keep_resources_that_were_made_while_cut_off():
     cluster = with_cibs(Cluster("1|2"), [cib(4, "", quorum=0, by="crmd"), cib(5, quorum=0)])
-    assert planned_alone(cluster, can_ask=False).jobs == ()
-    (job,) = planned_alone(cluster, can_ask=True).jobs
+    assert planned_alone(cluster, is_reviewed=False).jobs == ()
+    (job,) = planned_alone(cluster, is_reviewed=True).jobs
     (doubt,) = job.prediction.doubts
     assert ("n1" in doubt.risk, "app" in doubt.risk) == (True, True)
     assert job.prediction.needs_person
@@ -312,11 +312,11 @@ def test_a_loss_that_was_seen_stays_a_refusal():
 def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_scripts):
     versions = [cib(1, "", quorum=0, by=""), cib(4, "", quorum=0, by=client, option=option)]
     cluster = with_cibs(Cluster("1|2"), versions)
-    (job,) = planned_alone(cluster, can_ask=True).jobs
+    (job,) = planned_alone(cluster, is_reviewed=True).jobs
     assert sets_cib_aside(job.work) is is_edited
     assert ("edited" in job.intent) is is_edited
     assert is_edited or not any("edited" in risk.sentence for risk in job.prediction.risks)
-    assert bool(for_scripts(planned_alone(cluster, can_ask=False)).jobs) is is_for_scripts
+    assert bool(for_scripts(planned_alone(cluster, is_reviewed=False)).jobs) is is_for_scripts
 
 
 @table("client, is_risk", {

@@ -40,7 +40,7 @@ def join(rules, work=START, resource=DRBD):
     cluster.on("2", files={CIB_PATH: cib, "/etc/drbd.conf": b""}, answers=answers)
     gate = Gate(cluster.access, ["n2"])
     (job,) = repair_plan(
-        (), (), {"n2": Plan((work,), ())}, {}, gate, gate.rollout, can_ask=True
+        (), (), {"n2": Plan((work,), ())}, {}, gate, gate.rollout, is_reviewed=True
     ).jobs
     return job
 
@@ -72,7 +72,7 @@ def test_so_does_one_whose_pacemaker_is_waiting_already():
     )
     gate = Gate(cluster.access, ["n1", "n2"])
     plans = {"n2": Plan((OPEN_FIREWALL,), ())}
-    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, can_ask=True).jobs
+    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=True).jobs
     assert COMMAND in _way_around_risk([job]).advice
     assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator(present=False))
 

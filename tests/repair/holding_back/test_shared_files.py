@@ -256,7 +256,7 @@ REWRITTEN = Changes((Change(NodeChangeKind.FILE, 9, "", AUTHKEY),))
     "only its node has quorum": [alone(1, key=OTHER_KEY), alone(2, quorate=True, times=CHMOD)],
 })  # fmt: skip
 def test_a_person_is_offered_the_key_that_is_probably_in_use(hosts):
-    assert (moves(hosts, can_ask=True), moves(hosts, can_ask=False)) == ("n2>n1", "")
+    assert (moves(hosts, is_reviewed=True), moves(hosts, is_reviewed=False)) == ("n2>n1", "")
 
 
 @table("target, expected", {

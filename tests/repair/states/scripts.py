@@ -17,7 +17,7 @@ def permitted_changes(model) -> dict[str, dict[str, int]]:
     applies it. --stop-cluster adds 10."""
     found = {}
     for options, scope in COMMAND_LINES.items():
-        repairs = planner(model, "n2", scope, can_ask=False)
+        repairs = planner(model, "n2", scope, is_reviewed=False)
         with repairs.access() as access:
             jobs = for_scripts(repairs.plan(access)).jobs
         for job in jobs:
