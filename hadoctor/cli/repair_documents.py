@@ -11,7 +11,7 @@ from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import way_on
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.cautions import DoubledAddress
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan, plan_fields
@@ -70,7 +70,7 @@ def _summary(
 ) -> dict[str, Any]:
     diagnosis = planner.diagnosis
     remedies = remedies_left(
-        (*outcome.open_jobs, *outcome.postponed), outcome.last_plan, diagnosis.report
+        (*outcome.open_jobs, *outcome.jobs(Reason.POSTPONED)), outcome.last_plan, diagnosis.report
     )
     summary = summary_object(diagnosis._replace(remedies=remedies, has_looked_for_remedies=True))
     remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=False)
@@ -97,7 +97,7 @@ def _left_out(outcome: RepairOutcome) -> list[dict[str, Any]]:
         (change.title, change.node): why for change, why in (*outcome.missed, *outcome.not_tried)
     }
     for job in outcome.open_jobs:
-        why = NEEDS_A_PERSON if job in outcome.for_a_person else outcome.refusals.get(job.key)
+        why = NEEDS_A_PERSON if job in outcome.jobs(Reason.NEEDS_REVIEW) else outcome.refusal(job)
         reasons[job.title, job.node] = why or outcome.why_no_changes or "other work must come first"
     return [
         {"title": title, "node": node or None, "why": why} for (title, node), why in reasons.items()

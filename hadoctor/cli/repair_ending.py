@@ -15,7 +15,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import WayOn, way_on
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
@@ -172,7 +172,11 @@ def _state(outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | Non
 def _intended_standby(outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
     """Returns a sentence about a standby, if that is all that the run has left."""
     view = best_member_view(diagnosis.snapshots)
-    if view is None or outcome.left_alone[1:] or not is_left_alone(outcome, diagnosis):
+    if (
+        view is None
+        or len(outcome.jobs(Reason.LEFT_ALONE)) > 1
+        or not is_left_alone(outcome, diagnosis)
+    ):
         return ""
     nodes = [node.name for node in view.state.nodes if node.standby]
     return f"{nodes[0]} is still on standby, which may be intentional." if len(nodes) == 1 else ""
@@ -237,7 +241,9 @@ def _remarks(
         elif item.error:
             yield f"{item.address} could not be announced: {item.error}"
     if not _intended_standby(outcome, diagnosis):
-        names = (job_name(job, with_node=dialogue.names_nodes) for job in outcome.left_alone)
+        names = (
+            job_name(job, with_node=dialogue.names_nodes) for job in outcome.jobs(Reason.LEFT_ALONE)
+        )
         yield from (f"not done, as it may be intentional: {name}" for name in names)
     if codes := codes_left_on_other_nodes(outcome, planner.scope):
         command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
@@ -291,7 +297,7 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
 
 
 def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
-    for job in outcome.for_a_person:
+    for job in outcome.jobs(Reason.NEEDS_REVIEW):
         yield f"left out, as {NEEDS_A_PERSON}: {job_name(job, with_node=dialogue.names_nodes)}"
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""

@@ -59,7 +59,7 @@ def _results(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
             yield f"done: {title}"
     for change in outcome.no_longer_needed:
         yield f"no longer needed: {name(change.title, change.node)}"
-    if outcome.refusals and not outcome.results:
+    if any(item.refusal for item in outcome.not_run.values()) and not outcome.results:
         return  # The lines right above say why nothing was applied.
     for change, why in outcome.not_tried:
         yield f"not tried: {name(change.title, change.node)}: {why}"

@@ -13,6 +13,7 @@ from hadoctor.repair.observe.address_copies import doubled_addresses
 from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.operations import Operations
+from hadoctor.repair.outcome import NotRun, Reason, not_run
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.accepted_work import is_same_work
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress
@@ -57,17 +58,15 @@ class Agenda:
         self.plan = RepairPlan()
         self.shown: list[Job] = []
         self.cautions: dict[object, tuple[Caution, ...]] = {}
-        self.postponed: tuple[Job, ...] = ()
-        self.left_alone: tuple[Job, ...] = ()
-        """What a person is not asked about, as it may be intentional and the service is back."""
-        self.withheld: tuple[Job, ...] = ()
+        self.not_offered: dict[object, NotRun] = {}
+        """The jobs that were left out of the present plan, by their keys."""
 
     def adopt(
         self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess, *, is_asked: bool
     ) -> None:
         """Makes a plan the present one, and shows what is new."""
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
-        self.postponed = ()
+        self.not_offered = {}
         if not self._options.is_reviewed(self._operator):
             plan = for_scripts(plan)
         elif not self._options.select:
@@ -75,8 +74,10 @@ class Agenda:
         jobs = plan.jobs
         if self._consent.is_dialogue:
             choice = self._outage.choose(jobs, diagnosis, has_selection=bool(self._options.select))
-            jobs, self.left_alone, self.withheld = choice.jobs, choice.left_alone, choice.withheld
-            self.postponed += choice.postponed
+            jobs = choice.jobs
+            self.not_offered |= not_run(Reason.POSTPONED, choice.postponed)
+            self.not_offered |= not_run(Reason.LEFT_ALONE, choice.left_alone)
+            self.not_offered |= not_run(Reason.WITHHELD, choice.withheld)
         approved = [job for job in jobs if self._consent.is_decided(job, diagnosis)]
         jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)
         if self._consent.is_dialogue:
@@ -142,7 +143,9 @@ class Agenda:
         return {caution.address for caution in cautions if isinstance(caution, DoubledAddress)}
 
     def _offered_announcements(self, job: Job, diagnosis: Diagnosis) -> list[str]:
-        """A script only gets the command, and an approved plan does no more than its reviewer has read."""
+        """Returns the addresses that hadoctor announces after a job.
+
+        A script only gets the command, and an approved plan does no more than its reviewer has read."""
         if approved := self._options.approved:
             changes = (change for change in approved.changes if change.has_work_of(job))
             return [address for change in changes for address in change.announces]
@@ -169,8 +172,9 @@ class Agenda:
         self._outage_codes |= codes_of_outage(report)
         if not self._repairs_outage:
             return plan
-        self.postponed = tuple(job for job in plan.jobs if self._can_wait(job, plan, report))
-        return plan._replace(jobs=tuple(job for job in plan.jobs if job not in self.postponed))
+        postponed = [job for job in plan.jobs if self._can_wait(job, plan, report)]
+        self.not_offered |= not_run(Reason.POSTPONED, postponed)
+        return plan._replace(jobs=tuple(job for job in plan.jobs if job not in postponed))
 
     def _can_wait(self, job: Job, plan: RepairPlan, report: Report) -> bool:
         if any(earlier.key == job.key for earlier in self.shown):

@@ -17,7 +17,7 @@ from hadoctor.repair.left_out import (
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.needs import (
@@ -123,7 +123,9 @@ class RepairCourse:
         if outcome.failed or outcome.first_plan is None:
             return outcome
         left_out = jobs_for_a_person(self.planner, outcome.shown, self._operator.say)
-        return outcome._replace(for_a_person=left_out)
+        return outcome._replace(
+            not_run={**outcome.not_run, **not_run(Reason.NEEDS_REVIEW, left_out)}
+        )
 
     def _run_for_person(self, *, uses_ssh: bool) -> RepairOutcome:
         if uses_ssh:

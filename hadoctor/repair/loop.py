@@ -35,7 +35,7 @@ from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import NotRun, Reason, RepairOutcome
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.consent import Consent
@@ -78,7 +78,7 @@ class RepairLoop:
         self._handled: set[object] = set()
         """The keys of the jobs that have had their turn: they have run, or were refused or blocked."""
         self._probed: set[object] = set()
-        self._refusals: dict[object, str] = {}
+        self._refused: dict[object, NotRun] = {}
         self._results: list[JobResult] = []
         self._diagnoses_before: list[Diagnosis] = []
         self._failed = False
@@ -113,17 +113,25 @@ class RepairLoop:
             failed=self._failed,
             why_no_changes=self._why_no_changes,
             is_declined=self._consent.is_declined,
-            postponed=self._agenda.postponed,
-            left_alone=self._agenda.left_alone,
+            not_run=self._not_run(),
             # A job that has ended with an exception has no result.
             diagnoses_before=tuple(self._diagnoses_before[: len(self._results)]),
             is_worse=self._has_loss_without_job or any(result.worse for result in self._results),
             cautions=self._agenda.cautions,
-            refusals=self._refusals,
-            withheld=self._agenda.withheld,
-            declined_jobs=tuple(filter(self._consent.has_declined, self._agenda.plan.jobs)),
             has_left_maintenance=self._has_left_maintenance,
         )
+
+    def _not_run(self) -> dict[object, NotRun]:
+        """Returns the jobs that were refused, declined or not offered. The last plan has the final say."""
+        declined = {
+            job.key: NotRun(job, Reason.DECLINED)
+            for job in filter(self._consent.has_declined, self._agenda.plan.jobs)
+        }
+        latest = self._agenda.not_offered | declined
+        return latest | {
+            key: latest.get(key, item)._replace(refusal=item.refusal)
+            for key, item in self._refused.items()
+        }
 
     @property
     def _is_asked(self) -> bool:
@@ -196,7 +204,7 @@ class RepairLoop:
         return [job for job in jobs if not self._erases_new_failure(job)]
 
     def _erases_new_failure(self, job: Job) -> bool:
-        """A resource that has failed again must keep that failure, as it is the proof of a cause."""
+        """Returns whether a job would clear a failure of this run, which is the proof of a cause."""
         retries = (result.retry for result in self._results if result.retry)
         failed = {retry.resource for retry in retries if retry.failures}
         return not job.is_trial and any(item.resource in failed for item in job.cleanups)
@@ -249,7 +257,7 @@ class RepairLoop:
         """Returns None if the user allows the job. In a dialogue, the person has already answered for the
         whole plan, and --yes or an approved plan answers in advance. Otherwise this asks now."""
         if why := self._consent.refusal(job, self._planner.diagnosis):
-            self._refusals[job.key] = why
+            self._refused[job.key] = NotRun(job, Reason.NOT_ALLOWED, why)
             return events.JobRefused(job, why)
         if self._consent.asks_for_each_job:
             # The person has just been asked, and may have taken long to answer.
@@ -328,7 +336,7 @@ class RepairLoop:
         return True
 
     def _report_rolled_back_repairs(self, sessions: Sessions) -> bool:
-        """A node rolls back its interrupted repairs when it is locked."""
+        """Reports the interrupted repairs that locking has rolled back. Returns whether there were any."""
         for name, session in sessions.items():
             for entry in session.recovered:
                 if entry.state is not EntryState.UNDONE and self._permission.needs_every_node:

@@ -37,7 +37,7 @@ from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.failures import cause_in_view, has_outage
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
@@ -173,7 +173,7 @@ def _with_saved_plan(outcome: RepairOutcome, run: Invocation) -> NextCommand | N
 
 def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
     """What may be intentional needs no step. Nor does advice, after a run that has done its work."""
-    left_alone = {cure.code for job in outcome.left_alone for cure in job.cures}
+    left_alone = {cure.code for job in outcome.jobs(Reason.LEFT_ALONE) for cure in job.cures}
     causes = [cause for cause in diagnosis.report.causes if cause.finding.code not in left_alone]
     urgent = [
         cause for cause in causes if is_current_problem(cause.findings) or failed_nodes(cause)
@@ -192,7 +192,7 @@ def _for_first_cause(
 ) -> WayOn:
     cause = _first_cause(outcome, diagnosis)
     refusal = _refusal(cause, outcome, remainder)
-    declined = [job for job in outcome.declined_jobs if _is_for(job.cures, cause)]
+    declined = [job for job in outcome.jobs(Reason.DECLINED) if _is_for(job.cures, cause)]
     is_failure = cause and (failed_nodes(cause) or is_resource_trouble(cause.finding))
     if not refusal and (step := _way_around_risk(declined)):
         return WayOn((step,))
@@ -211,7 +211,7 @@ def _for_first_cause(
         return WayOn((NextStep("when you are ready", "", again),) if has_problem(diagnosis) else ())
     if cause and any(_is_for(job.cures, cause) for job in outcome.open_jobs):
         return WayOn((NextStep("next" if run.consent.dry_run else "next, as root", "", again),))
-    if cause and any(_is_for(job.cures, cause) for job in outcome.postponed):
+    if cause and any(_is_for(job.cures, cause) for job in outcome.jobs(Reason.POSTPONED)):
         # It has only waited for the end of the outage.
         return WayOn((NextStep(commands=again),))
     if work := _procedure(cause, diagnosis, remainder):
@@ -262,11 +262,11 @@ def _cure_of_failure(
     """Leaves the cleanup to the next run, which predicts it, wherever that run will offer it."""
     root = cause.finding
     open_jobs = [job for job in outcome.open_jobs if _is_for(job.cures, cause)]
-    if any(not job.cleanups and job not in outcome.declined_jobs for job in open_jobs):
+    if any(not job.cleanups and job not in outcome.jobs(Reason.DECLINED) for job in open_jobs):
         return None
     is_offered = bool(open_jobs) or _will_offer_cleanup(cause, outcome, diagnosis, run)
     cure = cure_of(root, diagnosis, with_cleanup=not is_offered)
-    if moving := [job for job in outcome.withheld if _is_for(job.cures, cause)]:
+    if moving := [job for job in outcome.jobs(Reason.WITHHELD) if _is_for(job.cures, cause)]:
         command = run.diagnose_command("--fix", "--select", moving[0].selection)
         first = f"{cure.advice}; then, " if cure else ""
         return NextStep(

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.diagnosis.run import Diagnosis
@@ -12,6 +13,37 @@ from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.verify.job_result import JobResult
+
+
+class Reason(Enum):
+    """Why a job did not run."""
+
+    DECLINED = auto()
+    """A person has said no, and the last plan still has it."""
+    NOT_ALLOWED = auto()
+    """The options or the approved plan do not cover it, or a person has said no in an earlier plan."""
+    NEEDS_REVIEW = auto()
+    """A script was not shown it, but a terminal or a saved plan would offer it."""
+    POSTPONED = auto()
+    """It only follows advice or cures an unrelated warning, while the run deals with an outage or a failed
+    resource."""
+    LEFT_ALONE = auto()
+    """It would end a state that somebody may have set on purpose, such as a standby or a ban, and the service
+    is back without it."""
+    WITHHELD = auto()
+    """It is a retry that would interrupt a service that runs."""
+
+
+class NotRun(NamedTuple):
+    job: Job
+    kind: Reason
+    refusal: str = ""
+    """What the user was told, if the job has had its turn."""
+
+
+def not_run(reason: Reason, jobs: Iterable[Job]) -> dict[object, NotRun]:
+    """Returns the entries of these jobs for `RepairOutcome.not_run`."""
+    return {job.key: NotRun(job, reason) for job in jobs}
 
 
 class RepairOutcome(NamedTuple):
@@ -28,12 +60,8 @@ class RepairOutcome(NamedTuple):
     """Why the run was not allowed to change anything; empty if it was."""
     is_declined: bool = False
     """Whether the user has said no to a whole plan."""
-    postponed: tuple[Job, ...] = ()
-    """The jobs that were left out of the last plan because they can wait: they only follow advice or cure
-    an unrelated warning, while the run deals with an outage or a failed resource."""
-    left_alone: tuple[Job, ...] = ()
-    """The jobs that would end a state which somebody may have set on purpose, such as a standby or a ban.
-    They were not offered, as the service is back without them."""
+    not_run: Mapping[object, NotRun] = {}
+    """Each job that did not run for a reason of its own, by its key."""
     diagnoses_before: tuple[Diagnosis, ...] = ()
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()
@@ -46,11 +74,6 @@ class RepairOutcome(NamedTuple):
     """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
     cautions: Mapping[object, tuple[Caution, ...]] = {}
     """What was shown beside each job, by its key."""
-    refusals: Mapping[object, str] = {}
-    """Why the user does not allow a job, by its key."""
-    for_a_person: tuple[Job, ...] = ()
-    """After the run of a script: the jobs that it was not shown, but that a terminal or a saved plan would
-    offer."""
     missed: tuple[MissedChange, ...] = ()
     """The changes of an approved plan (--approve) that were not started although the run did not fail, and
     that are not known to be done. Each has the reason."""
@@ -59,10 +82,6 @@ class RepairOutcome(NamedTuple):
     these are the changes that were shown."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
-    withheld: tuple[Job, ...] = ()
-    """The retries that were not offered, as they would interrupt a service that runs."""
-    declined_jobs: tuple[Job, ...] = ()
-    """The jobs of the last plan to which a person has said no."""
     has_left_maintenance: bool = False
     """Whether an unfinished rollout keeps the cluster in maintenance mode."""
 
@@ -76,6 +95,13 @@ class RepairOutcome(NamedTuple):
     def open_jobs(self) -> tuple[Job, ...]:
         """Returns the jobs that are planned, but were not tried."""
         tried = {result.job.key for result in self.results}
-        return tuple(
-            job for job in (*self.last_plan.jobs, *self.for_a_person) if job.key not in tried
-        )
+        planned = (*self.last_plan.jobs, *self.jobs(Reason.NEEDS_REVIEW))
+        return tuple(job for job in planned if job.key not in tried)
+
+    def jobs(self, reason: Reason) -> tuple[Job, ...]:
+        """Returns the jobs that did not run for this reason."""
+        return tuple(item.job for item in self.not_run.values() if item.kind is reason)
+
+    def refusal(self, job: Job) -> str:
+        """Returns why the user has not allowed a job when it had its turn; empty if that did not happen."""
+        return self.not_run[job.key].refusal if job.key in self.not_run else ""

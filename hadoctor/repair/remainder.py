@@ -17,7 +17,7 @@ from hadoctor.finding import FindingKind, Reported, Severity
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.choose.transfer import Transfer
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
@@ -93,7 +93,7 @@ def failed_nodes(cause: Cause) -> dict[str, tuple[str, ...]]:
 
 def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
     """Returns whether all current problems are states that the run has left, as they may be intentional."""
-    codes = {cure.code for job in outcome.left_alone for cure in job.cures}
+    codes = {cure.code for job in outcome.jobs(Reason.LEFT_ALONE) for cure in job.cures}
     current = (cause for cause in diagnosis.report.causes if is_current_problem(cause.findings))
     return (
         bool(codes) and not outcome.failed and all(cause.finding.code in codes for cause in current)
@@ -155,7 +155,7 @@ def remainder_of(
         steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
         remainder = remainder._replace(to_follow=steps, to_mention=(), lists_all_steps=True)
     elif not has_selection:
-        offered = {cure.key for job in outcome.for_a_person for cure in job.cures}
+        offered = {cure.key for job in outcome.jobs(Reason.NEEDS_REVIEW) for cure in job.cures}
         own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
         remainder = remainder._replace(to_follow=tuple(own))
     if outcome.ssh_denied:
@@ -217,7 +217,7 @@ def _open_work(
     causes = tuple(cause.finding for cause in report.causes) if is_repaired else ()
     if has_selection:
         # The steps of a declined job would be the same change, without its prediction.
-        declined = {cure.key for job in outcome.declined_jobs for cure in job.cures}
+        declined = {cure.key for job in outcome.jobs(Reason.DECLINED) for cure in job.cures}
         asked = tuple(work for work in urgent if not _is_offered(work.procedure, declined))
         return Remainder(referral, asked, unrepaired=() if urgent else causes, lists_all_steps=True)
     later = [
@@ -231,8 +231,8 @@ def _open_work(
         urgent = [work for work in urgent if work.procedure.unmet]
     symptoms = [symptom for procedure in later for symptom in procedure.cures]
     codes = [symptom.code for symptom in symptoms]
-    symptoms += (symptom for job in outcome.postponed for symptom in job.cures)
-    codes += (code for job in outcome.postponed for code in job.selection.split(","))
+    symptoms += (symptom for job in outcome.jobs(Reason.POSTPONED) for symptom in job.cures)
+    codes += (code for job in outcome.jobs(Reason.POSTPONED) for code in job.selection.split(","))
     steps = _steps_to_follow(urgent, outcome, scope, referral)
     has_steps = any(work.procedure.lines for work in steps)
     return Remainder(
@@ -255,7 +255,7 @@ def _steps_to_follow(
         return (refused[0],)
     # So does a question that the person could not answer with yes.
     for job in plan.jobs:
-        if job.prediction.doubts and job.key in outcome.refusals:
+        if job.prediction.doubts and outcome.refusal(job):
             doubt = job.prediction.doubts[0]
             way = (*doubt.way_forward, *_AGAIN)
             procedure = Procedure(job.title, job.cures, doubt.why, way, way_forward=way)

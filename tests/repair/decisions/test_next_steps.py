@@ -11,7 +11,7 @@ from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.next_steps import Invocation, way_on
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.agent_result import Status
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
@@ -64,8 +64,12 @@ def changed_by_hand(resource):
 
 
 def ended(*, jobs=(), procedures=(), declined=False, **fields):
+    """Returns the outcome of a run. `postponed=(job,)` and the like say why a job did not run."""
     plan = RepairPlan((), jobs, {"n1": Plan((), procedures)})
-    return RepairOutcome(plan, plan, shown=jobs, declined_jobs=jobs if declined else (), **fields)
+    omitted = not_run(Reason.DECLINED, jobs if declined else ())
+    for reason in Reason:
+        omitted |= not_run(reason, fields.pop(reason.name.lower(), ()))
+    return RepairOutcome(plan, plan, shown=jobs, not_run=omitted, **fields)
 
 
 def done(**fields):
