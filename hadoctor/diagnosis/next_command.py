@@ -55,6 +55,8 @@ class NextCommand(NamedTuple):
     """The node on which to run it, if that is not where hadoctor runs."""
     purpose: str = ""
     """What it is for, if that is not to find or repair the cause."""
+    is_repair: bool = False
+    """Whether it is the run of `diagnose --fix` that follows a correction by hand."""
 
     @property
     def label(self) -> str:
@@ -87,11 +89,10 @@ def step_for_a_person(
     suspects = likely_suspects(diagnosis)
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
     if step and step.purpose == _AFTER_CORRECTION:
-        is_repair = step.command.startswith(FIX_COMMAND)
-        cure = cure_of(root, diagnosis, with_cleanup=not is_repair)
+        cure = cure_of(root, diagnosis, with_cleanup=not step.is_repair)
         if cure is None and is_corrected(root):
             return step._replace(purpose="")
-        return cure._replace(then=step.command if is_repair else "") if cure else step
+        return cure._replace(then=step.command if step.is_repair else "") if cure else step
     off = [
         host.name for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF
     ]
@@ -127,7 +128,7 @@ def _leading_command(
     is_down = causal_role(root).shows & Condition.COROSYNC_DOWN
     if is_down and _is_live(diagnosis) and _is_start_rejected(diagnosis):
         start = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
-        return NextCommand(start, purpose=_AFTER_CORRECTION)
+        return NextCommand(start, purpose=_AFTER_CORRECTION, is_repair=True)
     if step := _with_all_nodes_named(diagnosis):
         return step
     if step := _step_for_faulty_resource(
@@ -214,14 +215,17 @@ def _step_for_faulty_resource(
     if has_offer and not after_fix:
         repair = sh("hadoctor diagnose --fix {}", options).strip()
         needs_correction = not isinstance(root.finding.data, AwaitsRecovery)
-        return NextCommand(repair, purpose=_AFTER_CORRECTION if needs_correction else "")
+        purpose = _AFTER_CORRECTION if needs_correction else ""
+        return NextCommand(repair, purpose=purpose, is_repair=True)
     if not (options or ssh_denied) and causal_role(root).is_peer_symptom:
         options = ("--all",)
     return NextCommand(sh("hadoctor diagnose {}", options).strip(), purpose=_AFTER_CORRECTION)
 
 
 def _is_in_maintenance(diagnosis: Diagnosis) -> bool:
-    """`--fix` offers to end it, although it is not among the remedies: a colleague may have set it."""
+    """Returns whether a cause is maintenance.
+
+    `--fix` offers to end it, although it is not among the remedies: a colleague may have set it."""
     roots = (cause.finding.finding for cause in diagnosis.report.causes)
     return any(intent.unwatched for root in roots for intent in root.intents)
 

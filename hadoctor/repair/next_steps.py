@@ -1,10 +1,12 @@
 """Chooses what the user does after `diagnose --fix`, from the last diagnosis and the results of the run.
 
-The last line is the first of these that there is:
+`_IN_ORDER` lists the possible steps. Each is a function that gets the `_End` of the run, and returns None if
+it does not apply. The first that applies gives the last line of the screen. To add a step, write such a
+function, put it into that list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
 
-1. the way back from what the run has lost, or has left set;
-2. if the gate has refused the fix of the first cause, the way forward of that refusal;
-3. the fix of the first cause that remains."""
+A *cause* is a root finding with its consequences. A *job* is a change that hadoctor can make, and a
+*procedure* has steps for a person to type. If the safety gate refuses a job, that becomes a procedure with a
+*way forward*, which says what to do instead."""
 
 from __future__ import annotations
 
@@ -36,6 +38,7 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.failures import cause_in_view, has_outage
 from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.consent import Consent
@@ -83,96 +86,221 @@ class Invocation(NamedTuple):
 
 
 class WayOn(NamedTuple):
+    """How the user goes on. Without steps, nothing is left to do."""
+
     steps: tuple[NextStep, ...] = ()
     """For a person. The most urgent comes last."""
     work: ManualWork | None = None
     """The procedure or refusal that they are about."""
     command: NextCommand | None = None
-    """For a program: a command that is safe without a condition."""
+    """For a program: a command that is safe without a condition. `way_on` sets it, whichever step wins."""
+
+
+class _End(NamedTuple):
+    """How a run has ended."""
+
+    outcome: RepairOutcome
+    diagnosis: Diagnosis
+    """The last one, from after all changes."""
+    remainder: Remainder
+    run: Invocation
+    cause: Cause | None
+    """The first cause that still needs a step."""
+
+    @property
+    def fix_again(self) -> str:
+        return self.run.diagnose_command("--fix")
+
+    @property
+    def is_about_resource(self) -> bool:
+        """Returns whether the cause is a resource that has failed, or that cannot start."""
+        cause = self.cause
+        return bool(cause and (failed_nodes(cause) or is_resource_trouble(cause.finding)))
+
+    @property
+    def open_jobs(self) -> list[Job]:
+        """Returns the jobs for the cause that are planned, but were not tried."""
+        return [job for job in self.outcome.open_jobs if _may_cure(job.cures, self.cause)]
+
+    def jobs(self, reason: Reason) -> list[Job]:
+        """Returns the jobs for the cause that did not run for this reason."""
+        return [job for job in self.outcome.jobs(reason) if _may_cure(job.cures, self.cause)]
+
+    @property
+    def declined_risks(self) -> list[Risk]:
+        """Returns the risks of the jobs for the cause to which a person has said no."""
+        return [risk for job in self.jobs(Reason.DECLINED) for risk in job.prediction.risks]
+
+    @property
+    def refusal(self) -> ManualWork | None:
+        """Returns the work for the cause that the gate has refused."""
+        works = [*self.remainder.to_follow]
+        if self.cause and self.outcome.failed:
+            works += manual_work(self.outcome.last_plan.by_hand)
+        elif self.cause:
+            works += self.remainder.to_mention
+        refused = (work for work in works if work.procedure.way_forward)
+        return next((work for work in refused if _may_end(work.procedure, self.cause)), None)
 
 
 def way_on(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
 ) -> WayOn:
-    with_plan = _with_saved_plan(outcome, run)
-    if steps := _way_back(outcome, diagnosis, run) or _confirmation(remainder.to_confirm):
-        way = WayOn(steps)
-    elif with_plan:
-        way = WayOn((_command_step(with_plan, diagnosis),))
-    elif outcome.is_worse:
-        # The causes in the diagnosis do not show what was lost.
-        way = WayOn((NextStep(commands=(run.diagnose_command(),)),))
-    else:
-        way = _for_first_cause(outcome, diagnosis, remainder, run)
+    """Returns the first step of `_IN_ORDER` that applies, and the command for a program."""
+    end = _End(outcome, diagnosis, remainder, run, _first_cause(outcome, diagnosis))
+    way = next((way for step in _IN_ORDER if (way := step(end)) is not None), WayOn())
     return way._replace(
         steps=(*way.steps, *_announcements(outcome)),
-        command=with_plan or _safe_command(outcome, diagnosis, remainder.referral),
+        command=_command_with_saved_plan(end) or _safe_command(end),
     )
 
 
-def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
-    """Returns the way back for services that ran before a repair, an undo or a drill."""
-    commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
-    if not commands:
-        return NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
-    return NextStep("next", "bring the service back now, as root on a node", commands)
-
-
-def _way_back(
-    outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
-) -> tuple[NextStep, ...]:
+def _take_way_back(end: _End) -> WayOn | None:
+    """Returns the way back from what the run has lost, or has left set."""
+    outcome = end.outcome
     advice = "restore the configuration, unless the loss is intended"
     restorable = (loss for result in outcome.results for loss in result.restorable)
     steps = [NextStep(f"next, on {loss.subject}", advice, (loss.way_back,)) for loss in restorable]
-    again = run.diagnose_command("--fix")
     if outcome.has_left_maintenance:
         condition = "only if each node is a member or is switched off, and no service runs twice"
-        end = sh("{}", property_command(MAINTENANCE, ""))
-        steps.append(NextStep("next, when all nodes are back", "", (again,)))
-        steps.append(NextStep("or end maintenance mode now", condition, (end,)))
-    elif outages := remaining_outages(outcome, diagnosis):
-        steps.append(step_after_outages(outages, again))
-    elif commands := _end_of_maintenance(outcome, diagnosis):
+        command = sh("{}", property_command(MAINTENANCE, ""))
+        steps.append(NextStep("next, when all nodes are back", "", (end.fix_again,)))
+        steps.append(NextStep("or end maintenance mode now", condition, (command,)))
+    elif outages := remaining_outages(outcome, end.diagnosis):
+        steps.append(step_after_outages(outages, end.fix_again))
+    elif commands := _end_of_maintenance(outcome, end.diagnosis):
         advice = "end the maintenance, so that Pacemaker recovers what has stopped"
         steps.append(NextStep("next, as root", advice, commands))
-    return tuple(steps)
+    return WayOn(tuple(steps)) if steps else None
 
 
-def _end_of_maintenance(outcome: RepairOutcome, diagnosis: Diagnosis) -> tuple[str, ...]:
-    """After a failed probe, a service waits for an unmanaged resource, and the cluster is never idle."""
-    if outcome.results or not (outcome.is_worse and has_outage(diagnosis.snapshots)):
-        return ()
-    jobs = (job for job in outcome.shown if ClusterEvent.END_OF_MAINTENANCE in job.events)
-    cibs = {item.code: item.finding.at.source.data for item in diagnosis.report.findings}
-    return tuple(
-        command
-        for job in jobs
-        if isinstance(job.work, Repair) and job.cures and job.cures[0].code in cibs
-        for step in job.work.steps
-        if isinstance(step, Run) and "--patch" in step.do
-        for command in shell_commands(step.do, cibs[job.cures[0].code], Shell.NONE)
-    )
-
-
-def _confirmation(lost: Sequence[str]) -> tuple[NextStep, ...]:
+def _confirm_lost_nodes(end: _End) -> WayOn | None:
+    """Returns how to tell the cluster that the nodes are off which it cannot fence."""
+    lost = end.remainder.to_confirm
     if not lost:
-        return ()
+        return None
     advice = f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}"
     command = " && ".join(map(confirmation, lost))
-    return NextStep(BY_HAND, advice), NextStep("only then", "", (command,))
+    return WayOn((NextStep(BY_HAND, advice), NextStep("only then", "", (command,))))
 
 
-def _with_saved_plan(outcome: RepairOutcome, run: Invocation) -> NextCommand | None:
+def _use_saved_plan(end: _End) -> WayOn | None:
     """Returns the command that approves this run's plan, or saves one for what a script has left."""
-    if run.consent.plan_file and outcome.shown:
-        return NextCommand(run.fix_command("--approve", run.consent.plan_file))
-    if outcome.failed or run.is_asked or not (outcome.open_jobs or outcome.missed):
+    command = _command_with_saved_plan(end)
+    return WayOn((_command_step(command, end.diagnosis),)) if command else None
+
+
+def _look_at_harm(end: _End) -> WayOn | None:
+    """Returns a new diagnosis if the run has done harm. The causes do not show what was lost."""
+    return WayOn((_new_diagnosis(end),)) if end.outcome.is_worse else None
+
+
+def _avoid_declined_risk(end: _End) -> WayOn | None:
+    """Returns what would take the risk out of a change to which the person has said no."""
+    ways = dict.fromkeys(risk.way_out for risk in end.declined_risks if risk.way_out)
+    if end.refusal or not ways:
         return None
-    return NextCommand(run.fix_command("--dry-run", "--output", "plan=repair.json"))
+    return WayOn((NextStep(BY_HAND, f"{'; '.join(ways)}; then run this again"),))
+
+
+def _go_to_other_nodes(end: _End) -> WayOn | None:
+    """Returns how a run without ssh goes on, on the other nodes. A resource's fix is known without them."""
+    referral, refusal = end.remainder.referral, end.refusal
+    if referral is None or (end.is_about_resource and not refusal):
+        return None
+    return WayOn(tuple(_steps_for_other_nodes(referral, end)), refusal)
+
+
+def _follow_refusal(end: _End) -> WayOn | None:
+    """Returns the way forward, if the gate has refused the fix of the cause."""
+    refusal = end.refusal
+    if refusal is None:
+        return None
+    return WayOn((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
+
+
+def _examine_unread_nodes(end: _End) -> WayOn | None:
+    """Returns a run with ssh, if the person has declined a risk that is due to a node that was not read."""
+    if end.outcome.ssh_failed or not any(risk.unread_nodes for risk in end.declined_risks):
+        return None
+    return WayOn((NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),)),))
+
+
+def _cure_failed_resource(end: _End) -> WayOn | None:
+    """Returns what a person must correct for a resource, unless hadoctor has an open job for that."""
+    declined = end.jobs(Reason.DECLINED)
+    has_repair = any(not job.cleanups and job not in declined for job in end.open_jobs)
+    if end.cause is None or not end.is_about_resource or has_repair:
+        return None
+    step = _cure_of_failure(end.cause, end)
+    return WayOn((step,)) if step else None
+
+
+def _accept_declined_job(end: _End) -> WayOn | None:
+    """Returns the same run again, if the person has said no to the fix. If all works, nothing follows."""
+    if not end.jobs(Reason.DECLINED):
+        return None
+    again = NextStep("when you are ready", "", (end.fix_again,))
+    return WayOn((again,) if has_problem(end.diagnosis) else ())
+
+
+def _run_open_job(end: _End) -> WayOn | None:
+    """Returns the run that may make the change which this one could only show."""
+    if not (end.cause and end.open_jobs):
+        return None
+    label = "next" if end.run.consent.dry_run else "next, as root"
+    return WayOn((NextStep(label, "", (end.fix_again,)),))
+
+
+def _run_postponed_job(end: _End) -> WayOn | None:
+    """Returns the same run again, if the fix has only waited for the end of the outage."""
+    if not (end.cause and end.jobs(Reason.POSTPONED)):
+        return None
+    return WayOn((NextStep(commands=(end.fix_again,)),))
+
+
+def _follow_procedure(end: _End) -> WayOn | None:
+    """Returns the steps by hand that the plan has for the cause."""
+    work = _procedure(end.cause, end.diagnosis, end.remainder)
+    return WayOn((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
+
+
+def _follow_diagnosis(end: _End) -> WayOn | None:
+    """Returns the step with which a plain `diagnose` would end."""
+    return WayOn(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
+
+
+def _look_after_failure(end: _End) -> WayOn | None:
+    """Returns a new diagnosis, if a change has failed and no cause is known."""
+    return WayOn((_new_diagnosis(end),)) if end.outcome.failed else None
+
+
+_IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
+    # These do not depend on the first cause.
+    _take_way_back,
+    _confirm_lost_nodes,
+    _use_saved_plan,
+    _look_at_harm,
+    # These are about the first cause.
+    _avoid_declined_risk,
+    _go_to_other_nodes,
+    _follow_refusal,
+    _examine_unread_nodes,
+    _cure_failed_resource,
+    _accept_declined_job,
+    _run_open_job,
+    _run_postponed_job,
+    _follow_procedure,
+    _follow_diagnosis,
+    # No cause is left.
+    _look_after_failure,
+)
 
 
 def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
-    """What may be intentional needs no step. Nor does advice, after a run that has done its work."""
+    """Returns the first cause that needs a step.
+
+    What may be intentional needs none. Nor does advice, after a run that has done its work."""
     left_alone = {cure.code for job in outcome.jobs(Reason.LEFT_ALONE) for cure in job.cures}
     causes = [cause for cause in diagnosis.report.causes if cause.finding.code not in left_alone]
     urgent = [
@@ -187,42 +315,10 @@ def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
     return next(iter(urgent if is_done else urgent or causes), None)
 
 
-def _for_first_cause(
-    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
-) -> WayOn:
-    cause = _first_cause(outcome, diagnosis)
-    refusal = _refusal(cause, outcome, remainder)
-    declined = [job for job in outcome.jobs(Reason.DECLINED) if _is_for(job.cures, cause)]
-    is_failure = cause and (failed_nodes(cause) or is_resource_trouble(cause.finding))
-    if not refusal and (step := _way_around_risk(declined)):
-        return WayOn((step,))
-    if remainder.referral and not (is_failure and not refusal):
-        steps = tuple(_on_other_nodes(remainder.referral, cause, refusal, outcome, diagnosis))
-        return WayOn(steps, refusal)
-    if refusal:
-        return WayOn((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
-    risks = (risk for job in declined for risk in job.prediction.risks)
-    if any(risk.unread_nodes for risk in risks) and not outcome.ssh_failed:
-        return WayOn((NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),)),))
-    if cause and is_failure and (step := _cure_of_failure(cause, outcome, diagnosis, run)):
-        return WayOn((step,))
-    again = (run.diagnose_command("--fix"),)
-    if declined:
-        return WayOn((NextStep("when you are ready", "", again),) if has_problem(diagnosis) else ())
-    if cause and any(_is_for(job.cures, cause) for job in outcome.open_jobs):
-        return WayOn((NextStep("next" if run.consent.dry_run else "next, as root", "", again),))
-    if cause and any(_is_for(job.cures, cause) for job in outcome.jobs(Reason.POSTPONED)):
-        # It has only waited for the end of the outage.
-        return WayOn((NextStep(commands=again),))
-    if work := _procedure(cause, diagnosis, remainder):
-        return WayOn((_procedure_step(work, diagnosis, remainder),), work)
-    if cause:
-        return WayOn(tuple(_by_diagnosis(cause, outcome, diagnosis, run)))
-    return WayOn((NextStep(commands=(run.diagnose_command(),)),) if outcome.failed else ())
+def _may_cure(cures: Sequence[CuredSymptom], cause: Cause | None) -> bool:
+    """Returns whether work with these cures can end the cause.
 
-
-def _is_for(cures: Sequence[CuredSymptom], cause: Cause | None) -> bool:
-    """Work for a mere consequence cannot help, if the cause has a fix of its own."""
+    Work for a consequence cannot, if the cause has a fix of its own."""
     if cause is None or not cures or cause.finding.finding.fix is None:
         return True
     codes = {cause.finding.code}
@@ -231,43 +327,48 @@ def _is_for(cures: Sequence[CuredSymptom], cause: Cause | None) -> bool:
     return any(cure.code in codes for cure in cures)
 
 
-def _refusal(
-    cause: Cause | None, outcome: RepairOutcome, remainder: Remainder
-) -> ManualWork | None:
-    works = [*remainder.to_follow]
-    if cause:
-        works += manual_work(outcome.last_plan.by_hand) if outcome.failed else remainder.to_mention
-    refused = (work for work in works if work.procedure.way_forward)
-    return next((work for work in refused if _may_end(work.procedure, cause)), None)
-
-
 def _may_end(refused: Procedure, cause: Cause | None) -> bool:
     """Returns whether the way forward of a refusal leads to the end of the cause."""
     changed = thing.resources(*(name for unmet in refused.unmet for name in unmet.resources))
     about = {part for item in cause.findings for part in item.finding.about} if cause else set()
-    return _is_for(refused.cures, cause) or not about.isdisjoint(changed)
+    return _may_cure(refused.cures, cause) or not about.isdisjoint(changed)
 
 
-def _way_around_risk(declined: Sequence[Job]) -> NextStep | None:
-    """Returns what would take the risk out of a change to which the person has said no."""
-    risks = [risk for job in declined for risk in job.prediction.risks]
-    if way := "; ".join(dict.fromkeys(risk.way_out for risk in risks if risk.way_out)):
-        return NextStep(BY_HAND, f"{way}; then run this again")
-    return None
+def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
+    """Returns the way back for services that ran before a repair, an undo or a drill."""
+    commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
+    if not commands:
+        return NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
+    return NextStep("next", "bring the service back now, as root on a node", commands)
 
 
-def _cure_of_failure(
-    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
-) -> NextStep | None:
-    """Leaves the cleanup to the next run, which predicts it, wherever that run will offer it."""
-    root = cause.finding
-    open_jobs = [job for job in outcome.open_jobs if _is_for(job.cures, cause)]
-    if any(not job.cleanups and job not in outcome.jobs(Reason.DECLINED) for job in open_jobs):
-        return None
-    is_offered = bool(open_jobs) or _will_offer_cleanup(cause, outcome, diagnosis, run)
+def _end_of_maintenance(outcome: RepairOutcome, diagnosis: Diagnosis) -> tuple[str, ...]:
+    """Returns the commands that end the maintenance, if a failed probe has left a service down.
+
+    That service waits for an unmanaged resource, so the cluster is never idle, and no run could end it."""
+    if outcome.results or not (outcome.is_worse and has_outage(diagnosis.snapshots)):
+        return ()
+    jobs = (job for job in outcome.shown if ClusterEvent.END_OF_MAINTENANCE in job.events)
+    cibs = {item.code: item.finding.at.source.data for item in diagnosis.report.findings}
+    return tuple(
+        command
+        for job in jobs
+        if isinstance(job.work, Repair) and job.cures and job.cures[0].code in cibs
+        for step in job.work.steps
+        if isinstance(step, Run) and "--patch" in step.do
+        for command in shell_commands(step.do, cibs[job.cures[0].code], Shell.NONE)
+    )
+
+
+def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
+    """Returns the correction for a resource, and what follows it.
+
+    The cleanup is left to the next run, which predicts it, wherever that run will offer it."""
+    root, outcome, diagnosis = cause.finding, end.outcome, end.diagnosis
+    is_offered = bool(end.open_jobs) or _will_offer_cleanup(cause, end)
     cure = cure_of(root, diagnosis, with_cleanup=not is_offered)
-    if moving := [job for job in outcome.jobs(Reason.WITHHELD) if _is_for(job.cures, cause)]:
-        command = run.diagnose_command("--fix", "--select", moving[0].selection)
+    if moving := end.jobs(Reason.WITHHELD):
+        command = end.run.diagnose_command("--fix", "--select", moving[0].selection)
         first = f"{cure.advice}; then, " if cure else ""
         return NextStep(
             BY_HAND, f"{first}to try it there, which interrupts the service", (command,)
@@ -287,11 +388,14 @@ def _cure_of_failure(
 
 
 def _has_failed_because_of(cause: Cause) -> bool:
+    """Returns whether a resource's failure is a consequence of the cause, and not the cause itself."""
     return bool(failed_nodes(cause)) and not isinstance(cause.finding.finding.data, FailedOn)
 
 
 def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
-    """A retry that has worked shows a correction, which the user may have made on the other nodes too."""
+    """Returns a condition for the correction, if a retry has worked on another node.
+
+    That shows a correction, which the user may have made on all nodes."""
     worked = (result.job for result in outcome.results if result.succeeded)
     mended = {cleanup.resource for job in worked for cleanup in job.cleanups}
     places = [(name, node) for name, nodes in failed_nodes(cause).items() for node in nodes]
@@ -305,13 +409,12 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
     )
 
 
-def _will_offer_cleanup(
-    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
-) -> bool:
+def _will_offer_cleanup(cause: Cause, end: _End) -> bool:
     """Returns whether the same command will offer the cleanup, once the cause is corrected."""
-    if not run.is_asked:
-        return not any(work.procedure.is_cleanup for work in manual_work(outcome.last_plan.by_node))
-    offers = (retry_offer(resource, diagnosis.snapshots) for resource in failed_nodes(cause))
+    if not end.run.is_asked:
+        by_hand = manual_work(end.outcome.last_plan.by_node)
+        return not any(work.procedure.is_cleanup for work in by_hand)
+    offers = (retry_offer(resource, end.diagnosis.snapshots) for resource in failed_nodes(cause))
     return RetryOffer.BY_HAND not in offers
 
 
@@ -334,6 +437,7 @@ def _with_predicted_cleanup(
 def _procedure(
     cause: Cause | None, diagnosis: Diagnosis, remainder: Remainder
 ) -> ManualWork | None:
+    """Returns the procedure for the cause, unless the gate has refused it."""
     has_fix = cause is not None and cause.finding.finding.fix is not None
     # The steps to follow are those for the report's first cause.
     is_first = cause is None or cause == diagnosis.report.causes[0]
@@ -341,7 +445,7 @@ def _procedure(
         procedure = work.procedure
         # The search for a missing node ends with the way to go on without it.
         is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)
-        if procedure.lines and _is_for(procedure.cures, cause) and not (has_fix and is_general):
+        if procedure.lines and _may_cure(procedure.cures, cause) and not (has_fix and is_general):
             return None if procedure.way_forward else work
     return None
 
@@ -355,9 +459,9 @@ def _procedure_step(work: ManualWork, diagnosis: Diagnosis, remainder: Remainder
     return NextStep(f"next{place}, as root", advice, instructions=procedure.lines)
 
 
-def _by_diagnosis(
-    cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis, run: Invocation
-) -> Iterator[NextStep]:
+def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
+    """Yields the fix of the cause, or the command that shows more about it."""
+    outcome, diagnosis = end.outcome, end.diagnosis
     causes = diagnosis.report.causes
     remaining = diagnosis._replace(
         report=diagnosis.report._replace(causes=causes[causes.index(cause) :])
@@ -375,20 +479,19 @@ def _by_diagnosis(
         if step.node and diagnosis.snapshots.is_local_only:
             yield from _steps_with_pcs(outcome, diagnosis)
     else:
-        yield NextStep(commands=(run.diagnose_command(),))
+        yield _new_diagnosis(end)
+
+
+def _new_diagnosis(end: _End) -> NextStep:
+    return NextStep(commands=(end.run.diagnose_command(),))
 
 
 def _command_step(step: NextCommand, diagnosis: Diagnosis) -> NextStep:
     return NextStep(step.label, "", (with_users_sudo(step, diagnosis).command,))
 
 
-def _on_other_nodes(
-    referral: Referral,
-    cause: Cause | None,
-    refusal: ManualWork | None,
-    outcome: RepairOutcome,
-    diagnosis: Diagnosis,
-) -> Iterator[NextStep]:
+def _steps_for_other_nodes(referral: Referral, end: _End) -> Iterator[NextStep]:
+    outcome, diagnosis, cause, refusal = end.outcome, end.diagnosis, end.cause, end.refusal
     fix = cause.finding.finding.fix if cause and referral.may_need_ssh and not refusal else None
     # A fix that has another wording with all nodes only says to look at them.
     if fix and fix.with_all_nodes in ("", fix.title):
@@ -440,9 +543,19 @@ def _announcements(outcome: RepairOutcome) -> Iterator[NextStep]:
             yield NextStep(label, f"{advice} (gratuitous ARP)", (sh("{}", item.command),))
 
 
-def _safe_command(
-    outcome: RepairOutcome, diagnosis: Diagnosis, referral: Referral | None
-) -> NextCommand | None:
+def _command_with_saved_plan(end: _End) -> NextCommand | None:
+    """Returns the command that approves this run's plan, or saves one for what a script has left."""
+    outcome, run = end.outcome, end.run
+    if run.consent.plan_file and outcome.shown:
+        return NextCommand(run.fix_command("--approve", run.consent.plan_file))
+    if outcome.failed or run.is_asked or not (outcome.open_jobs or outcome.missed):
+        return None
+    return NextCommand(run.fix_command("--dry-run", "--output", "plan=repair.json"))
+
+
+def _safe_command(end: _End) -> NextCommand | None:
+    """Returns the command that a program may run next, as it needs no check by a person."""
+    outcome, diagnosis, referral = end.outcome, end.diagnosis, end.remainder.referral
     if referral and (step := _without_sudo(outcome, diagnosis)):
         return step
     if referral and not referral.manual_fix:

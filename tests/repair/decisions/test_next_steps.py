@@ -243,6 +243,15 @@ def test_after_a_failed_probe_the_end_of_maintenance_is_the_way_back(monkeypatch
     assert said.endswith("crm_resource --resource db --meta --delete-parameter maintenance")
 
 
+@table("causes, ending", {
+    "a fault of the cluster": ((PORT,), "on n2, unless you have done so already: hadoctor diagnose --fix"),
+    "a resource's fix is known here": ((failure(),), "create /srv; then run this again"),
+})  # fmt: skip
+def test_a_run_without_ssh_goes_on_on_the_other_nodes(causes, ending, monkeypatch):
+    monkeypatch.setattr(remainder, "_referral", lambda *_: remainder.Referral(("n2",)))
+    assert last_lines(ended(), causes)[0].endswith(ending)
+
+
 def test_the_way_around_a_declined_risk_comes_before_the_other_nodes(monkeypatch):
     monkeypatch.setattr(remainder, "_referral", lambda *_: remainder.Referral(("n2",)))
     outcome = ended(jobs=(with_risk(OPEN, way_out="open DRBD's port"),), declined=True)
