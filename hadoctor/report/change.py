@@ -54,6 +54,8 @@ class Change(NamedTuple):
     """The nodes that the cluster is predicted to fence."""
     restarted: tuple[str, ...] = ()
     """The services that a failed probe would restart."""
+    endangered: tuple[str, ...] = ()
+    """The services that move if a retried start fails again."""
     purpose: str = ""
     """What comes back through it, if its name does not say so."""
     lets_nodes_join: bool = False
@@ -149,6 +151,8 @@ def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
         named |= stakes & {Stake.OUTAGE}
     restarted = [name for change in changes for name in change.restarted]
     harm = _HARM | {Stake.RESTART: f"restart {listed(restarted)}"}
+    if endangered := [name for change in changes for name in change.endangered]:
+        harm[Stake.OUTAGE] += f" of {listed(endangered, 3)}"
     if fenced := sorted({node for change in changes for node in change.fenced}):
         if named == {Stake.FENCING}:
             return f", although {listed(fenced)} will be fenced"

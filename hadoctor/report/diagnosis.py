@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.cures import is_corrected
 from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.next_command import NextCommand, with_users_sudo
 from hadoctor.diagnosis.services import service_overview
@@ -87,7 +88,9 @@ class ShortCause(NamedTuple):
     def fix_lines(self, *, with_cleanup: bool = True) -> Lines:
         fix = self.reported.finding.fix
         alternatives = labelled_alternatives(fix) if fix else []
-        if fix and fix.before_cleanup and not with_cleanup:
+        if is_corrected(self.reported) and not with_cleanup:
+            alternatives = []
+        elif fix and fix.before_cleanup and not with_cleanup:
             alternatives = [("fix", fix.before_cleanup)]
         return (_detail_line(word, text) for word, text in alternatives)
 

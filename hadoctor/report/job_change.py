@@ -66,6 +66,10 @@ def change_of(
     preview = job.work.preview if isinstance(job.work, Repair) else ()
     retried = job.cleanups[0].resource if job.cleanups else ""
     change = with_prediction(change, job.prediction, preview, retried=retried)
+    if job.is_trial and change.outages and not job.prediction.outages:
+        # These services only move if the first start fails again.
+        stakes = change.stakes | {Stake.OUTAGE}
+        change = change._replace(outages=(), endangered=change.outages, stakes=stakes)
     # The name of a start says already that its nodes join.
     is_start = bool(job.cures) and all(cure.code in DOWN_CODES for cure in job.cures)
     return change._replace(lets_nodes_join=False) if is_start else change

@@ -82,7 +82,9 @@ def test_a_start_that_may_fail_again_takes_its_group_along_only_with_consent(lab
         assert (refused.interruptions, refused.moves) == ([], [])
         accepted = observe(cluster, n1, *FIX, policy=always_yes)
         assert accepted.moves
-        assert any(line.startswith("vip and app move from") for line in accepted.predicted)
+        for name in "vip", "app":
+            move = f"if it fails again: move {name} from"
+            assert any(line.startswith(move) for line in accepted.predicted)
         assert accepted.session
         assert accepted.session.agreed_to("outage")
 
