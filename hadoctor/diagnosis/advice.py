@@ -280,14 +280,26 @@ def nodes_to_confirm(cause: Cause) -> list[str]:
     return lost
 
 
+def fencing_after_fix(cause: Cause) -> str:
+    """Returns a warning, if the fix of a cause lets the cluster fence the nodes that it waits for.
+
+    That is so for a mistake in the configuration. A device that has failed may have lost its power."""
+    lost, fix = nodes_to_confirm(cause), cause.finding.finding.fix
+    if not (lost and fix and (fix.edits or cause.finding.within(("FEN",)))):
+        return ""
+    if len(lost) > 1:
+        return f"the cluster then switches {listed(lost)} off, even if they are only cut off and still serve"
+    return f"the cluster then switches {lost[0]} off, even if it is only cut off and still serves"
+
+
 def with_fencing_way_out(cause: Cause) -> Cause:
     """Returns the cause with the way to continue without fencing, if it has `nodes_to_confirm`."""
     if not (lost := nodes_to_confirm(cause)):
         return cause
     finding, why = cause.finding.finding, blocked_recovery(lost)
     way_out = f"{confirmation_warning(lost)}; only then: {' && '.join(map(confirmation, lost))}"
-    if finding.fix and finding.fix.edits:
-        # The title of such a fix describes its edits.
+    if fencing_after_fix(cause):
+        # That fix is the safe way, and stays the only one.
         finding = finding._replace(why=f"{why}. To continue at once, {way_out}")
     else:
         fix = guided_choice(way_out, finding.fix.title) if finding.fix else guided(way_out)

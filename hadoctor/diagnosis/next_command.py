@@ -14,7 +14,7 @@ from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
-from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
 from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
@@ -105,6 +105,8 @@ def step_for_a_person(
         # Its fix is to read a log, and the bundle has that log.
         return _command_that_shows_more(diagnosis)
     cure = cure_of(root, diagnosis)
+    if cure and (warning := fencing_after_fix(diagnosis.report.causes[0])):
+        return cure._replace(advice=f"{cure.advice}; {warning}")
     ways = root.finding.fix.alternatives if root.finding.fix else ()
     if cure and ways[1:] and cure.advice.startswith(ways[0]) and not after_fix:
         # The report has just listed the others.

@@ -17,6 +17,7 @@ from hadoctor import thing
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, sh
 from hadoctor.condition import Condition
+from hadoctor.diagnosis.advice import fencing_after_fix
 from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.harm import is_only_absence
@@ -71,6 +72,8 @@ class NextStep(NamedTuple):
     commands: tuple[str, ...] = ()
     instructions: tuple[str, ...] = ()
     """The lines of a procedure."""
+    has_condition: bool = False
+    """Whether the user must check or accept something before typing the commands."""
 
 
 class Invocation(NamedTuple):
@@ -160,12 +163,17 @@ def _take_way_back(end: _End) -> WayOn | None:
     outcome = end.outcome
     advice = "restore the configuration, unless the loss is intended"
     restorable = (loss for result in outcome.results for loss in result.restorable)
-    steps = [NextStep(f"next, on {loss.subject}", advice, (loss.way_back,)) for loss in restorable]
+    steps = [
+        NextStep(f"next, on {loss.subject}", advice, (loss.way_back,), has_condition=True)
+        for loss in restorable
+    ]
     if outcome.has_left_maintenance:
         condition = "only if each node is a member or is switched off, and no service runs twice"
         command = sh("{}", property_command(MAINTENANCE, ""))
         steps.append(NextStep("next, when all nodes are back", "", (end.fix_again,)))
-        steps.append(NextStep("or end maintenance mode now", condition, (command,)))
+        steps.append(
+            NextStep("or end maintenance mode now", condition, (command,), has_condition=True)
+        )
     elif outages := remaining_outages(outcome, end.diagnosis):
         steps.append(step_after_outages(outages, end.fix_again))
     elif commands := _end_of_maintenance(outcome, end.diagnosis):
@@ -174,14 +182,40 @@ def _take_way_back(end: _End) -> WayOn | None:
     return WayOn(tuple(steps)) if steps else None
 
 
+def _make_fencing_work(end: _End) -> WayOn | None:
+    """Returns the fix that lets the cluster fence the nodes that it waits for. The confirmation by hand is
+    more dangerous, and stands above it."""
+    cause, lost = end.cause, end.remainder.to_confirm
+    warning = fencing_after_fix(cause) if cause and lost else ""
+    cure = cure_of(cause.finding, end.diagnosis) if cause and warning else None
+    if cure is None:
+        return None
+    plans = end.outcome.last_plan.by_node
+    edits = (work for work in manual_work(plans) if work.procedure.edit_commands)
+    work = next((work for work in edits if _may_cure(work.procedure.cures, cause)), None)
+    second_choice = NextStep(
+        "if fencing cannot work",
+        f"{confirmation_warning(lost)}; only then",
+        (_confirmation(lost),),
+        has_condition=True,
+    )
+    fix = NextStep(
+        BY_HAND,
+        f"{cure.advice}; {warning}",
+        work.procedure.edit_commands if work else (),
+        has_condition=True,
+    )
+    return WayOn((second_choice, fix), work)
+
+
 def _confirm_lost_nodes(end: _End) -> WayOn | None:
     """Returns how to tell the cluster that the nodes are off which it cannot fence."""
     lost = end.remainder.to_confirm
     if not lost:
         return None
     advice = f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}"
-    command = " && ".join(map(confirmation, lost))
-    return WayOn((NextStep(BY_HAND, advice), NextStep("only then", "", (command,))))
+    command = NextStep("only then", "", (_confirmation(lost),), has_condition=True)
+    return WayOn((NextStep(BY_HAND, advice), command))
 
 
 def _use_saved_plan(end: _End) -> WayOn | None:
@@ -276,8 +310,9 @@ def _look_after_failure(end: _End) -> WayOn | None:
 
 
 _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
-    # These do not depend on the first cause.
+    # While these last, no other step can help.
     _take_way_back,
+    _make_fencing_work,
     _confirm_lost_nodes,
     _use_saved_plan,
     _look_at_harm,
@@ -334,6 +369,10 @@ def _may_end(refused: Procedure, cause: Cause | None) -> bool:
     return _may_cure(refused.cures, cause) or not about.isdisjoint(changed)
 
 
+def _confirmation(lost: Sequence[str]) -> str:
+    return " && ".join(map(confirmation, lost))
+
+
 def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     """Returns the way back for services that ran before a repair, an undo or a drill."""
     commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
@@ -371,7 +410,10 @@ def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
         command = end.run.diagnose_command("--fix", "--select", moving[0].selection)
         first = f"{cure.advice}; then, " if cure else ""
         return NextStep(
-            BY_HAND, f"{first}to try it there, which interrupts the service", (command,)
+            BY_HAND,
+            f"{first}to try it there, which interrupts the service",
+            (command,),
+            has_condition=True,
         )
     if cure is None:
         return None
@@ -431,7 +473,12 @@ def _with_predicted_cleanup(
     cure = cure_of(cause.finding, diagnosis, with_cleanup=False)
     first = f"{cure.advice}; then " if cure else ""
     commands = tuple(sh("{}", command) for item in typed for command in item.commands)
-    return NextStep(BY_HAND, f"{first}type this cleanup, if you accept that {warnings}", commands)
+    return NextStep(
+        BY_HAND,
+        f"{first}type this cleanup, if you accept that {warnings}",
+        commands,
+        has_condition=True,
+    )
 
 
 def _procedure(
@@ -530,7 +577,7 @@ def _steps_with_pcs(outcome: RepairOutcome, diagnosis: Diagnosis) -> Iterator[Ne
     )
     if pcs and not (outcome.failed or outcome.silent_nodes):
         yield NextStep("or from here with pcs", f"first check that {pcs.condition}")
-        yield NextStep("only then", "", (pcs.command,))
+        yield NextStep("only then", "", (pcs.command,), has_condition=True)
         if pcs.afterwards:
             yield NextStep("afterwards", pcs.afterwards)
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode
-from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
 from hadoctor.diagnosis.examined_nodes import conditions_of
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
 from hadoctor.diagnosis.next_command import page_of
@@ -353,8 +353,7 @@ def _awaits_confirmation(report: Report) -> bool:
     """Returns whether the advice of the first cause is to confirm that a node is off."""
     if not (report.account.headline and report.causes and nodes_to_confirm(report.causes[0])):
         return False
-    fix = report.causes[0].finding.finding.fix
-    return bool(fix and not fix.edits)
+    return not fencing_after_fix(report.causes[0])
 
 
 def _blocked_lines(causes: Sequence[FoldedCause]) -> Lines:

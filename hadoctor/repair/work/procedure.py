@@ -77,6 +77,8 @@ class Procedure(NamedTuple):
     """What a person must decide before hadoctor carries it out."""
     who: str = ""
     """A state that it ends, and that somebody may have set on purpose."""
+    edit_commands: tuple[str, ...] = ()
+    """If it edits the CIB: the commands among `lines` that do so."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:

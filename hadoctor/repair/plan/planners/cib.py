@@ -27,7 +27,7 @@ from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work import cib_patch
-from hadoctor.repair.work.cib_commands import patch_instructions
+from hadoctor.repair.work.cib_commands import patch_instructions, shell_commands
 from hadoctor.repair.work.procedure import PROBE_AGAIN, Procedure
 from hadoctor.repair.work.step import (
     EDITS_CIB,
@@ -350,16 +350,18 @@ def _manual_procedure(
     condition: str = "",
 ) -> Procedure:
     (patch, _), after = _fix_steps(cure)
-    return context.procedure(
+    before = cure.finding.at.source.data
+    procedure = context.procedure(
         _title(cure),
         why,
         *((PREDICTION_HEADING, *(f"  {line}" for line in lines)) if lines else ()),
         *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
         "$ crm_mon --one-shot --inactive",
         *((condition,) if condition else (_CHECK_IDLE, IF_HEALTHY)),
-        *patch_instructions(patch, cure.finding.at.source.data, after, cluster.shell),
+        *patch_instructions(patch, before, after, cluster.shell),
         cures=(cure,),
     )
+    return procedure._replace(edit_commands=tuple(shell_commands(patch.do, before, cluster.shell)))
 
 
 _TITLES = {"standby": "end the standby of '{}'", "maintenance": "end the maintenance of '{}'"}
