@@ -229,7 +229,7 @@ def with_quorum_wait_first(cause: Cause) -> list[Cause]:
         )
     )
     if not stopped_on_purpose:
-        return [cause]
+        return [_with_wait_named(cause)]
     for wait in cause.consequences:
         if isinstance(wait.finding.data, WaitsForAll):
             stopped = [
@@ -247,6 +247,17 @@ def with_quorum_wait_first(cause: Cause) -> list[Cause]:
             )
             return [first, cause._replace(consequences=tuple(others))]
     return [cause]
+
+
+def _with_wait_named(cause: Cause) -> Cause:
+    """Returns the cause with the wait in its message, if a missing node is all that is known."""
+    root = cause.finding
+    waits = any(isinstance(item.finding.data, WaitsForAll) for item in cause.consequences)
+    if not waits or causal_role(root).shows != Condition.NODE_ABSENT:
+        return cause
+    wait = "corosync gives no quorum after its start until it has seen all nodes (wait_for_all)"
+    finding = root.finding._replace(message=f"{wait}, and {root.finding.message}")
+    return cause._replace(finding=root._replace(finding=finding))
 
 
 def nodes_to_confirm(cause: Cause) -> list[str]:

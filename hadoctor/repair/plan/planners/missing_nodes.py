@@ -15,6 +15,7 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import DEFAULT_PORT
+from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import CONF
@@ -67,17 +68,36 @@ def find_missing_nodes(
         for name in _dead_nodes(running, cluster, links, peer_routes)
         if name not in misresolved
     ]
+    missing, is_one = listed(cluster.missing), len(cluster.missing) == 1
+    way_out = (
+        [*_go_without(dead, cluster, quorum)] if dead and not isinstance(quorum, Unknown) else []
+    )
+    if list(cluster.missing) == dead and not any(map(_has_answered, peer_routes)):
+        yield context.procedure(
+            f"bring {missing} back"
+            + (f", or go on without {'it' if is_one else 'them'}" if way_out else ""),
+            f"{'it shows' if is_one else 'they show'} no sign of life",
+            f"If {either(cluster.missing)} is only cut off, check its cable, and run this there:",
+            f"  {FIX_COMMAND}",
+            *way_out,
+            cures=cures,
+        )
+        return
     yield context.procedure(
-        f"find out why {' and '.join(cluster.missing)}"
-        f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
+        f"find out why {missing} {'is' if is_one else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # Only one node and one link are shown, so that the procedure fits on a screen.
         *_inspect_lines(cluster.missing[0], corosync, cluster),
         *(_link_test_lines(peer_routes[0], corosync) if peer_routes else ()),
         *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
-        *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
+        *way_out,
         cures=cures,
     )
+
+
+def _has_answered(route: Route) -> bool:
+    """Returns whether a peer may have answered lately. Behind a gateway, only a test can tell."""
+    return bool(route.gateway) or not route.is_next_hop_unresolved
 
 
 def is_search(procedure: Procedure) -> bool:
@@ -148,7 +168,9 @@ def _dead_nodes(
 
 
 def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
-    """Yields how to continue without these nodes. No command is safe to paste: a human must first check
+    """Yields how to continue without these nodes.
+
+    No command is safe to paste: a human must first check
     that they are off, or both sides run the same services on the same data."""
     if quorum.quorate:
         return
