@@ -76,7 +76,7 @@ def _correction(obstacle: StartObstacle) -> str:
     if need.kind is NeedKind.PORT and not need.value:
         return f"configure that port, as {need.origin} does on {obstacle.active_node}"
     if need.kind is NeedKind.PORT:
-        return f"stop and disable what listens on port {need.name}, or give it another port"
+        return f"end what listens on port {need.name}, and disable its unit if it has one; or give it another port"
     if need.kind is NeedKind.ADDRESS:
         return f"correct {need.origin}: use the node's own address, or a floating one"
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:

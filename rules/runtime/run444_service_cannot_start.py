@@ -37,9 +37,11 @@ While you are editing the configuration.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.action_failures import observations
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.facts.node.readiness import NeedKind
 from hadoctor.finding import Severity, cure_and_cleanup
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -71,11 +73,22 @@ def service_cannot_start(
             "the cluster has tried it, and the start failed",
         )
         cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
+        is_tested = unmet_needs[0].need.kind is NeedKind.TEST
+        seen = "" if is_tested else _advice_after_look(cluster, name, here)
         yield finding._replace(
             severity=None if running_on.get(name) else Severity.ERROR,
-            fix=finding.fix and cure_and_cleanup(finding.fix.title, cleanup),
+            fix=finding.fix and cure_and_cleanup(seen or finding.fix.title, cleanup),
             causes=Condition.RESOURCE_DOWN,
         )
+
+
+def _advice_after_look(cluster: ClusterState, name: str, node: str) -> str:
+    """Returns the advice for what the failed start has named, if the node has shown that to be still there.
+
+    It is more exact than that for a need: for example, it names the processes that hold a port."""
+    own = (item for item in by_resource(cluster) if item.id == name)
+    failures = [failure for item in own for failure in item.failures if failure.node == node]
+    return next((seen.advice for seen in observations(failures) if seen.is_lasting), "")
 
 
 def _working_nodes(resource: Instances) -> set[str]:

@@ -675,10 +675,15 @@ def bound_ports(world: World) -> tuple[BoundPort, ...]:
     lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
     matches = (_LISTENER.match(line.split(None, 3)[-1].strip()) for line in lines if line)
     return tuple(
-        BoundPort(match[1], int(match[2]), match[3] or "", int(match[4] or 0))
+        BoundPort(match[1], int(match[2]), match[3] or "", int(match[4] or 0), _other_pids(match))
         for match in matches
         if match
     )
+
+
+def _other_pids(listener: re.Match[str]) -> tuple[int, ...]:
+    pids = dict.fromkeys(re.findall(r'",pid=(\d{1,9})', listener.string))
+    return tuple(int(pid) for pid in pids if pid != listener[4])
 
 
 PROBES = (Probe(Readiness, "needs of the services", readiness, is_intrusive=True),)

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.footprint import Footprint
 from hadoctor.facts.stored_names import stored_as
+from hadoctor.phrase import listed
 
 
 class NeedKind(Enum):
@@ -99,10 +100,15 @@ class BoundPort(NamedTuple):
     port: int
     process: str = ""
     pid: int = 0
+    other_pids: tuple[int, ...] = ()
+    """The further processes that have the same socket, such as workers."""
 
     @property
     def user(self) -> str:
-        """Returns what messages call the process."""
+        """Returns what messages call the processes."""
+        if self.other_pids:
+            pids = sorted((self.pid, *self.other_pids))
+            return f"{self.process} (PIDs {listed(map(str, pids), 4)})"
         return f"{self.process} (PID {self.pid})" if self.pid else self.process
 
     @property

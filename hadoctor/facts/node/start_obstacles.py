@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
 from hadoctor.facts.stored_names import stored_as
+from hadoctor.phrase import listed
 
 _SERVING_KINDS = (NeedKind.CERTIFICATE, NeedKind.HOST, NeedKind.SERVER)
 _CALLED_KINDS = (NeedKind.COMMAND, NeedKind.MODULE)
@@ -137,8 +138,10 @@ def _port_problems(
     named = {need.name for need in target if need.kind is NeedKind.PORT}
     for need in (need for need in ports if need.value):
         # systemd listens on behalf of a service that it starts on demand.
-        users = (port.process for port in bound if port.blocks(need.value, need.name))
-        if (user := next((user for user in users if user != "systemd"), None)) is not None:
-            yield need._replace(problem=f"is used by {user or 'another program'}")
+        blocking = (port for port in bound if port.blocks(need.value, need.name))
+        if users := [
+            port.user or "another program" for port in blocking if port.process != "systemd"
+        ]:
+            yield need._replace(problem=f"is used by {listed(dict.fromkeys(users), 4)}")
         elif need.name in configured.keys() - named:
             yield configured[need.name]._replace(problem="is not in its configuration")

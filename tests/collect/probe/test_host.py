@@ -105,13 +105,13 @@ def test_routes_answers_that_make_no_sense() -> None:
         assert found == Unknown("unexpected output of ip")
 
 
-def test_a_listening_port_has_its_first_process() -> None:
+def test_a_listening_port_has_all_its_processes() -> None:
     said = (
         'LISTEN 0 511 0.0.0.0:80 0.0.0.0:* users:(("apache2",pid=812,fd=4),("apache2",pid=7,fd=4))\n'
         "LISTEN 0 128 [::1]%lo:22 [::]:*\n"
     )
     assert bound_ports(world(commands={"ss -H -l -t -n -p": said})) == (
-        BoundPort("0.0.0.0", 80, "apache2", 812),
+        BoundPort("0.0.0.0", 80, "apache2", 812, (7,)),
         BoundPort("::1", 22),
     )
 

@@ -505,7 +505,8 @@ class _Inspector:
         ports = bound_ports(self.world)
         named = re.search(rf"(?<![\w.])(\d+(?:\.\d+){{3}}):{number}\b", error.line)
         bound = [port for port in ports if port.blocks(named[1] if named else "*", number)]
-        holders = self._ask(main_processes, [port.pid for port in bound])
+        pids = [pid for port in bound for pid in (port.pid, *port.other_pids)]
+        holders = self._ask(main_processes, pids)
         # A node without any listener has not answered, and only TCP ports are listed.
         is_listed = ports and not re.search(r"(?i)udp", error.line)
         if (
@@ -514,32 +515,41 @@ class _Inspector:
             and number not in (str(port.port) for port in ports)
         ):
             yield Observation(f"port {number} is free now", is_gone=True)
-        for holder in holders[:1]:
-            process = f"{holder.name} (PID {holder.pid})"
-            text = f"{process} listens on port {number}"
-            is_copy = holder.name in {name[:PROCESS_NAME_MAX] for name in self.service.processes}
-            advice = f"{self.here} {self._advice_for_holder(holder, process, is_copy=is_copy)}"
-            # Pacemaker adopts a copy that has started meanwhile.
-            may_be_adopted = (is_copy and error.precedes(holder.started)) or self._is_in_own_unit(
-                holder
-            )
-            if may_be_adopted or not (named or any(port.is_on_all_addresses for port in bound)):
-                yield Observation(text, advice)
-            else:
-                is_named = any(item[:2] == ("port", number) for item in self._all_settings)
-                yield self._obstacle(error, text, advice, is_named=is_named)
+        if not holders:
+            return
+        groups = _by_program(holders)
+        verb = "listen" if len(holders) > 1 else "listens"
+        text = f"{listed(map(_processes, groups))} {verb} on port {number}"
+        advice = f"{self.here} {'; '.join(dict.fromkeys(map(self._advice_for_holders, groups)))}"
+        may_be_adopted = all(self._may_be_adopted(holder, error) for holder in holders)
+        if may_be_adopted or not (named or any(port.is_on_all_addresses for port in bound)):
+            yield Observation(text, advice)
+        else:
+            is_named = any(item[:2] == ("port", number) for item in self._all_settings)
+            yield self._obstacle(error, text, advice, is_named=is_named)
+
+    def _is_copy(self, process: MainProcess) -> bool:
+        return process.name in {name[:PROCESS_NAME_MAX] for name in self.service.processes}
+
+    def _may_be_adopted(self, process: MainProcess, error: _Error) -> bool:
+        """Returns whether Pacemaker may take a process for its resource, as a copy that has started since."""
+        is_new_copy = self._is_copy(process) and error.precedes(process.started)
+        return is_new_copy or self._is_in_own_unit(process)
 
     def _is_in_own_unit(self, process: MainProcess) -> bool:
         return bool(self.unit) and process.unit == self.unit
 
-    def _advice_for_holder(self, holder: MainProcess, process: str, *, is_copy: bool) -> str:
+    def _advice_for_holders(self, holders: Sequence[MainProcess]) -> str:
+        """Returns what to do about the processes of one program that hold a port."""
+        holder, process = holders[0], _processes(holders)
         managed = {resource_unit(other) for other in self.local.pacemaker.primitives} - {""}
         if holder.pid == "1":
             return "stop and disable the socket unit that has this port: systemctl list-sockets"
         if holder.unit and holder.unit not in managed:
             return f"stop and disable {holder.unit}, or use another port"
-        if is_copy or self._is_in_own_unit(holder):
-            return f"end {process}, which may be left over from this resource"
+        if self._is_copy(holder) or self._is_in_own_unit(holder):
+            command = sh("kill {}", [item.pid for item in holders])
+            return f"end {process}, which may be left over from this resource: {command}"
         if holder.unit or holder.is_from_agent:
             return f"use another port, or end {process} if no resource of the cluster needs it"
         return f"end {process}, or use another port"
@@ -580,6 +590,19 @@ class _Inspector:
         for path in filter(None, (setting_text(self.resource.param(name)) for name in known)):
             return f"{self.here} read the output of its program in {path}"
         return f"set its parameter {known[-1]} to keep the output of its program" if known else ""
+
+
+def _by_program(processes: Sequence[MainProcess]) -> list[list[MainProcess]]:
+    groups: dict[str, list[MainProcess]] = {}
+    for process in processes:
+        groups.setdefault(process.name, []).append(process)
+    # The first process of a unit stands for the others.
+    return [sorted(group, key=lambda item: not item.unit) for group in groups.values()]
+
+
+def _processes(group: Sequence[MainProcess]) -> str:
+    pids = [process.pid for process in group]
+    return f"{group[0].name} ({'PIDs' if len(pids) > 1 else 'PID'} {listed(pids, NAMED_MAX + 1)})"
 
 
 def _lacks_only_its_server(line: str, folder: str) -> bool:
