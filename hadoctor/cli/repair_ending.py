@@ -278,7 +278,11 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
     done = (result.job for result in outcome.results if result.succeeded)
     joins = [join for job in done for join in job.prediction.joins if join.has_services]
     if nodes := sorted({name for join in joins for name in join.unread_nodes}):
-        yield f"a service may run twice unnoticed; to look at {listed(nodes)}: {dialogue.all_nodes_command}"
+        if outcome.ssh_failed:
+            yield f"a service may run twice unnoticed, as hadoctor could not look at {listed(nodes)}"
+        else:
+            look = f"to look at {listed(nodes)}: {dialogue.all_nodes_command}"
+            yield f"a service may run twice unnoticed; {look}"
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
     if services and (not dialogue.asks or any(join.may_start_second_copy for join in joins)):
         yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"

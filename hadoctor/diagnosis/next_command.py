@@ -114,6 +114,14 @@ def step_for_a_person(
     return cure or step or _command_that_shows_more(diagnosis)
 
 
+def search_for_cause(diagnosis: Diagnosis, *, has_ssh: bool) -> NextCommand:
+    """Returns a command that shows more about the first cause, for a person whose repair has failed."""
+    cause = diagnosis.report.causes[0]
+    may_leave = has_ssh or not causal_role(cause.finding).is_peer_symptom
+    search = _search_for_cause(cause, diagnosis) if may_leave else None
+    return search or _command_that_shows_more(diagnosis._replace(remedies=()))
+
+
 def _leading_command(
     diagnosis: Diagnosis, suspects: Sequence[Reported], *, after_fix: bool, ssh_denied: bool
 ) -> NextCommand | None:

@@ -25,6 +25,7 @@ from hadoctor.diagnosis.next_command import (
     NextCommand,
     next_command,
     repair_without_sudo,
+    search_for_cause,
     step_for_a_person,
     with_users_sudo,
 )
@@ -119,6 +120,13 @@ class _End(NamedTuple):
         """Returns whether the cause is a resource that has failed, or that cannot start."""
         cause = self.cause
         return bool(cause and (failed_nodes(cause) or is_resource_trouble(cause.finding)))
+
+    @property
+    def has_failed_to_cure(self) -> bool:
+        """Returns whether a job of this run has made the fix of the cause, and has failed."""
+        failed = (result.job for result in self.outcome.results if not result.verified)
+        codes = {cure.code for job in failed if not job.cleanups for cure in job.cures}
+        return bool(self.cause and self.cause.finding.code in codes)
 
     @property
     def open_jobs(self) -> list[Job]:
@@ -225,8 +233,9 @@ def _use_saved_plan(end: _End) -> WayOn | None:
 
 
 def _look_at_harm(end: _End) -> WayOn | None:
-    """Returns a new diagnosis if the run has done harm. The causes do not show what was lost."""
-    return WayOn((_new_diagnosis(end),)) if end.outcome.is_worse else None
+    """Returns a new diagnosis if the run has done harm, and no current problem shows what was lost."""
+    has_cause = end.cause and is_current_problem(end.cause.findings)
+    return WayOn((_new_diagnosis(end),)) if end.outcome.is_worse and not has_cause else None
 
 
 def _avoid_declined_risk(end: _End) -> WayOn | None:
@@ -514,9 +523,11 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         report=diagnosis.report._replace(causes=causes[causes.index(cause) :])
     )
     step = step_for_a_person(remaining, after_fix=True, ssh_denied=outcome.ssh_denied)
-    if outcome.silent_nodes or outcome.failed:
+    if end.has_failed_to_cure:
+        step = search_for_cause(remaining, has_ssh=not outcome.ssh_failed)
+    elif outcome.silent_nodes or outcome.failed:
         # Nothing can be run on a node that is off.
-        step = cure_of(cause.finding, diagnosis) or (None if outcome.failed else step)
+        step = cure_of(cause.finding, diagnosis) or step
     if isinstance(step, Cure):
         yield NextStep(
             step.label, f"{step.advice}; then run this again" if step.then else step.advice

@@ -158,8 +158,11 @@ def remainder_of(
         offered = {cure.key for job in outcome.jobs(Reason.NEEDS_REVIEW) for cure in job.cures}
         own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
         remainder = remainder._replace(to_follow=tuple(own))
-    if outcome.ssh_denied:
-        remainder = remainder._replace(to_follow=tuple(map(_without_ssh, remainder.to_follow)))
+    if outcome.ssh_failed or outcome.ssh_denied:
+        remainder = remainder._replace(
+            to_follow=tuple(map(_without_ssh, remainder.to_follow)),
+            to_mention=tuple(map(_without_ssh, remainder.to_mention)),
+        )
     if lost:
         # Advice for later would only distract from the way out.
         return remainder._replace(to_confirm=lost, later_defects=(), later_codes=())
