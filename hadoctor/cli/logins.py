@@ -55,6 +55,7 @@ class LoginDialogue:
         # Under sudo, root's ssh has failed. That says nothing about the user's keys and known hosts.
         reasons = {} if sudo_account() else {node.name: node.why for node in survey.unreachable}
         pending = dict(survey.denied)
+        failed: set[str] = set()
         has_tried = False
         with progress_paused():
             while pending:
@@ -62,12 +63,14 @@ class LoginDialogue:
                 if self._account is None:
                     if name in reasons:
                         print_text(printable(f"{name}: {reasons[name]}"), flush=True)
-                    self._account = _ask_account(listed(pending), route)
+                    self._account = _ask_account(listed(pending), route, has_failed=name in failed)
                 if self._account is None:
                     self._is_declined = True
                     break
                 has_tried = True
-                if error := MASTERS.log_in(route, self._account or default_account(route)):
+                account = self._account or default_account(route)
+                if error := MASTERS.log_in(route, account):
+                    failed.update([name] if account == default_account(route) else [])
                     self._account = None
                     # It goes last, so that it does not keep the user from the other nodes.
                     pending[name], reasons[name] = pending.pop(name), error.why
@@ -76,14 +79,18 @@ class LoginDialogue:
         return has_tried
 
 
-def _ask_account(nodes: str, route: SshRoute) -> str | None:
-    """Returns the account that the user has typed; an empty string for yes, and None for no."""
+def _ask_account(nodes: str, route: SshRoute, *, has_failed: bool) -> str | None:
+    """Returns the account that the user has typed; an empty string for yes, and None for no.
+
+    If the login with the usual account `has_failed`, a yes would only repeat it."""
     account = default_account(route)
     question = f"Connect to {nodes} with ssh, as {account} or as another USER? [y/N/USER]"
+    if has_failed:
+        question = f"{account} could not log in. Connect to {nodes} as another USER? [N/USER]"
     while True:
         answer = read_answer(printable(question), sys.stdout)
         if is_yes(answer):
-            return ""
+            return None if has_failed else ""
         if answer.lower() in ("", "n", "no"):
             return None
         if is_destination(f"{answer}@node"):

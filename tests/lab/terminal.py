@@ -24,8 +24,8 @@ PASSWORD = "quince-Vb27"
 """The administrator's password, on the sites that have this account."""
 _PASSWORD_PROMPT = re.compile(r"[Pp]assword( for [\w ]+)?: \Z")
 _HOST_KEY_PROMPT = "(yes/no/[fingerprint])? "
-_LOGIN_OFFER = "[y/N/USER] "
-_PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
+_LOGIN_OFFER = "N/USER] "
+_PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[N/USER\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
 _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
 _BACKSLASH = " \\"
 _LABEL = re.compile(r"^   (note|effect|risk): (.*(?:\n {4,}\S.*)*)", re.MULTILINE)
