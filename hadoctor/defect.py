@@ -50,6 +50,10 @@ class DestructiveFix(NamedTuple):
     """What a report ends with instead."""
 
 
+class EndsLoneStart(NamedTuple):
+    """After the finding's fix, a node of a pair that boots alone waits for the other."""
+
+
 class Intent(NamedTuple):
     """A state that a person may have set on purpose, such as standby: a value for `Finding.intents`."""
 

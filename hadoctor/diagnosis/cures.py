@@ -76,6 +76,12 @@ def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) ->
     return fix.title if is_local else fix.with_all_nodes or fix.title
 
 
+def needs_no_cleanup(root: Reported) -> bool:
+    """Returns whether the fix of a cause is an edit of a resource, after which Pacemaker tries it again."""
+    is_setting = root.finding.at.source.name.endswith(LIVE_CIB) and root.within(("RES",))
+    return is_setting and not isinstance(root.finding.data, FailedOn)
+
+
 def is_corrected(reported: Reported) -> bool:
     """Returns whether a finding is about a failure whose cause is seen to be gone."""
     data = reported.finding.data

@@ -16,7 +16,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
 from hadoctor.diagnosis.coverage import unexamined_nodes
-from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects
+from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects, needs_no_cleanup
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
@@ -92,7 +92,10 @@ def step_for_a_person(
         cure = cure_of(root, diagnosis, with_cleanup=not step.is_repair)
         if cure is None and is_corrected(root):
             return step._replace(purpose="")
-        return cure._replace(then=step.command if step.is_repair else "") if cure else step
+        then = step.command if step.is_repair else ""
+        if then and needs_no_cleanup(root):
+            then = sh("hadoctor diagnose {}", diagnosis.node_options).strip()
+        return cure._replace(then=then) if cure else step
     off = [
         host.name for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF
     ]

@@ -18,7 +18,7 @@ from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix
-from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of
+from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of, needs_no_cleanup
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
@@ -275,6 +275,10 @@ def _cure_failed_resource(end: _End) -> WayOn | None:
     has_repair = any(not job.cleanups and job not in declined for job in end.open_jobs)
     if end.cause is None or not end.is_about_resource or has_repair:
         return None
+    if needs_no_cleanup(end.cause.finding) and (cure := cure_of(end.cause.finding, end.diagnosis)):
+        # A second run would find only advice, and offer changes that have nothing to do with the outage.
+        check = NextStep("then", commands=(end.run.diagnose_command(),))
+        return WayOn((NextStep(cure.label, cure.advice), check))
     step = _cure_of_failure(end.cause, end)
     return WayOn((step,)) if step else None
 

@@ -7,7 +7,11 @@ The cluster continues without quorum.
 A partition without quorum keeps its resources, starts those of the other partition, and fences it if it can.
 With fencing, a node that starts alone fences the healthy ones, as `wait_for_all` can only make it wait for
 quorum. Without fencing, everything runs twice. This setting is advice for two nodes from before corosync 2.
-With votequorum's `two_node: 1` a single node stays quorate, so there is nothing to ignore.
+With votequorum's `two_node: 1`, the survivor of a pair keeps its quorum without this setting.
+
+**With `two_node`, a node that boots alone waits for the other** (`wait_for_all`), as after a power cut. Only this
+setting lets it start the services at once. Without it, check that the other node is off, and end the wait by
+hand: `hadoctor diagnose --fix` prints how.
 
 When you remove the setting, a partition without quorum stops its resources. So first check that there is
 quorum (`corosync-quorumtool`). With two nodes and neither `two_node` nor a quorum device, losing one node
@@ -40,6 +44,7 @@ property stonith-enabled=true
 Pacemaker Explained, "Cluster Options"; votequorum(5): two_node, wait_for_all
 """
 
+from hadoctor.defect import EndsLoneStart
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
@@ -64,12 +69,16 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     if setting is None or (setting.value or "").lower() != "ignore":
         return
     circumstance, key_path, severity = "", None, Severity.WARNING
+    data = None
     if isinstance(corosync, Corosync) and corosync.votes.uses_votequorum:
         if corosync.votes.two_node_in_force:
             circumstance, key_path = (
-                "although two_node already keeps one node quorate",
+                "although two_node keeps the survivor quorate",
                 "quorum.two_node",
             )
+            if corosync.votes.wait_for_all:
+                circumstance += ", so a node that boots alone does not wait for the other"
+                data = EndsLoneStart()
         elif corosync.votes.device:
             circumstance, key_path = "although there is a quorum device", "quorum.device.model"
     if key_path:
@@ -93,6 +102,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         else "after a network split, both halves keep running and take over each other's resources",
         severity=severity,
         kind=FindingKind.ADVICE,
+        data=data,
         fix=removal if circumstance or _is_not_a_pair(pacemaker, corosync) else _TWO_NODE_FIRST,
     )
 

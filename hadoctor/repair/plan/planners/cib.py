@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.condition import Condition
-from hadoctor.defect import KeptFromRunning, TransientNodeState
+from hadoctor.defect import EndsLoneStart, KeptFromRunning, TransientNodeState
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.services import overview_of_status
 from hadoctor.diagnosis.urgency import may_be_deliberate
@@ -308,8 +308,20 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
                 repair = _repair(
                     context, cure, steps, prediction, Disruption.RESTART, CHANGES_BEHAVIOUR
                 )
-                procedure = procedure._replace(repair=_as_advice(repair))
+                procedure = procedure._replace(repair=_with_its_price(_as_advice(repair), cure))
             yield procedure
+
+
+def _with_its_price(repair: Repair, cure: Reported) -> Repair:
+    """Returns the repair with what its setting costs later, if that is known."""
+    if not isinstance(cure.finding.data, EndsLoneStart):
+        return repair
+    return repair._replace(
+        name="remove no-quorum-policy, so that a node that boots alone waits for the other",
+        later_stake=Stake.OUTAGE,
+        later_sentence="with two_node, a node that boots alone will then wait for the other; after a power"
+        " cut, the services stay down until both are back, or you end the wait by hand",
+    )
 
 
 @repairs(*CIB_CODES, upgrade=True)
