@@ -419,9 +419,10 @@ def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
     root, outcome, diagnosis = cause.finding, end.outcome, end.diagnosis
     is_offered = bool(end.open_jobs) or _will_offer_cleanup(cause, end)
     cure = cure_of(root, diagnosis, with_cleanup=not is_offered)
+    condition = _unless_corrected(cause, outcome, diagnosis)
     if moving := end.jobs(Reason.WITHHELD):
         command = end.run.diagnose_command("--fix", "--select", moving[0].selection)
-        first = f"{cure.advice}; then, " if cure else ""
+        first = f"{condition}{cure.advice}; then, " if cure else ""
         return NextStep(
             BY_HAND,
             f"{first}to try it there, which interrupts the service",
@@ -431,13 +432,14 @@ def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
     if cure is None:
         return None
     if not is_offered:
-        return _with_predicted_cleanup(cause, outcome, diagnosis) or NextStep(
+        step = _with_predicted_cleanup(cause, outcome, diagnosis) or NextStep(
             cure.label, cure.advice
         )
+        return step._replace(advice=condition + step.advice)
     fix = root.finding.fix
     if not (fix and (fix.before_cleanup or _has_failed_because_of(cause))):
         return NextStep(cure.label, cure.advice)
-    if condition := _unless_corrected(cause, outcome, diagnosis):
+    if condition:
         return NextStep(cure.label, f"{condition}{cure.advice}; in either case, run this again")
     return NextStep(cure.label, f"{cure.advice}; then run this again")
 
@@ -459,9 +461,8 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
         for name, node in places
     ):
         return ""
-    return (
-        f"unless you have corrected it on {listed(dict.fromkeys(node for _, node in places))} too: "
-    )
+    nodes = listed(dict.fromkeys(node for _, node in places))
+    return f"that error is older than the retry that has worked; unless you have corrected it on {nodes} too: "
 
 
 def _will_offer_cleanup(cause: Cause, end: _End) -> bool:

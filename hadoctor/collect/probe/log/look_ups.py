@@ -221,6 +221,7 @@ class _Inspector:
                 if state.kind == MISSING
                 else ()
             )
+        changed: list[Observation] = []
         if failure.task == "stop":
             seen = [*self._mount_users()]
         elif self.resource.id in self._working:
@@ -229,13 +230,33 @@ class _Inspector:
         else:
             seen = [*self._unit_obstacles(), *self._missing_program()]
             seen = seen or ([] if failure.by_service else [*self._unwritable_logs()])
-            seen = seen or self._retested(failure, test) or [*self._unit_settings(failure)]
+            seen = seen or self._retested(failure, test)
+            if not seen:
+                changed, seen = [*self._changed_since(failure)], [*self._unit_settings(failure)]
             if not any(item.is_lasting for item in seen):
                 seen += self._left_processes(failure)
         if any(item.is_lasting or item.is_gone for item in seen):
             return tuple(seen)
         seen += self._earlier_failures(failure)
-        return tuple(seen or self._silence(failure))
+        return (*changed, *(seen or self._silence(failure)))
+
+    def _changed_since(self, failure: Failure) -> Iterator[Observation]:
+        """Yields that an error is old, if the files of its service have changed since."""
+        error = self._error(failure)
+        if error and error.time and self._is_reconfigured(error):
+            advice = error.headline.advice
+            yield Observation(
+                "that error is old: its configuration has changed since",
+                advice and f"unless that change was the correction, {advice}",
+            )
+
+    def _error(self, failure: Failure) -> _Error | None:
+        headline = headline_of(failure)
+        if headline is None:
+            return None
+        failed_at = sum(self._ask(epoch_times, [local_stamp(failure.when)]))
+        # The status has whole seconds.
+        return _Error(headline, failure.task, failed_at and failed_at + 1)
 
     def _silence(self, failure: Failure) -> Iterator[Observation]:
         """Yields that no reason was found, if that is so."""
@@ -385,13 +406,10 @@ class _Inspector:
 
     def _retested(self, failure: Failure, test: Need | None) -> list[Observation]:
         """Returns the present state of what the error names: a port, a line of a file, or a path."""
-        headline = headline_of(failure)
-        if not (headline and headline.is_specific):
+        error = self._error(failure)
+        if not (error and error.headline.is_specific):
             return []
-        failed_at = sum(self._ask(epoch_times, [local_stamp(failure.when)]))
-        # The status has whole seconds.
-        error = _Error(headline, failure.task, failed_at and failed_at + 1)
-        need = logged_need([headline.line])
+        need = logged_need([error.line])
         if need and need.lack is Lack.PORT:
             return [*self._port(need.subject, error)] if need.subject else []
         return [*self._tested(error, test)] or [
