@@ -28,7 +28,7 @@ from hadoctor.collect.probe.tasks.failure_traces import (
     folder_users,
     left_processes,
     main_processes,
-    masked_commands,
+    masked_awaited,
     masked_settings,
     unit_settings,
 )
@@ -204,8 +204,10 @@ class _Inspector:
         if unit and unit.queued:
             return action._replace(awaited=unit.blockers[-1].unit)
         question = self.resource.id, self.script, self.unit, action.seconds
-        for command in masked_commands(self._ask(awaited_command, *question), self._masks):
-            return action._replace(awaited=f'"{command}"')
+        if answer := masked_awaited(self._ask(awaited_command, *question), self._masks):
+            command, *servers = answer
+            asks = f"{command.partition(' ')[0]}, which asks {listed(dict.fromkeys(servers), NAMED_MAX)}"
+            return action._replace(awaited=asks if servers else f'"{command}"')
         is_silent = action.task == "start" and not action.logged
         return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
 

@@ -29,6 +29,14 @@ from hadoctor.facts.logs.timestamps import line_time
 from hadoctor.util.masks import Masks
 from hadoctor.util.secrets import mask_command
 
+_SERVER = (
+    r"(?<![^\s=])(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
+    r"(?P<host>[\w.-]{1,253}|\[[0-9a-fA-F:]{2,39}\])|(?P<address>\d{1,3}(?:\.\d{1,3}){3}))"
+    r"(?::(?P<port>\d{1,5}))?(?![^\s/?#])"
+)
+"""A URL up to its path, or an IPv4 address. A name without a scheme could be a user or a password."""
+_PORTS = {"http": "80", "https": "443"}
+
 
 class MainProcess(NamedTuple):
     """The process that has started the workers of a server."""
@@ -132,6 +140,23 @@ def masked_commands(commands: Sequence[str], masks: Masks) -> tuple[str, ...]:
     """Masks command lines, and only then shortens them, as a part of a password is not recognised."""
     whole = (mask_command(" ".join(masks.passwords(command).split())) for command in commands)
     return tuple(map(redact_line, whole))
+
+
+def masked_awaited(answer: Sequence[str], masks: Masks) -> tuple[str, ...]:
+    """Masks the result of `awaited_command`, and appends the servers that the command names. A result that
+    is masked already keeps them."""
+    servers = answer[1:] or [name for line in answer for name in _servers(masks.passwords(line))]
+    return (*masked_commands(answer[:1], masks), *servers)
+
+
+def _servers(command: str) -> Iterator[str]:
+    """Yields each host in a command line, with its port if that is known, and nothing else of a URL."""
+    for found in re.finditer(_SERVER, command):
+        # With a later @, what looks like a host and port may be a user and the start of a password.
+        if "@" not in command[found.end() :]:
+            host = found.group("host") or found.group("address")
+            port = found.group("port") or _PORTS.get(found.group("scheme"))
+            yield f"{host}:{port}" if port else host
 
 
 def masked_settings(settings: Sequence[str], masks: Masks) -> tuple[str, ...]:

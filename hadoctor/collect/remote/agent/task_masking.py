@@ -19,7 +19,7 @@ from hadoctor.collect.probe.tasks.failure_traces import (
     folder_users,
     left_processes,
     main_processes,
-    masked_commands,
+    masked_awaited,
     masked_settings,
     unit_settings,
 )
@@ -107,7 +107,7 @@ def _mysql_answer(answer: MysqlAnswer, masks: Masks) -> MysqlAnswer:
 
 MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     account_ids: _ONLY_NAMES,
-    awaited_command: masked_commands,
+    awaited_command: masked_awaited,
     changed_since: _NO_TEXT,
     check_footprints: _ONLY_NAMES,
     diff_with_copy: _lines,
