@@ -462,7 +462,7 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
     ):
         return ""
     nodes = listed(dict.fromkeys(node for _, node in places))
-    return f"that error is older than the retry that has worked; unless you have corrected it on {nodes} too: "
+    return f"that error is older than the retry; unless you have corrected it on {nodes} too: "
 
 
 def _will_offer_cleanup(cause: Cause, end: _End) -> bool:
