@@ -96,6 +96,7 @@ def _left_out(outcome: RepairOutcome) -> list[dict[str, Any]]:
     reasons = {
         (change.title, change.node): why for change, why in (*outcome.missed, *outcome.not_tried)
     }
+    reasons.update(((title, ""), why) for title, why in outcome.held_back)
     for job in outcome.open_jobs:
         why = NEEDS_A_PERSON if job in outcome.jobs(Reason.NEEDS_REVIEW) else outcome.refusal(job)
         reasons[job.title, job.node] = why or outcome.why_no_changes or "other work must come first"

@@ -303,6 +303,7 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
 def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
     for job in outcome.jobs(Reason.NEEDS_REVIEW):
         yield f"left out, as {NEEDS_A_PERSON}: {job_name(job, with_node=dialogue.names_nodes)}"
+    yield from (f"left out, as {why}: {title}" for title, why in outcome.held_back)
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
         yield f"approved, but not done{place}: {change.title}: {why}"

@@ -68,15 +68,31 @@ def page_of(code: str) -> NextCommand:
 
 
 def next_command(
-    diagnosis: Diagnosis, *, after_fix: bool = False, ssh_denied: bool = False
+    diagnosis: Diagnosis,
+    *,
+    after_fix: bool = False,
+    ssh_denied: bool = False,
+    is_stuck: bool = False,
 ) -> NextCommand | None:
-    """Returns the command to run next, or None if there is no warning or error. `after_fix` says that `--fix`
-    has just left these findings, and `ssh_denied` that it could not log in to the other nodes."""
+    """Returns the command for a program to run next, or None if there is no warning or error.
+
+    `after_fix` says that `--fix` has just left these findings, `ssh_denied` that it could not log in to the
+    other nodes, and `is_stuck` that it has repaired nothing."""
     if not diagnosis.report.causes:
         return None
     suspects = [cause.finding for cause in diagnosis.report.causes if cause.is_suspect]
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
-    return step or _command_that_shows_more(diagnosis)
+    if step and step.purpose == _AFTER_CORRECTION:
+        # A program corrects nothing, so it would come back to this run.
+        is_this_run = step.command == _diagnose_again(diagnosis)
+        step = None if is_stuck or (is_this_run and not after_fix) else step
+    return step or _command_that_shows_more(
+        diagnosis._replace(remedies=()) if is_stuck else diagnosis
+    )
+
+
+def _diagnose_again(diagnosis: Diagnosis) -> str:
+    return sh("hadoctor diagnose {}", diagnosis.node_options).strip()
 
 
 def step_for_a_person(
@@ -94,7 +110,7 @@ def step_for_a_person(
             return step._replace(purpose="")
         then = step.command if step.is_repair else ""
         if then and needs_no_cleanup(root):
-            then = sh("hadoctor diagnose {}", diagnosis.node_options).strip()
+            then = _diagnose_again(diagnosis)
         return cure._replace(then=then) if cure else step
     off = [
         host.name for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF

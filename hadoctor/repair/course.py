@@ -10,6 +10,7 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.left_out import (
     MissedChange,
+    held_back_cleanups,
     jobs_for_a_person,
     missed_changes,
     unapplied_changes,
@@ -95,6 +96,9 @@ class RepairCourse:
             outcome = self._run_for_person(uses_ssh=uses_ssh)
         else:
             outcome = self._run_for_script(scope)
+        if not self._consent.dialogue_with(self._operator):
+            held_back = held_back_cleanups(self.planner.diagnosis.report)
+            outcome = outcome._replace(held_back=tuple(held_back))
         return self._with_unapplied_changes(outcome)
 
     def _with_unapplied_changes(self, outcome: RepairOutcome) -> RepairOutcome:

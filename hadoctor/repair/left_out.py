@@ -7,11 +7,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
+from hadoctor.engine import Report
+from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.waiting import Notify
 from hadoctor.repair.permit.accepted_work import is_same_work
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange
+from hadoctor.repair.plan.planners.failures import cleanup_title
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.procedure import Urgency
@@ -39,8 +43,18 @@ def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job], say: Notify)
     return tuple(job for job in jobs if not _aims(job) <= known)
 
 
+def held_back_cleanups(report: Report) -> Iterator[tuple[str, str]]:
+    """Yields the title of each cleanup that a script does not get, with the reason.
+
+    Its cleanup clears all nodes, so it waits while one of them lacks a need of the resource."""
+    for finding in (cause.finding.finding for cause in report.causes):
+        if isinstance(data := finding.data, FailedOn) and data.explained_nodes and finding.about:
+            why = f"it needs a terminal, or the correction on {listed(data.explained_nodes)}"
+            yield cleanup_title(finding.about[0].name, data.nodes), why
+
+
 def _aims(job: Job) -> set[object]:
-    """The start of a node is a repair in one scope, and a share with another title in the next."""
+    """Returns what a job cures, and where. Its title will not do: a start has another one in each scope."""
     node = job.work.nodes[0] if isinstance(job.work, Rollout) and job.is_share else job.node
     return {(node, symptom.key) for symptom in job.cures} or {job.key}
 

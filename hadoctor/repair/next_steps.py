@@ -623,7 +623,8 @@ def _safe_command(end: _End) -> NextCommand | None:
         return step
     if referral and not referral.manual_fix:
         return NextCommand(FIX_COMMAND, referral.nodes[0])
-    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied)
+    is_stuck = not any(result.verified for result in outcome.results)
+    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied, is_stuck=is_stuck)
 
 
 def _without_sudo(outcome: RepairOutcome, diagnosis: Diagnosis) -> NextCommand | None:

@@ -82,6 +82,8 @@ class RepairOutcome(NamedTuple):
     these are the changes that were shown."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
+    held_back: tuple[tuple[str, str], ...] = ()
+    """The titles of the cleanups for which only a terminal would plan a job, each with the reason."""
     has_left_maintenance: bool = False
     """Whether an unfinished rollout keeps the cluster in maintenance mode."""
 
