@@ -402,7 +402,8 @@ class RepairDialogue(Dialogue):
             self.say(f"interrupted{where}, but rollback failed: {entry.title} ({entry.why})")
 
     def _say_undo(self, run: RolloutRun) -> None:
-        self.say(f"  to undo it: {self.undo_command([run.identity])}")
+        self.say("  to undo it:")
+        self.say(f"    {self.undo_command([run.identity])}")
 
     def _job_name(self, job: Job) -> str:
         if self.asks and self.number(job):

@@ -40,7 +40,7 @@ from hadoctor.report.ending import Ending, ending_lines, with_outages
 from hadoctor.report.job_change import job_name
 from hadoctor.report.repairs import instruction_lines, procedure_lines, selection_of
 from hadoctor.report.services import state_sentences, unexamined_remark
-from hadoctor.report.text import Lines, Piece, indented_line, plural
+from hadoctor.report.text import Advice, Lines, Piece, indented_line, plural
 
 NEEDS_A_PERSON = "it needs a terminal or an approved plan"
 
@@ -247,7 +247,7 @@ def _remarks(
         yield from (f"not done, as it may be intentional: {name}" for name in names)
     if codes := codes_left_on_other_nodes(outcome, planner.scope):
         command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
-        yield f"before a failover, on each other node: {command}"
+        yield Advice(f"before a failover, on each other node: {command}")
     # While something is down, a person gets one step.
     if not (dialogue.is_brief and way.steps and has_problem(diagnosis)):
         with_steps = (work for work in remainder.to_follow if work.procedure.lines)
@@ -268,7 +268,7 @@ def _cleanups_to_type(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
         if cleanup.is_suggested:
             warning = f" ({cleanup.warning})" if cleanup.warning else ""
             command = " && ".join(sh("{}", words) for words in cleanup.commands)
-            yield f"if you know that the cause is gone{warning}: {command}"
+            yield Advice(f"if you know that the cause is gone{warning}: {command}")
         elif cleanup.warning and not dialogue.asks:
             yield f"before you type the cleanup of {cleanup.resource}: {cleanup.warning}"
 
@@ -282,7 +282,7 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
             yield f"a service may run twice unnoticed, as hadoctor could not look at {listed(nodes)}"
         else:
             look = f"to look at {listed(nodes)}: {dialogue.all_nodes_command}"
-            yield f"a service may run twice unnoticed; {look}"
+            yield Advice(f"a service may run twice unnoticed; {look}")
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
     if services and (not dialogue.asks or any(join.may_start_second_copy for join in joins)):
         yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
@@ -295,7 +295,7 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
             yield f"refused{place}: {procedure.title}: {procedure.why}"
         elif procedure.cures:
             command = dialogue.diagnose_command("--fix", "--select", selection_of(procedure))
-            yield f"left to do{place}: {procedure.title}: {command}"
+            yield Advice(f"left to do{place}: {procedure.title}: {command}")
         else:
             yield f"left to do{place}: {procedure.title}"
 
@@ -323,9 +323,9 @@ def _what_can_wait(
         more = f" (and {plural(len(errors) - 1, 'more error')})" if errors[1:] else ""
         yield f"also wrong: {errors[0].finding.message}{more}"
     if advice := len(rest) - len(errors):
-        yield f"{plural(advice, 'recommendation')} can wait: {dialogue.diagnose_command()}"
+        yield Advice(f"{plural(advice, 'recommendation')} can wait: {dialogue.diagnose_command()}")
     elif errors:
-        yield f"to see what to do about it: {dialogue.diagnose_command()}"
+        yield Advice(f"to see what to do about it: {dialogue.diagnose_command()}")
 
 
 def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:

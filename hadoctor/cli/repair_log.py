@@ -15,6 +15,7 @@ from hadoctor.repair.achievements import repaired_causes
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.remainder import Remainder, has_worked, is_only_advice
 from hadoctor.report.job_result import failure_state
+from hadoctor.report.text import Advice
 from hadoctor.rule import When
 
 
@@ -32,7 +33,8 @@ def log_lines(
         yield f"was wrong{place}: {cause.message}"
     if remainder.later_codes:
         command = dialogue.diagnose_command("--fix", "--select", ",".join(remainder.later_codes))
-        yield f"for later: {_first_of(remainder.later_defects)}: {command}"
+        yield f"for later: {_first_of(remainder.later_defects)}"
+        yield Advice(f"to repair that: {command}")
     if remainder.unrepaired:
         is_past = when_of(remainder.unrepaired[0]) is When.PAST
         label = "reported about the past" if is_past else "still found"

@@ -242,8 +242,8 @@ def _warn_of_unfinished_runs() -> None:
     """Warns about each change of the whole cluster that this node has recorded as unfinished."""
     for run in _local_runs():
         if run.is_unfinished and not run.rollout.peers:
-            hint = sh("to undo it: hadoctor undo --all {}", run.identity)
-            say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
+            say(f"a change of the whole cluster may be unfinished: {run.title}; to undo it:")
+            say(f"  {as_typed(sh('hadoctor undo --all {}', run.identity))}")
 
 
 def _local_runs() -> Sequence[RolloutRun]:

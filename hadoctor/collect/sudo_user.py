@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import os
 import pwd
+import re
 from pathlib import Path
 from typing import Any
 
 from hadoctor.command import sh
+
+_SHELL_SYNTAX = re.compile(r"[&;|<>$`*(]|^(?:\w+=|cd |! )")
 
 
 def sudo_account() -> pwd.struct_passwd | None:
@@ -20,11 +23,16 @@ def sudo_account() -> pwd.struct_passwd | None:
 
 
 def as_typed(command: str) -> str:
-    """Returns a command with sudo before it, if the user has started hadoctor that way."""
-    if sudo_account() is None:
+    """Returns a command with sudo, if the user has started hadoctor that way. It gets a shell of its own if
+    the user's would do a part of its work, such as opening a file."""
+    if sudo_account() is None or command.startswith("sudo "):
         return command
-    is_compound = any(operator in command for operator in "&;|<>")
-    return sh("sudo sh -c {}", str(command)) if is_compound else "sudo " + command
+    code, mark, comment = command.partition("    # ")
+    unquoted = re.sub(r"'[^']*'|\"[^\"$`]*\"", "Q", code)
+    has_same_parts = unquoted.count(" && ") == code.count(" && ")
+    if has_same_parts and not any(map(_SHELL_SYNTAX.search, unquoted.split(" && "))):
+        return f"sudo {code.replace(' && ', ' && sudo ')}{mark}{comment}"
+    return sh("sudo sh -c {}", str(code)) + mark + comment
 
 
 def without_sudo() -> dict[str, Any]:

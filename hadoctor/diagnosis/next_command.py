@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
@@ -41,6 +40,7 @@ from hadoctor.thing import ThingKind
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
 """The unit whose log says why each condition has come about."""
 _AFTER_CORRECTION = "after the correction"
+_FOR_PLANNED_WORK = "if the standby is for planned work"
 _OUTPUTS_TO_PASTE = (
     sh("crm_mon -1 -r"),
     sh("corosync-quorumtool -s"),
@@ -57,6 +57,10 @@ class NextCommand(NamedTuple):
     """What it is for, if that is not to find or repair the cause."""
     is_repair: bool = False
     """Whether it is the run of `diagnose --fix` that follows a correction by hand."""
+
+    @property
+    def has_condition(self) -> bool:
+        return self.purpose in (_AFTER_CORRECTION, _FOR_PLANNED_WORK)
 
     @property
     def label(self) -> str:
@@ -317,11 +321,9 @@ def repair_without_sudo(diagnosis: Diagnosis) -> NextCommand:
     )
 
 
-def with_users_sudo(step: NextCommand, diagnosis: Diagnosis) -> NextCommand:
-    """Returns the step as somebody must type it who has started hadoctor with sudo."""
-    if diagnosis.sudo_user and step == repair_without_sudo(diagnosis):
-        return step
-    return step._replace(command=as_typed(step.command))
+def needs_sudo(step: NextCommand, diagnosis: Diagnosis) -> bool:
+    """Returns whether somebody who has started hadoctor with sudo must do so for this step too."""
+    return not (diagnosis.sudo_user and step == repair_without_sudo(diagnosis))
 
 
 def wanted_outputs(diagnosis: Diagnosis) -> tuple[str, ...]:
@@ -394,7 +396,7 @@ def _stop_question(nodes: Sequence[str], diagnosis: Diagnosis) -> NextCommand | 
     if stops := [f"--stop={node}" for node in nodes if node in members]:
         return NextCommand(
             sh("hadoctor plan {} {}", stops, diagnosis.node_options or ["--all"]),
-            purpose="if the standby is for planned work",
+            purpose=_FOR_PLANNED_WORK,
         )
     return None
 

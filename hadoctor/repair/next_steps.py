@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor import thing
-from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix
@@ -23,11 +22,11 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
     NextCommand,
+    needs_sudo,
     next_command,
     repair_without_sudo,
     search_for_cause,
     step_for_a_person,
-    with_users_sudo,
 )
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
@@ -75,6 +74,7 @@ class NextStep(NamedTuple):
     """The lines of a procedure."""
     has_condition: bool = False
     """Whether the user must check or accept something before typing the commands."""
+    needs_root: bool = True
 
 
 class Invocation(NamedTuple):
@@ -178,9 +178,9 @@ def _take_way_back(end: _End) -> WayOn | None:
     if outcome.has_left_maintenance:
         condition = "only if each node is a member or is switched off, and no service runs twice"
         command = sh("{}", property_command(MAINTENANCE, ""))
-        steps.append(NextStep("next, when all nodes are back", "", (end.fix_again,)))
-        steps.append(
-            NextStep("or end maintenance mode now", condition, (command,), has_condition=True)
+        steps += (
+            NextStep("next, when all nodes are back", "", (end.fix_again,), has_condition=True),
+            NextStep("or end maintenance mode now", condition, (command,), has_condition=True),
         )
     elif outages := remaining_outages(outcome, end.diagnosis):
         steps.append(step_after_outages(outages, end.fix_again))
@@ -266,7 +266,7 @@ def _examine_unread_nodes(end: _End) -> WayOn | None:
     """Returns a run with ssh, if the person has declined a risk that is due to a node that was not read."""
     if end.outcome.ssh_failed or not any(risk.unread_nodes for risk in end.declined_risks):
         return None
-    return WayOn((NextStep("next, with ssh", "", (as_typed(_FIX_WITH_SSH),)),))
+    return WayOn((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
 
 
 def _cure_failed_resource(end: _End) -> WayOn | None:
@@ -277,7 +277,7 @@ def _cure_failed_resource(end: _End) -> WayOn | None:
         return None
     if needs_no_cleanup(end.cause.finding) and (cure := cure_of(end.cause.finding, end.diagnosis)):
         # A second run would find only advice, and offer changes that have nothing to do with the outage.
-        check = NextStep("then", commands=(end.run.diagnose_command(),))
+        check = NextStep("then", commands=(end.run.diagnose_command(),), has_condition=True)
         return WayOn((NextStep(cure.label, cure.advice), check))
     step = _cure_of_failure(end.cause, end)
     return WayOn((step,)) if step else None
@@ -287,7 +287,7 @@ def _accept_declined_job(end: _End) -> WayOn | None:
     """Returns the same run again, if the person has said no to the fix. If all works, nothing follows."""
     if not end.jobs(Reason.DECLINED):
         return None
-    again = NextStep("when you are ready", "", (end.fix_again,))
+    again = NextStep("when you are ready", "", (end.fix_again,), has_condition=True)
     return WayOn((again,) if has_problem(end.diagnosis) else ())
 
 
@@ -550,7 +550,8 @@ def _new_diagnosis(end: _End) -> NextStep:
 
 
 def _command_step(step: NextCommand, diagnosis: Diagnosis) -> NextStep:
-    return NextStep(step.label, "", (with_users_sudo(step, diagnosis).command,))
+    needs_root = needs_sudo(step, diagnosis)
+    return NextStep(step.label, "", (step.command,), (), step.has_condition, needs_root)
 
 
 def _steps_for_other_nodes(referral: Referral, end: _End) -> Iterator[NextStep]:
@@ -569,7 +570,7 @@ def _steps_for_other_nodes(referral: Referral, end: _End) -> Iterator[NextStep]:
 
 
 def _steps_of(referral: Referral, outcome: RepairOutcome) -> Iterator[NextStep]:
-    nodes, with_ssh = listed(referral.nodes), (as_typed(_FIX_WITH_SSH),)
+    nodes, with_ssh = listed(referral.nodes), (_FIX_WITH_SSH,)
     if referral.manual_fix and outcome.ssh_failed:
         yield NextStep(BY_HAND, referral.manual_fix)
     elif referral.manual_fix:
@@ -577,9 +578,10 @@ def _steps_of(referral: Referral, outcome: RepairOutcome) -> Iterator[NextStep]:
         yield NextStep("or by hand", referral.manual_fix)
     else:
         condition = "" if referral.is_certain else ", unless you have done so already"
-        yield NextStep(f"next, on {nodes}{condition}", "", (as_typed(FIX_COMMAND),))
+        label = f"next, on {nodes}{condition}"
+        yield NextStep(label, "", (FIX_COMMAND,), has_condition=not referral.is_certain)
     if referral.may_need_ssh and not outcome.ssh_failed:
-        yield NextStep("if that does not help, with ssh", "", with_ssh)
+        yield NextStep("if that does not help, with ssh", "", with_ssh, has_condition=True)
 
 
 def _steps_with_pcs(outcome: RepairOutcome, diagnosis: Diagnosis) -> Iterator[NextStep]:

@@ -48,7 +48,7 @@ from hadoctor.report.layer_status import (
     why_broken,
     why_unverified,
 )
-from hadoctor.report.next_step import next_line
+from hadoctor.report.next_step import more_lines, next_rows
 from hadoctor.report.services import WORKS, services_line
 from hadoctor.report.short_entry import short_lines
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
@@ -147,7 +147,7 @@ def body_lines(
     yield from _closing_lines(report, verdict, board_info, counted, verbose)
     yield from gaps
     if short.last_line:
-        yield next_line(short.last_line)
+        yield from next_rows(short.last_line)
 
 
 def remaining_lines(
@@ -406,9 +406,8 @@ def _closing_lines(
 ) -> Lines:
     """Yields what else can be shown, what was not checked, and the verdict."""
     short = board_info.short_report
-    more = [f"hadoctor rule {short.causes[0].shown.reported.code}"] if verdict.has_findings else []
-    if not more or counted or short.last_line == page_of(short.causes[0].shown.reported.code):
-        more = []
+    page = page_of(short.causes[0].shown.reported.code) if verdict.has_findings else None
+    more = []
     if not verbose and (hidden := [*_hidden_parts(report, board_info, counted)]):
         more.append(f"-v ({', '.join(hidden)})")
     # The verdict's line suggests --all itself if it names a service.
@@ -417,8 +416,7 @@ def _closing_lines(
         report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
         more.append("--all (no other node was examined)")
-    if more:
-        yield [HANG, ("dim", f"more: {', '.join(more)}")]
+    yield from more_lines(more, None if counted or short.last_line == page else page)
     # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has
     # found that the node is a cluster node that has lost the file.
     conf_is_lost = any(reported.code == "RUN027" for reported in report.findings)

@@ -9,12 +9,13 @@ from hadoctor.collect.sudo_user import as_typed
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.cures import is_corrected
 from hadoctor.diagnosis.graph import compares_nodes
-from hadoctor.diagnosis.next_command import NextCommand, with_users_sudo
+from hadoctor.diagnosis.next_command import NextCommand, needs_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
+from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.entry import has_lines, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
@@ -22,7 +23,7 @@ from hadoctor.report.short_entry import file_and_line, is_in_live_cib, severity_
 from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
-from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
@@ -48,12 +49,8 @@ def render_diagnosis(
     short = short_report(diagnosis, verbose=verbose)
     if repairing:
         short = short._replace(last_line=None)
-    elif isinstance(short.last_line, NextCommand):
-        short = short._replace(last_line=with_users_sudo(short.last_line, diagnosis))
-    elif short.last_line and short.last_line.then:
-        short = short._replace(
-            last_line=short.last_line._replace(then=as_typed(short.last_line.then))
-        )
+    elif isinstance(step := short.last_line, NextCommand) and needs_sudo(step, diagnosis):
+        short = short._replace(last_line=step._replace(command=as_typed(step.command)))
     if snapshots.pasted:
         lines = pasted_document(diagnosis, short, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
@@ -71,7 +68,17 @@ def render_diagnosis(
         from hadoctor.report.cluster_board import document
 
         lines = document(diagnosis, short, columns, verbose=verbose)
+    if _has_plain_names(diagnosis):
+        lines = with_command_rows(lines)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
+
+
+def _has_plain_names(diagnosis: Diagnosis) -> bool:
+    """Returns whether no name could pass for the start of a command. A bundle may come from a stranger."""
+    findings = diagnosis.report.findings
+    names = [name for item in findings for name in item.on]
+    names += (thing.name for item in findings for thing in item.finding.about)
+    return not any(": " in name or " '" in name for name in names)
 
 
 class ShortCause(NamedTuple):
@@ -92,7 +99,7 @@ class ShortCause(NamedTuple):
             alternatives = []
         elif fix and fix.before_cleanup and not with_cleanup:
             alternatives = [("fix", fix.before_cleanup)]
-        return (_detail_line(word, text) for word, text in alternatives)
+        return (_detail_line(word, Advice(printable(text))) for word, text in alternatives)
 
 
 def _detail_line(label: str, text: str) -> list[Piece]:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from hadoctor.collect.sudo_user import as_typed
 from hadoctor.repair.choose.copies import ManualTransfer, Proposal
 from hadoctor.repair.choose.transfer import Transfer, transfer_commands
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
@@ -112,7 +113,7 @@ def transfer_changes(transfer: Transfer) -> list[str]:
 
 def _command(text: str) -> list[Piece]:
     """Returns the line for a command. It is never wrapped, so that it can be copied."""
-    return [("plain", f"     $ {printable(text)}")]
+    return [("plain", f"     $ {as_typed(printable(text))}")]
 
 
 def distribution_object(proposal: Proposal) -> dict[str, Any]:

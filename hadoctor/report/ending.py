@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from hadoctor.collect.sudo_user import as_typed
 from hadoctor.repair.next_steps import NextStep
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.report.command_rows import command_row, with_command_rows
 from hadoctor.report.repairs import instruction_lines
-from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 
 class Ending(NamedTuple):
@@ -21,7 +23,7 @@ class Ending(NamedTuple):
     state: tuple[Piece, ...] = ()
     """Sentences about the services, each with its style."""
     remarks: tuple[str, ...] = ()
-    """What is still wrong or open."""
+    """What is still wrong or open. One that has a command is `Advice`."""
     undo: str = ""
     later: tuple[str, ...] = ()
     """What can wait."""
@@ -29,38 +31,42 @@ class Ending(NamedTuple):
 
 
 def ending_lines(ending: Ending) -> Lines:
+    return with_command_rows(_parts(ending))
+
+
+def _parts(ending: Ending) -> Lines:
     yield from ending.details
     yield from map(_wrapped, ending.log)
     if ending.state:
         sentences = [(style, printable(f" {text}")) for style, text in ending.state]
         style, first = sentences[0]
         yield [HANG, (style, first.lstrip()), *sentences[1:]]
-    yield from map(_wrapped, (*ending.remarks, *filter(None, [ending.undo]), *ending.later))
+    yield from map(_wrapped, ending.remarks)
+    if ending.undo:
+        yield _wrapped(Advice(ending.undo))
+    yield from map(_wrapped, ending.later)
     for step in ending.steps:
         yield from _step_lines(step)
 
 
 def _wrapped(text: str) -> list[Piece]:
-    return [HANG, ("plain", printable(text))]
+    shown = printable(text)
+    return [HANG, ("plain", Advice(shown) if isinstance(text, Advice) else shown)]
 
 
 def _step_lines(step: NextStep) -> Lines:
-    """Commands are never wrapped, so that they can be copied."""
     if step.instructions and not step.advice and not step.instructions[0].startswith(("$", " ")):
         first, *rest = step.instructions
-        yield _wrapped(f"{step.label}: {first}")
+        yield _wrapped(Advice(f"{step.label}: {first}"))
         yield from instruction_lines(rest, indent=0)
         return
-    if step.advice:
-        yield _wrapped(
-            f"{step.label}: {step.advice}{':' if step.commands or step.instructions else ''}"
-        )
-    elif len(step.commands) == 1:
-        yield [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.commands[0]))]
-        return
-    else:
-        yield _wrapped(f"{step.label}:")
-    yield from ([("plain", "  "), ("fixed", printable(command))] for command in step.commands)
+    colon = ":" if step.commands or step.instructions else ""
+    yield _wrapped(
+        Advice(f"{step.label}: {step.advice}{colon}" if step.advice else f"{step.label}:")
+    )
+    for command in step.commands:
+        typed = as_typed(command) if step.needs_root else command
+        yield command_row(typed, has_condition=step.has_condition)
     yield from instruction_lines(step.instructions, indent=2)
 
 
@@ -68,5 +74,5 @@ def with_outages(ending: Ending, outages: Sequence[Outage]) -> Ending:
     """Returns the ending of a run after which services are down that ran before. Only the way back counts."""
     remarks = (*ending.remarks, *(f"OUTAGE: {outage.text}" for outage in outages))
     later = dict.fromkeys(command for outage in outages for command in outage.later)
-    afterwards = f"later, when you have corrected the cause: {' && '.join(later)}"
+    afterwards = Advice(f"later, when you have corrected the cause: {' && '.join(later)}")
     return ending._replace(remarks=remarks, later=(afterwards,) if later else ())

@@ -13,7 +13,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
 from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.phrase import listed
-from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.text import HANG, Advice, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.classify import Unread
@@ -91,9 +91,10 @@ def host_gap_lines(host: HostCheck) -> Iterator[list[Piece]]:
         return
     if host.is_examined:
         topics = ", ".join(f"{topic} ({printable(why)})" for topic, why in reasons.items())
-        yield [HANG, ("plain", f"not checked: {topics}; as root: hadoctor diagnose")]
+        yield [HANG, ("plain", Advice(f"not checked: {topics}; as root: hadoctor diagnose"))]
     else:
-        yield [HANG, ("dim", f"not checked: {', '.join(reasons)}; on a node: hadoctor diagnose")]
+        advice = Advice(f"not checked: {', '.join(reasons)}; on a node: hadoctor diagnose")
+        yield [HANG, ("dim", advice)]
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:

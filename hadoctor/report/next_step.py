@@ -9,7 +9,8 @@ from hadoctor.diagnosis.cures import Cure
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
 from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
-from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.command_rows import command_row
+from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.next_command import NextCommand
@@ -18,11 +19,29 @@ if TYPE_CHECKING:
 
 
 def next_line(step: NextCommand | Cure) -> list[Piece]:
-    """Returns the last line of a report. A command is never wrapped, so that it can be copied."""
+    """Returns the next step in one line. A command is never wrapped, so that it can be copied."""
     if isinstance(step, Cure):
         then = f"; then: {step.then}" if step.then else ""
-        return [HANG, ("plain", printable(f"{step.label}: {step.advice}{then}"))]
+        return [HANG, ("plain", Advice(printable(f"{step.label}: {step.advice}{then}")))]
     return [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.command))]
+
+
+def next_rows(step: NextCommand | Cure) -> list[list[Piece]]:
+    """Returns the end of a diagnosis, where a command has a row of its own."""
+    if isinstance(step, Cure):
+        return [next_line(step)]
+    label = [HANG, ("plain", printable(f"{step.label}:"))]
+    return [label, command_row(step.command, has_condition=step.has_condition)]
+
+
+def more_lines(options: Sequence[str], page: NextCommand | None) -> Lines:
+    """Yields the options that show more, and the command for the page of a rule."""
+    if page:
+        others = f" {', '.join(options)}, or:" if options else ""
+        yield [HANG, ("dim", f"more:{others}")]
+        yield [("dim", f"  {page.command}")]
+    elif options:
+        yield [HANG, ("dim", f"more: {', '.join(options)}")]
 
 
 def with_remedy(

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from hadoctor.defect import KeptFromRunning, UnexplainedLines
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
-from hadoctor.diagnosis.next_command import wanted_outputs
+from hadoctor.diagnosis.next_command import page_of, wanted_outputs
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
@@ -18,7 +18,7 @@ from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.health import describe_verdict
-from hadoctor.report.next_step import next_line
+from hadoctor.report.next_step import more_lines, next_rows
 from hadoctor.report.services import services_line
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.text import HANG, Lines, Piece, printable
@@ -92,7 +92,7 @@ def pasted_document(
     if shows_leads:
         yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
     if short.last_line:
-        yield next_line(short.last_line)
+        yield from next_rows(short.last_line)
 
 
 def _names_the_cause(causes: Sequence[FoldedCause]) -> bool:
@@ -124,12 +124,8 @@ def _pasted_conclusion(
     yield from remaining_lines(report, verbose, columns)
     if causes:
         # Without a request for output, the rule's page is the next command.
-        more = (
-            [f"hadoctor rule {causes[0].shown.reported.code}"] if wanted_outputs(diagnosis) else []
-        )
-        more += [] if verbose else ["-v (details)"]
-        if more:
-            yield [("dim", f"more: {', '.join(more)}")]
+        page = page_of(causes[0].shown.reported.code) if wanted_outputs(diagnosis) else None
+        yield from more_lines([] if verbose else ["-v (details)"], page)
     pasted = diagnosis.snapshots.pasted
     if pasted and not (causes or pasted.shows_state):
         yield [HANG, ("dim", f"target: {describe_targets(report)}; for other releases: --target")]

@@ -22,7 +22,8 @@ from hadoctor.repair.work.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.text import HANG, Lines, Piece, difference, printable
+from hadoctor.report.command_rows import step_as_typed
+from hadoctor.report.text import HANG, Advice, Lines, Piece, difference, printable
 from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
@@ -69,10 +70,12 @@ def procedure_lines(procedure: Procedure) -> Lines:
 
 def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
     for line in lines:
-        text = printable(_mask_secrets(line))
-        # Commands stay whole, so that they can be copied.
-        command = text.startswith(("$", " "))
-        yield [("plain", " " * indent), *([] if command else [HANG]), ("plain", text)]
+        text = step_as_typed(printable(_mask_secrets(line)))
+        if text.startswith(("$", " ")):
+            # Commands stay whole, so that they can be copied.
+            yield [("plain", " " * indent), ("plain", text)]
+        else:
+            yield [("plain", " " * indent), HANG, ("plain", Advice(text))]
 
 
 def selection_of(procedure: Procedure) -> str:
@@ -102,7 +105,7 @@ def colored_lines(texts: Iterable[str]) -> Lines:
     """Yields the lines of a diff, indented and coloured."""
     for text in texts:
         style = {"+": "good", "-": "error", "@": "note"}.get(text[:1], "plain")
-        yield [("plain", "     "), (style, text)]
+        yield [("plain", "     "), (style, step_as_typed(text) if text.startswith("$ ") else text)]
 
 
 def step_lines(step: Step) -> list[str]:

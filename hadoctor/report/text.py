@@ -60,6 +60,13 @@ HANG: Piece = ("hang", "")
 it are never wrapped."""
 
 
+class Advice(str):
+    """Text in which hadoctor tells the user what to do. Unlike a message, it quotes no log, so
+    `command_rows` may take a command from it."""
+
+    __slots__ = ()
+
+
 def difference(
     before: bytes,
     after: bytes,

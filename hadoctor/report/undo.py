@@ -11,7 +11,7 @@ from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import with_prediction
-from hadoctor.report.text import Piece
+from hadoctor.report.text import Advice, Piece
 
 _DISRUPTIONS = {
     Disruption.RELOAD: "a daemon reloads its configuration",
@@ -83,7 +83,7 @@ def undo_ending(
         step = NextStep("next", "find out what is wrong now", (diagnose_command,))
         return ending._replace(steps=(step,))
     if any(other.state is UndoState.UNDONE for other in (*earlier, outcome)):
-        return ending._replace(later=(f"to see what is wrong now: {diagnose_command}",))
+        return ending._replace(later=(Advice(f"to see what is wrong now: {diagnose_command}"),))
     return ending
 
 

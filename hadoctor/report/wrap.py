@@ -14,10 +14,12 @@ _UNAMBIGUOUS_PROGRAMS = r"""
     systemctl journalctl systemd-analyze hostnamectl timedatectl chronyc crm_\w+ crmadmin cibadmin
     stonith_admin attrd_updater corosync-[\w-]+ pvecm drbdadm scp chmod chown chgrp mkdir rm mv cp ls
     cat grep sed df du dd findmnt lsblk sha256sum getent nmcli arping tcpdump ethtool tc sysctl
-    modprobe firewall-cmd fail2ban-client cscli apt-get zypper dnf
+    tail modprobe firewall-cmd fail2ban-client cscli apt-get zypper dnf
 """.split()
 _AMBIGUOUS_PROGRAMS = (
     r"(?:sbd|ping|mount|kill|ps|ss|ssh|test|install|ip6?tables(?:-legacy)?|nft|ip)(?= -)",
+    r"kill(?= \d)",
+    r"ps(?= axf)",
     r"(?<!cannot )(?:ssh|ping)(?= (?:root@|\{\}|\$?'))",
     r"ip(?= (?:addr|address|link|neigh|route|rule) (?:add|del|get|set|show) )",
     r"echo(?= '[^']*' \|)",
@@ -34,17 +36,17 @@ PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGR
 def wrap_text(text: str, columns: int) -> str:
     """Returns the text with each line wrapped to `columns`; 0 means no limit."""
     lines = ([HANG, ("plain", line)] for line in text.split("\n"))
-    rows = wrapped(lines, columns, f"(?:sudo )?{_COMMAND_IN_MESSAGE}")
+    rows = wrapped(lines, columns, f"(?:sudo )?{COMMAND_IN_MESSAGE}")
     return "\n".join("".join(part for _, part in row) for row in rows)
 
 
 FALLBACK_INDENT = 4
 """The indentation of continuation lines, if aligning them with the text would leave too little room."""
 LINE_CONTINUATION = " \\"
-_SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
+SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
 _HADOCTOR_COMMAND = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
 """Matches those of hadoctor's commands that are not followed by prose in a report."""
-_COMMAND_IN_MESSAGE = r"(?<![\w/.-])hadoctor(?= (?:diagnose|history|plan|rule|show|undo|why)\b)"
+COMMAND_IN_MESSAGE = r"(?<![\w/.-])hadoctor(?= (?:diagnose|history|plan|rule|show|undo|why)\b)"
 """The pattern that `wrap_text` uses instead for plain messages. It also matches `diagnose` and `undo`."""
 TextRange = tuple[int, int]
 
@@ -107,7 +109,7 @@ def _unbreakable_parts(
 def command_ranges(text: str) -> Iterator[TextRange]:
     """Yields the range of each command in a sentence, without the punctuation around it."""
     end = 0
-    for program in re.finditer(f"{PROGRAM}|{_COMMAND_IN_MESSAGE}", text):
+    for program in re.finditer(f"{PROGRAM}|{COMMAND_IN_MESSAGE}", text):
         if (start := program.start()) >= end:
             opening = start - 1 if text.endswith(("'", "("), 0, start) else start
             command = text[start : _command_words(text, opening, start)[-1][1]].rstrip(";,:)")
@@ -124,7 +126,7 @@ def _command_words(text: str, start: int, program: int) -> list[TextRange]:
     closing = {"'": "'", "(": ")"}.get(text[start], "")
     end = text.find(closing, program) if closing else -1
     words = []
-    for word in re.compile(_SHELL_WORD).finditer(text, program, end if end > 0 else len(text)):
+    for word in re.compile(SHELL_WORD).finditer(text, program, end if end > 0 else len(text)):
         if word[0].startswith("("):
             break
         words.append(word.span())

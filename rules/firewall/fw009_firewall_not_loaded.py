@@ -47,7 +47,7 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
                 why="this host accepts packets that the rules should block",
                 fix=guided(
                     sh(
-                        "see journalctl -u {0}, correct the rules, then: systemctl restart -- {0}",
+                        "read why: journalctl -u {0}; correct the rules, then: systemctl restart -- {0}",
                         unit.name,
                     )
                 ),

@@ -47,7 +47,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 COMMAND = "corosync-quorumtool -s"
-ADVICE = "bring the missing nodes back: run 'hadoctor diagnose' on them"
+ADVICE = "bring the missing nodes back; on each: hadoctor diagnose"
 FIX = guided(
     ADVICE, with_all_nodes="bring the missing nodes back; on each: systemctl status corosync"
 )

@@ -43,5 +43,7 @@ def pmxcfs_down(files: ClusterFiles) -> Findings:
             at=evidence("systemctl status pve-cluster"),
             why="without /etc/pve, this node cannot start or manage guests",
             about=(daemon("pmxcfs"),),
-            fix=guided("read journalctl -u pve-cluster -n 30, then: systemctl start pve-cluster"),
+            fix=guided(
+                "read why: journalctl -u pve-cluster -n 30; then: systemctl start pve-cluster"
+            ),
         )

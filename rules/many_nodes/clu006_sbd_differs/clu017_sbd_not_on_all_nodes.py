@@ -46,7 +46,7 @@ from .._sides import format_groups, group_by_value, group_locations
 @rule(
     "CLU017",
     severity=Severity.ERROR,
-    advice=f"run systemctl enable sbd on the other nodes, then restart the cluster services there {PLAN_FIRST}",
+    advice=f"on the other nodes: systemctl enable sbd; then restart the cluster services there {PLAN_FIRST}",
 )
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
     units = [(peer, services.get("sbd")) for peer, services in peers.with_fact(Services)]

@@ -145,7 +145,7 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
         )
     first = {
         "failed": sh("see why it has failed: journalctl -u {} -n 20", unit),
-        "masked": sh("find out who masked it, and run systemctl unmask -- {}", unit),
+        "masked": sh("find out who masked it, and run: systemctl unmask -- {}", unit),
         "not-found": "install that unit, or remove the requirement",
         "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
     }.get(blocker.state, sh("correct what systemd-analyze verify -- {} reports", unit))
@@ -170,7 +170,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.has_bad_setting:
         return unit.repair_advice + then_start
     if unit is not None and unit.masked:
-        return sh("find out who masked it, and run systemctl unmask -- {}", name) + then_start
+        return sh("find out who masked it, and run: systemctl unmask -- {}", name) + then_start
     if unit is not None and unit.loader_error:
         return f"reinstall the package of that library{then_start}"
     if unit is not None and unit.blockers:

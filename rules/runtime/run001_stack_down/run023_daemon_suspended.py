@@ -55,7 +55,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             if unit.frozen:
                 at = evidence(unit.origin, "FreezerState=frozen")
                 advice = sh(
-                    "find out who froze it; systemctl thaw -- {} lets it continue", unit.name
+                    "find out who froze it; to let it continue: systemctl thaw -- {}", unit.name
                 )
                 yield _finding(unit.name, "is frozen by systemd", at, advice)
     if not stack.has_corosync_conf:
@@ -71,7 +71,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             name,
             f"is suspended by a signal (process {', '.join(numbers)})",
             evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
-            sh("find out who suspended it; kill -CONT {} lets it continue", numbers),
+            sh("find out who suspended it; to let it continue: kill -CONT {}", numbers),
         )
 
 

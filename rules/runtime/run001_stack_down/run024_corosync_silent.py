@@ -78,7 +78,7 @@ def corosync_silent(
             at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
             fix=guided(
-                f"remove that line, and run systemctl daemon-reload; then restart corosync {WITH_FIX}"
+                f"remove that line, and run: systemctl daemon-reload; then restart corosync {WITH_FIX}"
             ),
             about=(daemon("corosync"),),
         )

@@ -53,7 +53,7 @@ from . import STATS, address_suffix
 
 CHECK_LINK = "check the cables and switch of that link"
 LINK_FIX = guided(
-    f"{CHECK_LINK}, and run 'hadoctor diagnose' on the other node", with_all_nodes=CHECK_LINK
+    f"{CHECK_LINK}, and run this on the other node: hadoctor diagnose", with_all_nodes=CHECK_LINK
 )
 
 

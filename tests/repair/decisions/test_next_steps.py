@@ -160,7 +160,8 @@ def with_risk(job, **fields):
     "its retry has worked on the other node": (
         ended(results=(JobResult(RETRY, "id", Status.KEPT),)),
         (failure("n2"),),
-        "older than the retry; unless you have corrected it on n2 too: on n2, create /srv; in either case, run this again",
+        "older than the retry; unless you have corrected it on n2 too: on n2, create /srv;"
+        " in either case, run this again",
     ),
     "the cause of the failure is a finding of its own": (
         ended(), (MASKED,), "next, by hand, on n1: unmask it; then run this again",

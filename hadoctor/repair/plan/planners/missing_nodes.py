@@ -75,7 +75,7 @@ def find_missing_nodes(
     if list(cluster.missing) == dead and not any(map(_has_answered, peer_routes)):
         yield context.procedure(
             f"bring {missing} back"
-            + (f", or go on without {'it' if is_one else 'them'}" if way_out else ""),
+            + (f", or continue without {'it' if is_one else 'them'}" if way_out else ""),
             f"{'it shows' if is_one else 'they show'} no sign of life",
             f"If {either(cluster.missing)} is only cut off, check its cable, and run this there:",
             f"  {FIX_COMMAND}",
@@ -120,10 +120,11 @@ def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> It
 
 def _inspect_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
     if not cluster.has_ssh:
-        yield f"If {name} is switched on, run 'hadoctor diagnose --fix' there."
+        yield f"If {name} is switched on, run this there: {FIX_COMMAND}"
         yield from _compare_lines(name, corosync, cluster)
         return
-    yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
+    yield f"Also run this on {name}: {FIX_COMMAND}"
+    yield "Does corosync run there?"
     yield "$ " + _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
     yield from _compare_lines(name, corosync, cluster)
     yield "Compare everything else:"

@@ -99,7 +99,7 @@ def _create_account(context: Context, identity: Identity | Unknown) -> Repairs:
             "$ getent passwd hacluster; getent group haclient",
             f"$ chown -R hacluster:haclient {STATE_DIR} /var/log/pacemaker",
             "$ test ! -e /etc/pacemaker/authkey || chgrp haclient /etc/pacemaker /etc/pacemaker/authkey",
-            "Then run 'hadoctor diagnose --fix' again, to start Pacemaker.",
+            "Then, to start Pacemaker: hadoctor diagnose --fix",
             cures=cures,
         )
 

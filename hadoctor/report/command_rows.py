@@ -1,0 +1,92 @@
+"""Gives each command a row of its own, which the user can paste as it stands.
+
+Such a row is never wrapped, nothing follows the command, and it has sudo if the user has needed that. A `$`
+says that it has no condition. A command from a sentence never gets one, as the sentence may state one."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.report.text import HANG, Advice, Lines, Piece, printable, width
+from hadoctor.report.wrap import COMMAND_IN_MESSAGE, PROGRAM, SHELL_WORD
+
+_COMMAND = re.compile(rf"(?:sudo )?(?:{PROGRAM}|{COMMAND_IN_MESSAGE})|sudo sh -c ")
+_OPENING = re.compile(
+    r"(?P<colon>: )"
+    r"| '(?P<quoted>hadoctor [\w -]+)'(?=[;,]|$)"
+    r"""|(?<!\w)'[^']*'|"[^"]*"|\([^()]*\)"""
+)
+"""What may lead to a command. The last alternatives skip quotations and remarks."""
+_PROSE = re.compile(r" (?:the|is|has|does|cannot|never|and) ")
+"""With these words, a program is the subject of a sentence."""
+_INDENT = 2
+
+
+def command_row(command: str, indent: int = _INDENT, *, has_condition: bool) -> list[Piece]:
+    """Returns the row of a command that has its sudo already, if it needs that."""
+    return [
+        ("plain", " " * indent + ("" if has_condition else "$ ")),
+        ("fixed", printable(command)),
+    ]
+
+
+def step_as_typed(line: str) -> str:
+    """Returns a line of a procedure with the user's sudo, if it is a command."""
+    command = line.removeprefix("$ ") if line.startswith("$ ") else line.lstrip(" ")
+    is_command = line.startswith("$ ") or (line.startswith(" ") and _COMMAND.match(command))
+    return line.removesuffix(command) + as_typed(command) if is_command else line
+
+
+def with_command_rows(lines: Iterable[list[Piece]]) -> Lines:
+    """Yields the lines, of which those that end with `Advice` are split at its commands."""
+    for line in lines:
+        if line and isinstance(line[-1][1], Advice):
+            yield from _split_line(line)
+        else:
+            yield line
+
+
+def _split_line(line: list[Piece]) -> Lines:
+    *label, (style, text) = line
+    margin = sum(width(part) for _, part in label)
+    words, *rest = split_at_commands(text)
+    yield [*label, (style, str(words))]
+    for command, words in zip(rest[::2], rest[1::2], strict=True):
+        yield command_row(as_typed(command), margin + _INDENT, has_condition=True)
+        if words:
+            yield [("plain", " " * margin), HANG, (style, words)]
+
+
+def split_at_commands(text: str) -> list[str]:
+    """Returns words and commands by turns. It begins and ends with words, which may be empty.
+
+    A command counts at the start, after a colon, and after another command. So do hadoctor's own in quotes,
+    at the end of a clause. Any other name of a program is part of its sentence."""
+    if _COMMAND.match(text) and (end := _end_of_command(text)):
+        return ["", text[:end].rstrip(";,.:"), *split_at_commands(text[end:].lstrip(" "))]
+    for found in _OPENING.finditer(text):
+        before, after = text[: found.start()], text[found.end() :]
+        if found["quoted"]:
+            return [f"{before}:", found["quoted"], *split_at_commands(after.lstrip(";, "))]
+        if found["colon"] and _COMMAND.match(after) and _end_of_command(after):
+            return [f"{before}:", *split_at_commands(after)[1:]]
+    return [text]
+
+
+def _end_of_command(text: str) -> int:
+    """Returns where the command ends with which a text begins; 0 if that is not certain."""
+    end = max(_word_ends(text))
+    bare = re.sub(r"'[^']*'|\"[^\"]*\"", "", text[:end])
+    is_whole = bare.count("(") == bare.count(")") and bare.count("{") == bare.count("}")
+    return end if is_whole and not _PROSE.search(bare.partition("    # ")[0]) else 0
+
+
+def _word_ends(text: str) -> Iterator[int]:
+    for word in re.finditer(SHELL_WORD, text):
+        if word[0].startswith("("):
+            return
+        yield word.end()
+        if re.search(r"(?:[;,:]|\w\.)$", word[0]):
+            return
