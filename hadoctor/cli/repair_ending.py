@@ -66,7 +66,7 @@ def print_ending(
     if outcome.shown:
         dialogue.say("")
     has_offer = bool(outcome.last_plan.jobs or remainder.to_follow or choices)
-    _show_diagnosis(outcome, diagnosis, dialogue, has_offer=has_offer)
+    _show_diagnosis(outcome, diagnosis, dialogue, way, has_offer=has_offer)
     before = next(iter(outcome.diagnoses_before), None)
     ending = Ending(
         details=(*choices, *_steps_by_hand(outcome, remainder, way, planner, dialogue)),
@@ -91,18 +91,29 @@ def print_ending(
 
 
 def _show_diagnosis(
-    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue, *, has_offer: bool
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+    dialogue: RepairDialogue,
+    way: WayOn,
+    *,
+    has_offer: bool,
 ) -> None:
-    """A person who has seen the changes only gets the news, among the remarks. A log gets what is still
-    wrong, with its fix."""
+    """Shows as much of the last diagnosis as is new.
+
+    A person who has seen the changes only gets the news, among the remarks. A log gets what is still wrong,
+    with its fix."""
     is_idle = not (outcome.results or outcome.failed or has_offer)
     is_urgent = has_problem(diagnosis) or bool(remaining_failures(diagnosis))
     if is_idle and not (dialogue.is_brief and (is_urgent or dialogue.has_shown_causes)):
         dialogue.show_diagnosis(diagnosis)
         return
     if not outcome.shown:
-        # A fix that would not stand directly below its cause is left to the last line.
-        dialogue.summarize(diagnosis, needs_fix=lambda cause: not dialogue.has_shown(cause))
+        # A fix that would not stand directly below its cause is left to the last line. So is a refused one.
+        refused = way.work.procedure.cures if way.work and way.work.procedure.way_forward else ()
+        codes = {cure.code for cure in refused}
+        dialogue.summarize(
+            diagnosis, needs_fix=lambda item: not (dialogue.has_shown(item) or item.code in codes)
+        )
     elif not dialogue.is_brief and (outcome.failed or (outcome.results and is_urgent)):
         dialogue.show(short_report_lines(diagnosis, with_advice=not outcome.is_worse))
     dialogue.say_unreached(
@@ -274,7 +285,9 @@ def _cleanups_to_type(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
 
 
 def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
-    """Pacemaker has probed all nodes since, and a person has accepted the rest with the join."""
+    """Yields what may run twice unnoticed after a join.
+
+    Pacemaker has probed all nodes since, and a person has accepted the rest with the join."""
     done = (result.job for result in outcome.results if result.succeeded)
     joins = [join for job in done for join in job.prediction.joins if join.has_services]
     if nodes := sorted({name for join in joins for name in join.unread_nodes}):
@@ -312,7 +325,7 @@ def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator
 def _what_can_wait(
     outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> Iterator[str]:
-    """While a problem lasts, all else would only distract."""
+    """Yields what else is wrong, unless a problem lasts, from which that would only distract."""
     causes = diagnosis.report.causes
     is_urgent = any(is_current_problem(cause.findings) for cause in causes)
     if not outcome.results or outcome.failed or is_urgent:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
@@ -11,7 +12,7 @@ from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.facts.node.action_failures import FailedOn, timed_out
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, cure_and_cleanup, guided
 from hadoctor.phrase import LIVE_CIB, listed
 from hadoctor.thing import Thing, ThingKind
 
@@ -50,13 +51,15 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
 
 
 def _names_its_node(root: Reported) -> bool:
-    """A finding about a resource that names no node is about the one that reports it."""
+    """Returns whether a finding about a resource names a node. If not, it is about the reporting one."""
     has_node = any(thing.kind is ThingKind.NODE for thing in root.finding.about)
     return has_node or root.finding.data is not None or not root.on
 
 
 def _is_fault_of_its_node(root: Reported) -> bool:
-    """A node also reports what it sees of the others, and the settings that all of them share."""
+    """Returns whether the fix belongs on the node that reports a finding.
+
+    A node also reports what it sees of the others, and the settings that all of them share."""
     role = causal_role(root)
     if role.is_peer_symptom or compares_nodes(root.code) or prevents_fencing(root, role):
         return False
@@ -74,6 +77,29 @@ def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) ->
     if not with_cleanup and fix.before_cleanup:
         return fix.before_cleanup
     return fix.title if is_local else fix.with_all_nodes or fix.title
+
+
+def with_predicted_cleanups(diagnosis: Diagnosis) -> Diagnosis:
+    """Returns a diagnosis of live nodes with `diagnose --fix` in the place of each cleanup.
+
+    A cleanup can move a service that runs, and only that command predicts it."""
+    command = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+
+    def replaced(reported: Reported) -> Reported:
+        fix = reported.finding.fix
+        if is_corrected(reported):
+            fix = guided(command)
+        elif fix and fix.before_cleanup:
+            fix = cure_and_cleanup(fix.before_cleanup, command)
+        return reported._replace(finding=reported.finding._replace(fix=fix))
+
+    causes = tuple(
+        cause._replace(
+            finding=replaced(cause.finding), consequences=tuple(map(replaced, cause.consequences))
+        )
+        for cause in diagnosis.report.causes
+    )
+    return diagnosis._replace(report=diagnosis.report._replace(causes=causes))
 
 
 def needs_no_cleanup(root: Reported) -> bool:

@@ -384,7 +384,9 @@ def _planned_standby(diagnosis: Diagnosis) -> list[str]:
 
 
 def _is_chosen_standby(root: Reported) -> bool:
-    """The same condition covers a standby after a failure, which has no intent, and maintenance."""
+    """Returns whether somebody has set a standby.
+
+    The same condition covers a standby after a failure, which has no intent, and maintenance."""
     is_chosen = any(not intent.unwatched for intent in root.finding.intents)
     return is_chosen and Condition.STANDBY in causal_role(root).shows
 

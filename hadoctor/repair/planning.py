@@ -316,7 +316,9 @@ class RepairPlanner:
         )
 
     def _may_plan_for(self, finding: Reported) -> bool:
-        """A script's cleanup clears all nodes, so it waits while one of them lacks a need of the resource."""
+        """Returns whether a finding gets a repair in this run.
+
+        A script's cleanup clears all nodes, so it waits while one of them lacks a need of the resource."""
         data = finding.finding.data
         is_held_back = isinstance(data, FailedOn) and bool(data.explained_nodes)
         return self._is_selected(finding) and (self._request.is_dialogue or not is_held_back)

@@ -188,7 +188,9 @@ def _without_ssh(work: ManualWork) -> ManualWork:
 def needs_all_steps(
     consent: Consent, operator: RepairOperator, scope: Scope, *, is_verbose: bool
 ) -> bool:
-    """A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
+    """Returns whether a run prints the steps of all procedures.
+
+    A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
     What --fix-cluster leaves can only be done by hand."""
     is_wanted = consent.dry_run or is_verbose or scope is Scope.CLUSTER
     return is_wanted and not consent.is_reviewed(operator)

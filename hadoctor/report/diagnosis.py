@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.diagnosis.advice import nodes_to_confirm
-from hadoctor.diagnosis.cures import is_corrected
+from hadoctor.diagnosis.cures import is_corrected, with_predicted_cleanups
 from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.next_command import NextCommand, needs_sudo
 from hadoctor.diagnosis.services import service_overview
@@ -41,6 +41,8 @@ def render_diagnosis(
 ) -> None:
     """Writes the diagnosis. `repairing` says whether it is shown as part of a repair, and so needs no next
     command."""
+    if (diagnosis.snapshots.is_local_only or diagnosis.snapshots.ssh_results) and not repairing:
+        diagnosis = with_predicted_cleanups(diagnosis)
     report, snapshots, columns = (
         diagnosis.report,
         diagnosis.snapshots,

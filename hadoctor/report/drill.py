@@ -101,10 +101,10 @@ def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
     if not outcome.still_down:
         for failure in outcome.not_cleared:
             label = f"to clear {_format_failure(failure)} once its cause is gone"
-            yield NextStep(label, commands=(sh("{}", failure.cleanup),))
+            yield NextStep(label, commands=(sh("{}", failure.cleanup),), has_condition=True)
     if command := outcome.way_back or outcome.end_of_standby:
         label = "if clients are refused" if outcome.way_back else "to end the standby"
-        yield NextStep(label, commands=(command,))
+        yield NextStep(label, commands=(command,), has_condition=bool(outcome.way_back))
     if outcome.doubts:
         yield NextStep(advice="check what is in doubt before you stop the node")
     if outcome.bring_back:

@@ -84,8 +84,8 @@ def drbd(*resources, links=None):
     "a split brain": ("split-brain", 1, [
         "the primary is n2, but may have the older data; a failover to n1 would bring back other data",
         "fix: if it is a split brain, choose whose data to keep, and first save the other copy",
-        "to keep the data of n2, which destroys the writes that are only on n1: on n1: drbdadm disconnect r0;"
-        " drbdadm connect --discard-my-data r0; then on n2: drbdadm connect r0",
+        "to keep the data of n2, which destroys the writes that are only on n1: on n1: drbdadm disconnect r0"
+        " drbdadm connect --discard-my-data r0 then on n2: drbdadm connect r0",
         "to keep the data of n1, which destroys the writes that are only on n2: stop the service on n2",
     ]),
 })  # fmt: skip

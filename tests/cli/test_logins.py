@@ -218,7 +218,7 @@ def test_a_printed_command_has_the_users_sudo(monkeypatch, user, prefix):
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     assert as_typed(sh("hadoctor undo")) == f"{prefix}hadoctor undo"
     compound = as_typed(sh("true && false"))
-    assert compound == ("sudo sh -c 'true && false'" if prefix else "true && false")
+    assert compound == ("sudo true && sudo false" if prefix else "true && false")
 
 
 def test_only_root_acts_as_the_user_behind_sudo(monkeypatch):
@@ -234,3 +234,15 @@ def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
     # Without a fix, the last line is a command.
     monkeypatch.setattr("hadoctor.diagnosis.next_command.cure_of", lambda *_: None)
     assert "\nnext: sudo hadoctor why nginx " in cli(f"diagnose {facts}").out
+
+
+@pytest.mark.parametrize(
+    ("answers", "attempts"),
+    [
+        ("y\ny\ny\ny\n", ["bad@n1", "bad@n2"]),
+        ("y\ny\nops\n", ["bad@n1", "bad@n2", "ops@n1", "ops@n2"]),
+    ],
+)
+def test_a_yes_does_not_repeat_a_login_that_has_failed(tried, monkeypatch, answers, attempts):
+    monkeypatch.setattr(logins, "default_account", lambda _: "bad")
+    assert tried(answers) == attempts

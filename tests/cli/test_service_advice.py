@@ -1,5 +1,6 @@
 """The report about a service has the evidence of the right node, the cure, and a next step that helps."""
 
+import io
 import json
 import shutil
 
@@ -12,6 +13,7 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import FailCount, Failure
 from hadoctor.facts.node.instances import INFINITY
 from hadoctor.phrase import FIX_COMMAND
+from hadoctor.report.diagnosis import render_diagnosis
 from hadoctor.report.short_report import short_report
 from tests.cli.test_one_verdict import STATE, Case, diagnosed, without_the_scheduler
 from tests.diagnosis.test_cause import found
@@ -105,7 +107,7 @@ def test_the_quote_is_from_the_node_of_the_failure(cli):
 def test_an_address_on_a_node_without_pacemaker(cli):
     report = cli(f"diagnose {SERVICES}/address-left-behind").out
     assert "error RUN007 on n1: n1 and n2 both have the address 10.0.0.101" in report
-    assert "on n1: ip addr del 10.0.0.101/24 dev eth0" in report
+    assert "on n1:\n  ip addr del 10.0.0.101/24 dev eth0\n" in report
     assert "on n2, so that clients find it: crm_resource --force-check -r vip" in " ".join(
         report.split()
     )
@@ -145,12 +147,12 @@ def test_a_live_node_gives_the_advice_of_its_saved_facts():
         ("on n2", {"is_cleanup": False}, False, (FIX_COMMAND, "", "")),
         ("on n2", {"is_cleanup": True}, False, (FIX_COMMAND, "", "after the correction")),
         ("on n2", {"is_cleanup": True}, True, ("hadoctor diagnose", "", "after the correction")),
-        ("on n2", {}, False, ("hadoctor diagnose", "", "after the correction")),
+        ("on n2", {}, False, ("hadoctor rule RUN444", "", "")),
         ("on n1", {}, False, ("hadoctor diagnose", "n2", "which has the service's log")),
     ],
 )
 def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, step):
-    assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix) == step
+    assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix)[:3] == step
 
 
 @pytest.mark.parametrize(
@@ -158,7 +160,7 @@ def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, st
     [
         (True, False, FIX_COMMAND),
         (True, True, "hadoctor diagnose"),
-        (False, False, "hadoctor diagnose"),
+        (False, False, "hadoctor rule RUN444"),
     ],
 )
 def test_the_repair_is_named_if_maintenance_keeps_a_fault(unwatched, after_fix, command):
@@ -176,13 +178,13 @@ def test_nothing_is_corrected_by_hand_if_the_end_of_maintenance_is_the_cure():
     intents = (Intent("id", "maintenance", unwatched=True),)
     maintenance = state._replace(finding=state.finding._replace(intents=intents))
     report = diagnosis.report._replace(causes=(Cause(gone), Cause(maintenance)))
-    assert step_for_a_person(diagnosis._replace(report=report)) == (FIX_COMMAND, "", "")
+    assert step_for_a_person(diagnosis._replace(report=report))[:3] == (FIX_COMMAND, "", "")
 
 
 def test_a_symptom_leads_to_the_node_that_ssh_does_not_reach():
     diagnosis = diagnosed(Case(view="n2 unreachable"))
     report = diagnosis.report._replace(causes=(Cause(found("RUN013")),))
-    assert next_command(diagnosis._replace(report=report)) == ("hadoctor diagnose", "n2", "")
+    assert next_command(diagnosis._replace(report=report))[:3] == ("hadoctor diagnose", "n2", "")
 
 
 def test_the_repair_of_a_suspect_is_selected():
@@ -191,3 +193,16 @@ def test_the_repair_of_a_suspect_is_selected():
     remedy = KnownRemedy("set notify=true", frozenset({("RES160", ())}), True)
     step = next_command(diagnosis._replace(report=report, remedies=(remedy,)))
     assert step.command == f"{FIX_COMMAND} --select RES160"
+
+
+def test_a_script_that_has_repaired_nothing_is_not_sent_back_to_the_diagnosis():
+    diagnosis = failed_on_n2("on n2", is_cleanup=True)
+    assert next_command(diagnosis).command == FIX_COMMAND
+    assert next_command(diagnosis, after_fix=True, is_stuck=True).command == "hadoctor rule RUN444"
+
+
+@pytest.mark.parametrize(("view", "has_cleanup"), [("on n2", False), ("all", True)])
+def test_on_a_live_node_the_cleanup_is_left_to_the_run_that_predicts_it(view, has_cleanup):
+    render_diagnosis(failed_on_n2(view), screen := io.StringIO())
+    assert ("--cleanup" in screen.getvalue()) is has_cleanup
+    assert screen.getvalue().endswith(f"  {FIX_COMMAND}\n") is not has_cleanup

@@ -22,16 +22,13 @@ from .cluster import Cluster
 from .inside import peek
 from .node import Node
 from .polling import until
-from .terminal import Policy, Session, always_yes, on_a_terminal, unwrapped
+from .terminal import COMMAND_ROW, Policy, Session, always_yes, on_a_terminal, unwrapped
 
 MOST_SCREENS = 10
-_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:sudo )?(.*[^:])")
+_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:\$ )?(?:sudo )?(hadoctor .*[^:])")
 """A line that ends with a colon is the title of the steps below it."""
-_THEN = re.compile(r"next, by hand\b.*; then: (?:sudo )?(hadoctor .+)")
+_THEN = re.compile(r"next, by hand\b.*\bthen: +(?:sudo )?(hadoctor .+)")
 _PLACE = r"\b[Oo]n ((?:{node})(?:(?:, | and )(?:{node}))*|(?:each|every) node|all nodes)\b"
-_PROGRAMS = r"hadoctor|crm\w*|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft"
-_STEP = re.compile(rf" +(?:\$ |(?:sudo )?(?={_PROGRAMS}))(?:sudo (?=hadoctor))?(.+)")
-_COMMAND = re.compile(rf"(?:^|: )(?:sudo )?((?:{_PROGRAMS}) .+)")
 _ALL_CLEAR = re.compile(r"(?<!not )\bhealthy\b|\bcluster works|no problems found")
 _STATE = """
     cksum /etc/corosync/corosync.conf /etc/corosync/authkey /etc/hosts
@@ -65,7 +62,7 @@ class Command(NamedTuple):
 
 
 class Step(NamedTuple):
-    """A part of the last line. `command` is empty if it only has words."""
+    """A part of the last line. `command` is its row as it stands, or empty if it only has words."""
 
     words: str
     command: str
@@ -145,14 +142,13 @@ def steps_in(lines: Sequence[str], cluster: Cluster, here: str) -> Iterator[Step
     """Splits a `last_line`. Each step is for the nodes that were named last, or else for `here`."""
     nodes: tuple[str, ...] = (here,)
     for line in lines:
-        if found := _STEP.match(line):
+        if found := COMMAND_ROW.match(line):
             comment = found[1].partition(" # ")[2]
             yield Step(found[1], found[1], _places(comment, cluster) or nodes)
             continue
         for words in line.split("; "):
             nodes = _places(words, cluster) or nodes
-            found = _COMMAND.search(words)
-            yield Step(words, found[1] if found else "", nodes)
+            yield Step(words, "", nodes)
 
 
 def _places(words: str, cluster: Cluster) -> tuple[str, ...]:
@@ -166,12 +162,15 @@ def _places(words: str, cluster: Cluster) -> tuple[str, ...]:
     return tuple(cluster[name].name for name in named) or cluster.plan.names
 
 
-def run_line(node: Node, line: str, policy: Policy = always_yes) -> Session:
+def run_line(
+    node: Node, line: str, policy: Policy = always_yes, *, as_admin: bool = False
+) -> Session:
+    """Pastes a line, as root or as the user who needs sudo."""
     program, *arguments = shlex.split(line)
-    if program == "hadoctor":
+    if as_admin or line.startswith("sudo hadoctor "):
+        screen = on_a_terminal(node, pasted=line, policy=policy)
+    elif program == "hadoctor":
         screen = on_a_terminal(node, *arguments, policy=policy)
-    elif line.startswith("sudo hadoctor "):
-        screen = on_a_terminal(node, program, *arguments, policy=policy)
     else:
         done = node.sh(line, timeout=by_hand.LIMIT)
         screen = Session(done.code, (done.out + done.err).splitlines(), [])
@@ -192,7 +191,10 @@ def _follow_words(screen: Session, awaited: list[InWords]) -> bool:
 
 def _type_steps(cluster: Cluster, node: Node, screen: Session) -> bool:
     """Types the steps by hand. Commands above a question belong to a change that hadoctor has offered."""
-    below_questions = _below_questions(screen)
+    # The command after "next" gets a terminal.
+    below_questions = re.sub(
+        r"(?m)^next.*:\n +\$ (sudo )?hadoctor .*", "", _below_questions(screen)
+    )
     steps = re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.+)", below_questions)
     if place := re.search(r"(?m)^next on (n\d+), as root:", below_questions):
         node = cluster[place[1]]

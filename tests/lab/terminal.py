@@ -27,6 +27,12 @@ _HOST_KEY_PROMPT = "(yes/no/[fingerprint])? "
 _LOGIN_OFFER = "N/USER] "
 _PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[N/USER\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
 _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
+_PROGRAMS = (
+    r"hadoctor|crm\w*|pcs|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft|kill|sh"
+    r"|grep|tail|journalctl"
+)
+COMMAND_ROW = re.compile(rf" +(?:\$ |(?=(?:sudo )?(?:{_PROGRAMS}) ))(.+)")
+"""A row that a user takes for a command."""
 _BACKSLASH = " \\"
 _LABEL = re.compile(r"^   (note|effect|risk): (.*(?:\n {4,}\S.*)*)", re.MULTILINE)
 _HEADING = re.compile(r"(\d+)\. |Change (\d+) has ")
@@ -133,16 +139,18 @@ def on_a_terminal(
     policy: Policy = always_yes,
     timeout: float = LIMIT,
     passwords: Sequence[str] = (),
+    pasted: str = "",
 ) -> Session:
     """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for.
 
     If the arguments begin with `sudo hadoctor`, the user is ADMIN, who accepts host keys, and types
     `passwords` and from then on the right one. Root knows no password, and declines to log in.
+    ADMIN also runs a row that is `pasted` in place of the arguments, as it stands.
 
     It fails if the dialogue has `flaws`."""
-    is_admin = arguments[:1] == ("sudo",)
+    is_admin = bool(pasted) or arguments[:1] == ("sudo",)
     start = (
-        as_admin(shlex.join(arguments))
+        as_admin(pasted or shlex.join(arguments))
         if is_admin
         else [node.python, "-Bm", "hadoctor", *arguments]
     )
@@ -311,6 +319,8 @@ def unwrapped(rows: Sequence[str]) -> list[str]:
 def _continues(above: str, row: str) -> bool:
     if above.endswith(_BACKSLASH):
         return True
+    if COMMAND_ROW.match(row) and (above.endswith(":") or COMMAND_ROW.match(above)):
+        return False
     if _indent(row) < max(1, _indent(above)) or _ANSWERED.search(above) or _LABEL.match(row):
         return False
     # A question leaves the last column for the answer.

@@ -20,8 +20,8 @@ CIB = "/var/lib/pacemaker/cib"
 def last(node: Node) -> tuple[str, int]:
     """The last line of the board, apart from the next command, and the exit code."""
     done = node.hadoctor("diagnose", "--color", "never")
-    *_, above, line = done.out.splitlines()
-    return above if done.code == 1 and line.startswith("next") else line, done.code
+    board = done.out.partition("\nnext")[0] if done.code == 1 else done.out
+    return board.splitlines()[-1], done.code
 
 
 def quiet(cluster: Cluster) -> Node:

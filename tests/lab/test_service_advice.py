@@ -21,7 +21,7 @@ from .terminal import no_to
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
 ALL = "hadoctor diagnose --all"
-CLEANUP = r"(crm_resource --cleanup --resource=\w+ --node=n\d)"
+THEN_FIX = "then: hadoctor diagnose --fix"
 
 
 def without_fencing(lab: Lab, service: Service) -> Cluster:
@@ -52,11 +52,7 @@ def test_a_crashed_primary_becomes_a_replica(lab: Lab) -> None:
         assert until(lambda: "fail-count" in run(new, "crm_mon -1 --failcounts"), bool, LIMIT)
         run(new, "crm_resource --wait")
 
-        def rebuild(advice: re.Match[str]) -> None:
-            PAF.rebuild(old)
-            run(old, advice[1])
-
-        words = InWords(rf"fix: .*pg_basebackup.*?{CLEANUP}", rebuild)
+        words = InWords(rf"fix: .*pg_basebackup.*?{THEN_FIX}", lambda _: PAF.rebuild(old))
         obey(cluster, old, lambda: PAF.replicas(cluster), words, patience=LIMIT)
         assert PAF.read(cluster, old) == {"late"}
 
@@ -71,8 +67,8 @@ def test_a_start_that_failed_on_the_other_node(lab: Lab) -> None:
         settle(cluster)
         run(standby, "mv /root/logs /var/log/nginx")
         words = InWords(
-            f"on {standby.name}: .*{NGINX.log}.*/var/log/nginx exists now.*?; then: {CLEANUP}",
-            lambda advice: run(standby, advice[1]),
+            f"on {standby.name}: .*{NGINX.log}.*/var/log/nginx exists now.*?; {THEN_FIX}",
+            lambda _: None,
         )
         obey(
             cluster,
@@ -105,7 +101,7 @@ def test_a_replica_whose_timeline_has_forked(lab: Lab) -> None:
             PAF.rebuild(old)
             run(new, advice[2])
 
-        steps = r"(crm_resource --ban [^;]*);.*pg_basebackup.*(crm_resource --clear \S+ --node=n\d)"
+        steps = r"(crm_resource --ban(?: --\S+)+) .*pg_basebackup.*(crm_resource --clear \S+ --node=n\d)"
         words = InWords(f"fix: .*?{steps}", rebuild)
 
         def has_caught_up() -> bool:
@@ -141,7 +137,7 @@ def test_an_address_that_a_crash_has_left_behind(lab: Lab) -> None:
 
         remove = rf"on {old.name}: (ip addr del \S+ dev \w+)"
         announce = rf"on {new.name}, so that clients find it: (crm_resource .*? arp_bg=false)"
-        words = InWords(f"{remove}; then, {announce}", remove_and_announce)
+        words = InWords(f"{remove} then, {announce}", remove_and_announce)
         obey(cluster, new, lambda: holders() == [new] and NGINX.answers(cluster), words, first=ALL)
         assert reaches(cluster, NGINX.address)
 
@@ -223,10 +219,7 @@ def test_a_former_primary_that_its_lock_file_keeps_out(lab: Lab) -> None:
         assert until(lambda: PGSQL.nodes(cluster, "Promoted") == [new], bool, LIMIT)
         settle(cluster)
 
-        def rebuild(advice: re.Match[str]) -> None:
-            PGSQL.prepare_return(cluster, old)
-            run(old, advice[1])
-
-        words = InWords(f"fix: .*pg_basebackup.*{PGSQL.lock}.*?{CLEANUP}", rebuild)
+        steps = f"fix: .*pg_basebackup.*{PGSQL.lock}.*?{THEN_FIX}"
+        words = InWords(steps, lambda _: PGSQL.prepare_return(cluster, old))
         obey(cluster, new, lambda: PGSQL.replicas(cluster), words, patience=LIMIT)
         assert PGSQL.read(cluster, old) == {"kept"}

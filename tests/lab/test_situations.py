@@ -289,11 +289,11 @@ def is_over(cluster: Cluster, fault: Fault) -> bool:
 
 def follow_last_lines(site: Site, cluster: Cluster, node: Node, fault: Fault) -> None:
     """Returns when the fault is over. Fails if a last line is stale, or leads nowhere."""
-    command: Command | None = Command(node.name, FIX)
+    command: Command | None = Command(node.name, site.sudo + FIX)
     for _ in range(MOST_RUNS):
         assert command, "the fault is not over, but the last line asks for no further run"
         evidence = failures(cluster) & with_cause(cluster, fault)
-        screen = run_line(cluster[command.node], site.sudo + command.line)
+        screen = run_line(cluster[command.node], command.line, as_admin=bool(site.sudo))
         if fault is PACEMAKER_STOPPED:
             # Nothing hinders a start here.
             assert "FAILED" not in screen.screen, "a start that has worked is reported as FAILED"
@@ -319,14 +319,14 @@ def take(
 ) -> Command | None:
     """Takes the steps up to the next run of hadoctor, and returns that."""
     for step in steps:
-        if step.command.startswith("hadoctor"):
+        if step.command.removeprefix("sudo ").startswith("hadoctor"):
             return Command(step.nodes[0], step.command)
         for node in map(cluster.__getitem__, step.nodes):
             if step in corrections:
                 print(f"{node.name}$ {fault.correction}", flush=True)
                 sh(node, fault.correction)
             elif step.command:
-                run_line(node, step.command)
+                run_line(node, step.command, as_admin=run.line.startswith("sudo "))
         # A node that is off may be broken. It is no way out for a service that can run without it.
         if CHECK_POWER in step.words and not has_quorum(cluster[run.node]):
             switch_on(cluster)

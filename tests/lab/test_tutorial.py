@@ -175,8 +175,8 @@ def test_a_typo_for_sudo_and_the_printed_undo(site: Cluster) -> None:
     )
     assert fixed.text.count(PEER_SUDO) == 2, str(fixed)
     sh(two, f"test $(stat -c %a {KEY}) = 400")
-    (undo,) = (line for line in fixed.lines if line.startswith("undo: "))
-    print(on_a_terminal(one, *undo.split()[1:]))
+    (undo,) = (line for line in fixed.lines if line.startswith("  sudo hadoctor undo "))
+    print(on_a_terminal(one, pasted=undo))
     sh(two, f"test $(stat -c %a {KEY}) = 644", f"chmod 400 {KEY}")
 
 

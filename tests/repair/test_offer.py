@@ -86,14 +86,16 @@ def test_advice_without_a_repair_leads_to_its_page() -> None:
 def test_a_procedure_is_not_passed_off_as_a_repair() -> None:
     steps = procedure(OTHER)._replace(lines=("Stop the cluster.", "$ corosync-keygen"))
     render_diagnosis(local(Plan((), (steps,)), OTHER), stream := io.StringIO())
-    assert stream.getvalue().endswith(f"\nnext, to see the steps: {FIX_COMMAND} --select SEC001\n")
+    assert stream.getvalue().endswith(
+        f"\nnext, to see the steps:\n  $ {FIX_COMMAND} --select SEC001\n"
+    )
 
 
 def test_without_a_current_problem_the_last_line_offers_any_repair() -> None:
     made = local(Plan((repair(OTHER),), ()), OTHER)
     for repairing in (False, True):
         render_diagnosis(made, stream := io.StringIO(), repairing=repairing)
-        assert stream.getvalue().endswith(f"\nnext: {FIX_COMMAND}\n") is not repairing
+        assert stream.getvalue().endswith(f"\nnext:\n  $ {FIX_COMMAND}\n") is not repairing
 
 
 @pytest.mark.parametrize(("on", "options"), [((), "--all"), (("a@n1", "n2"), "--on a@n1,n2")])

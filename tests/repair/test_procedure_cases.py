@@ -22,6 +22,7 @@ CASES = (
     *devices.DISK,
 )
 ELSEWHERE = {
+    "plan.planners.missing_nodes.find_missing_nodes": "test_one_node_returns_from_a_power_cut",
     "plan.planners.sbd.softdog_at_boot": "test_softdog_on_the_blacklist",
     "plan.planners.sbd.set_up_watchdog": "test_a_watchdog_without_its_driver",
     "plan.planners.corosync_files.get_key": "test_a_key_that_is_cut_off",

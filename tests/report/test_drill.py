@@ -62,7 +62,8 @@ DOWN = {"problems": ("x",), "still_down": (DownResource("db", "it failed"),), "b
         ["each of site and vip stays on n2 (was on n1): the cluster does not move it back"]),
     "a problem": ({"problems": ("x",)}, ["drill failed: x", "the drill has left no service stopped",
         "next: correct each problem above; then run the drill again"]),
-    "a service is down": (DOWN, ["drill failed: x", "still down: db: it failed", "to bring it back: up"]),
+    "a service is down":
+        (DOWN, ["drill failed: x", "still down: db: it failed", "to bring it back:", "  $ up"]),
     "the standby remains": ({"back": None, "stuck": "x"},
         ["FAILED, and n1 may still be on standby: x", "next: make sure that the standby of n1 has ended"]),
 })  # fmt: skip

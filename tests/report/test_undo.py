@@ -40,7 +40,7 @@ DOWN = MOVED._replace(outages=(Outage("web", "web is down now", ("start web",)),
 AS_BEFORE = "the services are as before: hadoctor saw none stop or move"
 NONE_DOWN = "services may have moved or restarted, but hadoctor saw none stay down"
 LATER = "to see what is wrong now: diagnose"
-LOOK = ["next: find out what is wrong now:", "  diagnose"]
+LOOK = ["next: find out what is wrong now:", "  $ diagnose"]
 
 
 @table("outcomes, lines", {
@@ -48,7 +48,7 @@ LOOK = ["next: find out what is wrong now:", "  diagnose"]
     "a move was accepted": ([MOVED], [NONE_DOWN, LATER]),
     "it was accepted earlier": ([MOVED, UNDONE], [NONE_DOWN, LATER]),
     "an outage": ([DOWN], ["OUTAGE: web is down now",
-        "next: bring the service back now, as root on a node:", "  start web"]),
+        "next: bring the service back now, as root on a node:", "  $ start web"]),
     "an earlier outage":
         ([DOWN, UNDONE], ["an earlier undo has caused an outage, which may still last", *LOOK]),
     "harm": ([UNDONE._replace(regressions=("n2 left",))], ["the cluster is not as before: n2 left", *LOOK]),

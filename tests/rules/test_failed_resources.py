@@ -116,7 +116,7 @@ def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_re
     logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
     advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
     assert advice.startswith("hadoctor has no fix for this error")
-    assert "; or else on node2, read" in advice
+    assert "; or else on node2, check that <Location /server-status> has SetHandler" in advice
     assert advice_for_failed_start(**logged).startswith("hadoctor has no fix for this error")
 
 

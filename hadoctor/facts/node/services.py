@@ -259,7 +259,8 @@ class Service(NamedTuple):
     def repair_advice(self) -> str:
         """Returns the advice for a unit that systemd cannot load."""
         return sh(
-            "find the mistake: systemd-analyze verify -- {}.service; correct it; then: systemctl daemon-reload",
+            "find the mistake: systemd-analyze verify -- {}.service; correct it; then:"
+            " systemctl daemon-reload",
             self.name,
         )
 

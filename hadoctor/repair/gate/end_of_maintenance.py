@@ -58,7 +58,7 @@ class EndOfMaintenance:
         self._status = status
         self._state = state
         self._starts = starts
-        self._places = unwatched_places(state.cluster) - unwatched_places(after)
+        self._places = _released_places(state.cluster, after)
         self._recorded = active_instances(state.cluster)
         online = state.cluster.online_names
         self._hosts = {
@@ -192,7 +192,7 @@ class EndOfMaintenance:
         resources, nodes = (sorted(set(names)) for names in zip(*places, strict=True))
         yield Unchecked(
             f"hadoctor could not look for {listed(resources)} on {either(nodes)}; a copy that was started"
-            " there by hand would keep running beside Pacemaker's",
+            " there by hand would keep running next to Pacemaker's",
             is_unread_node=any(self._could_search(*place) for place in places),
             stake=Stake.SECOND_COPY,
         )
@@ -202,6 +202,13 @@ class EndOfMaintenance:
         return node not in self._hosts and any(
             id_ == resource for id_, _ in self._running | self._empty
         )
+
+
+def _released_places(before: ClusterState, after: ClusterState) -> set[Instance]:
+    """Returns the places that Pacemaker gets back. A resource that it then blocks only seems unmanaged."""
+    blocked = {item.id for item in before.resources if item.blocked}
+    others = (item for item in after.resources if item.id in blocked or not item.blocked)
+    return unwatched_places(before) - unwatched_places(after._replace(resources=tuple(others)))
 
 
 def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:

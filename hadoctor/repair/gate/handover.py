@@ -130,7 +130,11 @@ def starts_without_primary(
                 f"{service.id} may be promoted on {listed(older)}, which stopped before the last"
                 " primary did, so the writes since then may be lost"
             )
-            risks.append(Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES))
+            risk = Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES)
+            way_out = (
+                f"first let it start on {either(sorted(ages.newest))}, which has the newest data"
+            )
+            risks.append(risk._replace(way_out=way_out if ages.newest else ""))
         elif has_failed or len(new.nodes) < _replica_count(service, live):
             unknown = [name for name in started if name not in ages.newest]
             gaps += [_unknown_age(service, unknown)] if unknown else []

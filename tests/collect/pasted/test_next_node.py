@@ -22,5 +22,6 @@ OFFLINE: [ elm ]
 def test_it_is_not_the_lost_node(text, tmp_path):
     (tmp_path / "paste.txt").write_text(f"{text}\n")
     assert (
-        "next, on oak: hadoctor diagnose" in hadoctor("diagnose", "paste.txt", cwd=tmp_path).stdout
+        "next, on oak:\n  $ hadoctor diagnose"
+        in hadoctor("diagnose", "paste.txt", cwd=tmp_path).stdout
     )

@@ -322,6 +322,13 @@ RETESTS = {
         "test passes now",
         CORRECTED,
     ),
+    "another of its files has changed": (
+        NGINX,
+        TYPO,
+        made(CONF, BEFORE) | settings(AFTER),
+        "its configuration has changed since",
+        (False, False),
+    ),
     "the test outranks the edit": (
         NGINX,
         TYPO,
@@ -356,7 +363,6 @@ UNDECIDED = {
     ),
     "the line depends on the network": (NGINX, NO_HOST, made(CONF, BEFORE)),
     "the test does not reach the error": (NGINX, TYPO, made(CONF, BEFORE) | {"tests": (PASSES,)}),
-    "another of its files has changed": (NGINX, TYPO, made(CONF, BEFORE) | settings(AFTER)),
 }
 
 
@@ -524,3 +530,18 @@ def test_the_journal_is_read_for_the_programs_that_an_agent_names(monkeypatch):
     action = FailedAction("app", "start", script="/agent", parameters=("worker",))
     assert sorted(action_logs._programs_of_agent(machine, action, 10)) == ["ledgerd", "worker"]
     assert with_service(action, "ocf:heartbeat:named").processes == ("named",)
+
+
+def test_all_processes_that_hold_a_port_are_named(observed):
+    workers = tuple(COPY._replace(pid=pid) for pid in "789")
+    (seen,) = observed(NGINX, IN_USE, main_processes=workers)
+    assert seen.text == "nginx (PIDs 7, 8 and 9) listen on port 80"
+    assert seen.advice.endswith(": kill 7 8 9")
+
+
+@pytest.mark.parametrize(("changed", "is_old"), [(AFTER, True), (BEFORE, False)])
+def test_an_error_is_old_if_the_configuration_has_changed_since(observed, changed, is_old):
+    failure = START._replace(reason="Failed to access httpd status page.")
+    seen = observed(NGINX, failure, **settings(changed))
+    assert any(item.text.startswith("that error is old") for item in seen) is is_old
+    assert not any(item.is_lasting or item.is_gone for item in seen)

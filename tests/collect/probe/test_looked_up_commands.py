@@ -93,3 +93,25 @@ def test_no_secret_leaves_the_node(machine, command, secret):
 def test_paths_and_the_arguments_of_known_programs_stay(monkeypatch, machine, command):
     state = facts_after_look_ups(monkeypatch, machine)
     assert state.pending_operations[0].awaited == f'"{command}"'
+
+
+SERVERS = {
+    "a URL": ("curl -s -o /dev/null http://127.0.0.1:8471/hunter2?key=hunter2", "127.0.0.1:8471"),
+    "with a login": ("curl https://hunter2:hunter2@db.example/x", "db.example:443"),
+    "in an option": ("wait --url=redis://[fd00::1]:6379/0", "[fd00::1]:6379"),
+    "an address": ("curl -u hunter2:1234 10.0.0.5:81/hunter2", "10.0.0.5:81"),
+    "a password with a slash": ("curl http://hunter2:12/34@db.example/", ""),
+    "a password with a blank": ("curl http://hunter2:12 34@db.example/", ""),
+    "a host in the query": ("curl http://a.example/?to=http://hunter2/", "a.example:80"),
+}
+
+
+@pytest.mark.parametrize(("command", "server"), SERVERS.values(), ids=SERVERS)
+def test_a_command_that_hangs_shows_its_server_and_no_more(monkeypatch, machine, command, server):
+    awaited = facts_after_look_ups(monkeypatch, machine).pending_operations[0].awaited
+    assert awaited.partition(", which asks ")[2] == server
+    assert "hunter2" not in awaited
+    answer = failure_traces.awaited_command(machine, "app", "", "app.service", 20)
+    sent = MASKING_BY_TASK[failure_traces.awaited_command](answer, Masks([]))
+    assert "hunter2" not in str(sent)
+    assert failure_traces.masked_awaited(sent, Masks([]))[1:] == ((server,) if server else ())

@@ -114,7 +114,7 @@ def test_the_yes_to_the_plan_covers_the_announcement(diagnose, sent):
 def test_a_script_only_gets_the_command(diagnose, sent):
     options = "--fix-cluster --yes --allow failover"
     *_, advice, command = diagnose(SplitBrain([rollout()]), options).stdout.splitlines()
-    assert (advice.partition(":")[0], command) == ("now, as root on n1", f"  {COMMAND}")
+    assert (advice.partition(":")[0], command) == ("now, as root on n1", f"  $ {COMMAND}")
     report = json.loads(
         diagnose(SplitBrain([rollout()]), f"{options} --format json-summary").stdout
     )

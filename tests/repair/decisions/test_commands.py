@@ -218,7 +218,7 @@ def test_an_interrupted_repair_is_reported_as_it_is(diagnose, state, said, not_s
 @table(
     "options, orders, said, code",
     {
-        "a dry run": ("--dry-run", [], "to undo it: hadoctor undo --all old", Exit.CLEAN),
+        "a dry run": ("--dry-run", [], "to undo it:\n    hadoctor undo --all old", Exit.CLEAN),
         "not allowed": ("--yes", [], "needs --allow reload", Exit.CHANGE_FAILED),
         "allowed": ("--yes --allow reload", ["resume old"], "interrupted: old …", Exit.CLEAN),
     },

@@ -352,17 +352,17 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
     done = diagnose(cluster, "--fix", "n\ny\n" if is_down else "y\n")
     expected = ("ssh plan", ["b"]) if is_down else ("plan", ["a"])
     assert (questions(done), applied(cluster)) == expected
-    assert ("1 recommendation can wait: hadoctor diagnose\n" in done.stdout) == is_down
+    assert ("1 recommendation can wait:\n  hadoctor diagnose\n" in done.stdout) == is_down
 
 
 @table(
     "jobs, typed, hint",
     {
-        "this node": ([A, B], "y", "undo: hadoctor undo id-b id-a\n"),
+        "this node": ([A, B], "y", "undo:\n  hadoctor undo id-b id-a\n"),
         "all nodes": (
             [transfer(), A, RESTART],
             "y y",
-            "undo (not change 3): hadoctor undo --all n1:id-a n2:id-copy\n",
+            "undo (not change 3):\n  hadoctor undo --all n1:id-a n2:id-copy\n",
         ),
     },
 )

@@ -212,7 +212,10 @@ def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
 @table(
     "cause, ending",
     {
-        "it may help": ("RUN029", "unless you have done so already: hadoctor diagnose --fix\nif "),
+        "it may help": (
+            "RUN029",
+            "unless you have done so already:\n  hadoctor diagnose --fix\nif ",
+        ),
         "it cannot": (disagreement(), "--fix --all\nor by hand: ports differ; use one file\n"),
     },
 )
@@ -243,7 +246,7 @@ def test_pcs_is_no_way_round_the_gate(diagnose, monkeypatch, unmet, is_named):
     monkeypatch.setattr(type(diagnosis), "facts", facts_with_pcsd({}))
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
     assert "next, on n2" in said
-    assert ("\nonly then: pcs cluster start --all\n" in said) == is_named
+    assert ("\nonly then:\n  pcs cluster start --all\n" in said) == is_named
 
 
 def test_the_question_about_ssh_follows_the_finding_that_needs_it(diagnose, monkeypatch):
@@ -272,8 +275,10 @@ def test_the_end_of_a_log_names_the_cause_and_the_warning_that_remains(
     monkeypatch.setattr(
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
     )
-    *log, _state, undo = diagnose(FakeCluster([repair()]), "--fix --yes").stdout.splitlines()
-    assert undo == "undo: hadoctor undo id-a"
+    *log, _state, _label, undo = diagnose(
+        FakeCluster([repair()]), "--fix --yes"
+    ).stdout.splitlines()
+    assert undo == "  hadoctor undo id-a"
     assert log[-4:] == [
         "done: a",
         "was wrong: SEC003 is wrong",
@@ -327,7 +332,7 @@ def test_a_refusal_has_a_way_forward_for_a_workstation():
 def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypatch):
     diagnosis = diagnosed(NODE, "QUO005")
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
-    assert "\nnext: hadoctor rule QUO005\n" in diagnose(FakeCluster(), "--fix", "n\n").stdout
+    assert "\nnext:\n  $ hadoctor rule QUO005\n" in diagnose(FakeCluster(), "--fix", "n\n").stdout
 
 
 @table("to_repair, code", {"nothing": ((), "TOT001"), "an info finding": (("NET006",), "NET006")})
@@ -383,7 +388,7 @@ def test_a_failed_fencing_ends_with_its_way_out(diagnose, monkeypatch, fails):
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
-    assert (said.splitlines()[-1] == "only then: stonith_admin --confirm n2") == fails
+    assert said.endswith("only then:\n  stonith_admin --confirm n2\n") == fails
     assert ("next, on n2" in said) != fails
 
 
@@ -415,14 +420,15 @@ def test_the_last_lines_of_a_log_have_the_fate_of_each_change(diagnose):
     cluster = FakeCluster([temporary, Fault(repair("b"), helps=False), repair("c")])
     said = diagnose(cluster, "--fix-cluster --yes").stdout
     ending = said.rpartition("\n\n")[2].splitlines()
-    assert len(ending) < 12
+    # A command is one line with its label.
+    assert len([line for line in ending if not line.endswith(":")]) < 12
     for start in (
         "done: a (on n1)",
         "change 1 only lasts until a reboot",
         "failed: b (on n1)",
         "not tried: c (on n1)",
-        "undo: ",
-        "next: hadoctor diagnose --all",
+        "  hadoctor undo ",
+        "  $ hadoctor ",
         "exit code 5: ",
     ):
         assert any(line.startswith(start) for line in ending), ending
@@ -536,7 +542,7 @@ def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
     cluster = FakeCluster([repair(code=code)])
     said = diagnose(cluster, f"{options} --select {code}", "y\n").stdout
     assert cluster.applied
-    assert (f"each other node: hadoctor diagnose --fix --select {code}" in said) == is_left
+    assert (f"each other node:\n  hadoctor diagnose --fix --select {code}" in said) == is_left
 
 
 @table("options, typed, has_steps", {

@@ -1,10 +1,12 @@
 """The last line of `diagnose --fix`, for each way in which a run can end."""
 
 from hadoctor.command import sh
+from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, cure_and_cleanup, guided
+from hadoctor.phrase import LIVE_CIB
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -21,7 +23,7 @@ from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Run
 from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.next_step import next_line
@@ -106,6 +108,13 @@ MASKED = cause("RUN101", guided("unmask it"), ("n1",), about=tuple(resources("db
 )
 ABSENT = cause("RUN029", guided("switch it on"))
 HARD_ERROR = steps("RUN044", is_cleanup=True)
+FAILED_FIX = JobResult(OPEN, "id", Status.UNDONE, "it did not help")
+BY_SSH = (*WITH_SSH, "Compare them.")
+NEEDS_SSH = steps("RUN432", refused=True)._replace(lines=BY_SSH, way_forward=BY_SSH)
+IN_CIB = Source(LIVE_CIB, b"<cib/>").span(0, 1)
+WRONG_NIC = cause("RES014", guided("remove nic"), about=tuple(resources("db")), at=IN_CIB)._replace(
+    consequences=(failure().finding,)
+)
 
 
 def with_risk(job, **fields):
@@ -114,11 +123,19 @@ def with_risk(job, **fields):
 
 @table("outcome, causes, ending", {
     "a lost configuration": (ended(results=done(restorable=(LOST,))), (PORT,), "intended: restore"),
-    "an outage of its own": (ended(results=done(outages=(DOWN,))), (PORT,), "a node: bring it back"),
+    "an outage of its own": (ended(results=done(outages=(DOWN,))), (PORT,), "a node: $ bring it back"),
     "maintenance mode is left on": (
         ended(has_left_maintenance=True, failed=True), (PORT,), "--name maintenance-mode --delete",
     ),
-    "a loss without a way back": (ended(is_worse=True, failed=True), (PORT,), "next: diagnose"),
+    "a loss without a way back": (ended(is_worse=True, failed=True), (ADVICE,), "next: $ diagnose"),
+    "unless a cause shows it": (ended(is_worse=True, failed=True), (failure(),), "then run this again"),
+    "the fix has just failed": (ended(results=(FAILED_FIX,), failed=True), (PORT,), "rule RUN432"),
+    "another fix has":
+        (ended(results=(FAILED_FIX,), failed=True), (MASKED,), "unmask it; then run this again"),
+    "the way forward needs ssh": (ended(procedures=(NEEDS_SSH,)), (PORT,), "--all --fix Compare them."),
+    "which has just failed":
+        (ended(procedures=(NEEDS_SSH,), ssh_failed=True), (PORT,), "by hand: Compare them."),
+    "an edit of the resource needs no retry": (ended(), (WRONG_NIC,), "remove nic then: diagnose"),
     "the fix is refused": (
         ended(procedures=(steps("RUN432", refused=True),)), (PORT,), "by hand: Stop the copy on n2.",
     ),
@@ -137,7 +154,7 @@ def with_risk(job, **fields):
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
     "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), "$ restart it"),
     "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
-    "it has neither": (ended(), (cause("RUN432"),), "next: hadoctor rule RUN432"),
+    "it has neither": (ended(), (cause("RUN432"),), "next: $ hadoctor rule RUN432"),
     "its job was not tried": (ended(jobs=(OPEN,)), (PORT,), "diagnose --fix"),
     "its job is declined": (ended(jobs=(OPEN,), declined=True), (PORT,), "ready: diagnose --fix"),
     "for a risk that can be avoided": (
@@ -167,7 +184,7 @@ def with_risk(job, **fields):
         ended(), (MASKED,), "next, by hand, on n1: unmask it; then run this again",
     ),
     "its job has waited for the end of the outage": (
-        ended(results=done(), postponed=(OPEN,)), (PORT,), "next: diagnose --fix",
+        ended(results=done(), postponed=(OPEN,)), (PORT,), "next: $ diagnose --fix",
     ),
     "its retry is declined": (ended(jobs=(RETRY,), declined=True), (failure(),), "run this again"),
     "a person gets a retry after a hard error": (ended(procedures=(HARD_ERROR,)), (failure(),), "this again"),
@@ -199,7 +216,7 @@ def test_the_last_line(outcome, causes, ending):
 })  # fmt: skip
 def test_a_script_is_sent_to_a_plan(consent, command):
     said, way = last_lines(ended(jobs=(OPEN,)), (PORT,), consent)
-    assert (said, way.command.command) == (f"next: {command}", command)
+    assert (said, way.command.command) == (f"next: $ {command}", command)
 
 
 @table("warning, ending", {
@@ -257,3 +274,31 @@ def test_the_way_around_a_declined_risk_comes_before_the_other_nodes(monkeypatch
     monkeypatch.setattr(remainder, "_referral", lambda *_: remainder.Referral(("n2",)))
     outcome = ended(jobs=(with_risk(OPEN, way_out="open DRBD's port"),), declined=True)
     assert last_lines(outcome, (PORT,))[0].endswith("open DRBD's port; then run this again")
+
+
+def test_a_no_ends_with_each_way_out():
+    risks = (Risk("a", way_out="remove the constraint"), Risk("b", way_out="open the port"))
+    outcome = ended(jobs=(OPEN._replace(prediction=Prediction(risks=risks)),), declined=True)
+    ending = "remove the constraint; open the port; then run this again"
+    assert last_lines(outcome, (PORT,))[0].endswith(ending)
+
+
+def test_an_old_error_is_called_old_also_if_no_retry_is_offered():
+    outcome = ended(results=(JobResult(RETRY, "id", Status.KEPT),), procedures=(HARD_ERROR,))
+    said, _ = last_lines(outcome, (failure("n2"),), Consent(yes=True, dry_run=True))
+    assert "older than the retry; unless you have corrected it on n2 too" in said
+
+
+@table("code, ending", {
+    "a device is disabled": ("FEN008", "even if it is only cut off and still serves: start the device"),
+    "a device has failed": ("RUN044", "only then: stonith_admin --confirm n2"),
+})  # fmt: skip
+def test_the_safe_way_out_of_a_wait_for_fencing_comes_last(code, ending, monkeypatch):
+    for module in (advice, remainder):
+        monkeypatch.setattr(module, "nodes_to_confirm", lambda _: ["n2"])
+    outcome = ended(procedures=(steps(code, edit_commands=("start the device",)),))
+    said, way = last_lines(outcome, (cause(code, guided("correct it")),))
+    assert said.endswith(ending)
+    assert "stonith_admin --confirm n2" in said
+    assert "$" not in said
+    assert "--confirm" not in way.command.command

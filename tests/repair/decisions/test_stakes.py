@@ -79,8 +79,8 @@ def test_a_repair_ends_with_the_outage_and_its_way_back(diagnose, monkeypatch, t
     done = diagnose(
         FakeCluster([repair()]), f"--fix --yes --output json-summary={tmp_path}/summary"
     )
-    *_, outage, _undo, _, command = done.stdout.splitlines()
-    assert (outage, command) == ("OUTAGE: db is down", "  bring db back")
+    *_, outage, _label, _undo, _, command = done.stdout.splitlines()
+    assert (outage, command) == ("OUTAGE: db is down", "  $ bring db back")
     assert "cluster works" not in done.stdout
     summary = json.loads((tmp_path / "summary").read_bytes())
     assert (summary["works"], summary["outages"][0]["way_back"]) == (False, ["bring db back"])
@@ -90,7 +90,7 @@ def test_a_repair_ends_with_the_outage_and_its_way_back(diagnose, monkeypatch, t
 def test_an_undo_ends_with_the_way_back(undo, change, monkeypatch):
     leave_an_outage(monkeypatch)
     done = undo(FakeCluster(**change), "--all --yes")
-    assert done.stdout.splitlines()[-1] == "  bring db back"
+    assert done.stdout.splitlines()[-1] == "  $ bring db back"
 
 
 @table("joins, is_warned", {

@@ -7,7 +7,6 @@ from hadoctor.collect.probe.tasks.drbd_config import DRBD_DUMP
 from hadoctor.facts.node.cluster import Ban
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import repair_plan
-from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.next_steps import _way_around_risk
 from hadoctor.repair.observe.health import resource_health
@@ -101,12 +100,6 @@ def test_a_firewall_that_cannot_be_read_is_named():
     cluster.on("2", hangs="nft iptables-save iptables-legacy-save iptables-nft-save")
     (doubt,) = closed_replication_ports(cluster.access, cluster.nodes, ["n2"], None)
     assert "it is not known whether the firewall of n2" in doubt.text
-
-
-def test_a_no_ends_with_each_way_out():
-    risks = (Risk("a", way_out="remove the constraint"), Risk("b", way_out="open the port"))
-    advice = _way_around_risk([fakes.repair(prediction=Prediction(risks=risks))]).advice
-    assert advice == "remove the constraint; open the port; then run this again"
 
 
 @table("ban, is_removed", {

@@ -30,7 +30,7 @@ from hadoctor.util.masks import Masks
 from hadoctor.util.secrets import mask_command
 
 _SERVER = (
-    r"(?<![^\s=])(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
+    r"(?<!\S)(?:--[\w-]{1,40}=)?(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
     r"(?P<host>[\w.-]{1,253}|\[[0-9a-fA-F:]{2,39}\])|(?P<address>\d{1,3}(?:\.\d{1,3}){3}))"
     r"(?::(?P<port>\d{1,5}))?(?![^\s/?#])"
 )

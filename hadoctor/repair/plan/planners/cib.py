@@ -147,6 +147,11 @@ def plan_fix(
     prediction = prediction._replace(touched=prediction.touched | named)
     if why := _objection(context, reported, prediction, state):
         yield _manual_procedure(context, reported, cluster, why)
+        would_fence = prediction.disruption is Disruption.FENCE_RISK
+        if would_fence and _resumes_monitors(reported) and context.lowest is Certainty.PROPOSED:
+            # The gate refuses this, and knows the steps for a resource that was stopped by hand.
+            repair = _repair(context, reported, steps, prediction, min_disruption, risk)
+            yield repair._replace(is_proposed=True)
     elif unpredicted_restart:
         yield _manual_procedure(
             context, reported, cluster, unpredicted_restart.text, condition=_IF_RESTART_IS_ACCEPTED
@@ -166,7 +171,7 @@ def plan_fix(
 
 
 def _fencing_condition(cure: Reported, state: ClusterState) -> str:
-    """A cluster that waits for a fence device is not idle before that works."""
+    """Returns the condition for a fix of the fencing, if the cluster waits for that, and so is not idle."""
     lost = [node.name for node in state.nodes if node.unclean]
     return (
         _IF_FENCING_IS_WANTED.format(listed(lost)) if lost and cure.within(_FENCING_CODES) else ""

@@ -187,6 +187,7 @@ def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
     paths = " and ".join(removal.path for removal in removals)
     return start._replace(
         title=f"{start.title} without the settings in {paths}",
+        name=f"remove the settings in {paths} for good, and {start.title}",
         steps=(*and_reload(RELOAD, *removals, events=NO_EVENT), *start.steps),
         risk=f"{INTENTIONAL}; {start.risk}",
         is_proposed=True,
