@@ -217,7 +217,7 @@ def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
     stale = dict.fromkeys(place for change in changes for place in change.stale)
     steps: list[str] = []
     if stops:
-        steps += ("Stop the copy that Pacemaker does not know, or else the other one:", *stops)
+        steps += ("Stop the copy that is unknown to Pacemaker, or else the other one:", *stops)
     if stale:
         steps.append("Let Pacemaker find out what has changed:")
         steps += (sh("  {}", command) for command in refresh_commands(stale, cluster))
