@@ -32,7 +32,7 @@ class Terminal(io.StringIO):
 def tried(monkeypatch):
     """Returns the logins that some answers lead to. The account `bad` is denied."""
 
-    def run(answers, stdin=Terminal, stdout=Terminal, **parameters):
+    def run(answers, stdin=Terminal, stdout=Terminal, usual="me", **parameters):
         attempts = []
 
         def log_in(route, account):
@@ -41,7 +41,7 @@ def tried(monkeypatch):
 
         with monkeypatch.context() as patch:
             patch.setattr(logins.MASTERS, "log_in", log_in)
-            patch.setattr(logins, "default_account", lambda _: "me")
+            patch.setattr(logins, "default_account", lambda _: usual)
             patch.setattr(logins, "print_text", print)
             patch.setattr(sys, "stdin", stdin(answers))
             patch.setattr(sys, "stdout", stdout())
@@ -233,7 +233,7 @@ def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
     facts = Path(__file__).parents[2] / "fixtures/demo/facts"
     # Without a fix, the last line is a command.
     monkeypatch.setattr("hadoctor.diagnosis.next_command.cure_of", lambda *_: None)
-    assert "\nnext: sudo hadoctor why nginx " in cli(f"diagnose {facts}").out
+    assert "\nnext:\n  $ sudo hadoctor why nginx " in cli(f"diagnose {facts}").out
 
 
 @pytest.mark.parametrize(
@@ -243,6 +243,5 @@ def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
         ("y\ny\nops\n", ["bad@n1", "bad@n2", "ops@n1", "ops@n2"]),
     ],
 )
-def test_a_yes_does_not_repeat_a_login_that_has_failed(tried, monkeypatch, answers, attempts):
-    monkeypatch.setattr(logins, "default_account", lambda _: "bad")
-    assert tried(answers) == attempts
+def test_a_yes_does_not_repeat_a_login_that_has_failed(tried, answers, attempts):
+    assert tried(answers, usual="bad") == attempts

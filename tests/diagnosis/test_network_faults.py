@@ -7,13 +7,17 @@ import re
 
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.diagnosis.advice import with_quorum_wait_first
 from hadoctor.diagnosis.run import diagnose
+from hadoctor.engine import Cause
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.node.absent_nodes import WaitsForAll
 from hadoctor.finding import Severity
 from hadoctor.target import DEFAULT_TARGETS
 
 from .recorded import FOLDER, alone, recorded
+from .test_cause import found
 
 RULES = select_rules(
     "RUN002 RUN004 RUN005 RUN017 RUN351 SYS010 FW001 NET021 NET343 NET350 CLU026".split()
@@ -175,3 +179,12 @@ def test_a_firewall_is_not_guessed_if_another_cluster_may_use_the_multicast_addr
     nodes["n1"]["facts"]["RunningMap"]["keys"] |= former_member
     assert path_finding(nodes).why.endswith(": 10.10.0.8")
     assert "another mcastaddr" in path_finding(nodes).fix.title
+
+
+def test_after_a_power_cut_the_cause_names_the_wait():
+    (cause,) = (item for item in on_node(saved("wait-for-all")) if item.finding.code == "RUN029")
+    wait = found("RUN002")
+    wait = wait._replace(finding=wait.finding._replace(data=WaitsForAll("end it")))
+    for consequences in (), (wait,):
+        (named,) = with_quorum_wait_first(Cause(cause.finding, consequences))
+        assert ("wait_for_all" in named.finding.finding.message) is bool(consequences)

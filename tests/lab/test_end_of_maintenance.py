@@ -24,6 +24,7 @@ from .shop import SHOPS, WAIT, configured, copies, stops_during
 from .terminal import Session, no_to
 
 __all__ = ["lab"]
+UNMANAGE_VIP = set_meta("vip", "is-managed", "false")
 pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
 FIX = ("diagnose", "--fix")
 MODE = "crm_attribute --name maintenance-mode"
@@ -183,9 +184,9 @@ class TestAddress:
         [
             ("fence", BEGIN),
             ("fence", set_meta("vip", "maintenance", "true")),
-            ("stop", set_meta("vip", "is-managed", "false")),
+            *((policy, UNMANAGE_VIP) for policy in ("stop", "fence", "block")),
         ],
-        ids=["cluster", "resource", "unmanaged"],
+        ids=["cluster", "resource", "unmanaged-stop", "unmanaged-fence", "unmanaged-block"],
     )
     def test_a_stop_by_hand_is_refused_if_its_monitor_is_strict(
         self, cluster: Cluster, policy: str, pause: str
@@ -193,6 +194,12 @@ class TestAddress:
         (node,), before = holders(cluster), boots(cluster)
         sh(node, set_on_fail("vip", policy), WAIT, pause, WAIT)
         sh(node, f"ip address del {FLOATING}/24 dev eth0")
+        if pause == UNMANAGE_VIP:
+            # The monitor of such a resource goes on, and its failure waits for the end.
+            sh(
+                node,
+                "until crm_mon -1 --failcounts | grep -q 'vip: .*fail-count'; do sleep 1; done",
+            )
         follow_refusal(cluster, node, "vip")
         assert until(lambda: holders(cluster), bool)
         assert boots(cluster) == before

@@ -14,6 +14,7 @@ from hadoctor.repair.work.step import Disruption, Repair, Run
 from hadoctor.report.repairs import repair_details
 from tests.scheduler.verdict import available
 
+from .fake_cluster import conf
 from .planning import planned
 
 pytestmark = pytest.mark.real
@@ -200,3 +201,15 @@ def test_an_error_refuses_a_start_only_if_its_resource_is_not_down_already(is_do
     for repair in of(made, "CON002"):
         node = re.search(r"n\d", repair.title)[0]
         assert repair.later_sentence.endswith(f"fails too, {node} is fenced")
+
+
+@pytest.mark.parametrize(("quorum", "waits"), [("", True), ("wait_for_all: 0", False)])
+def test_the_question_about_ignored_quorum_names_the_wait_after_a_lone_boot(quorum, waits) -> None:
+    ignore = '<nvpair id="o9" name="no-quorum-policy" value="ignore"/><nvpair id="o2"'
+    made = planned(
+        conf=lambda _: conf(2, f"two_node: 1, {quorum}").decode(),
+        cib=lambda cib: cib.replace('<nvpair id="o2"', ignore),
+    )
+    (procedure,) = [p for p in made.procedures if any(c.code == "PCM010" for c in p.cures)]
+    assert ("boots alone waits for the other" in procedure.repair.name) is waits
+    assert ("after a power cut" in procedure.repair.later_sentence) is waits

@@ -10,6 +10,7 @@ import pytest
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.routing import Route
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
@@ -22,6 +23,7 @@ from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.planners import corosync_files
 from hadoctor.repair.plan.planners.corosync_files import get_key, replace_weak_key
+from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.plan.script import script
 from hadoctor.repair.work.actions import Need, Require, TextEdit
 from hadoctor.repair.work.procedure import Procedure
@@ -95,16 +97,19 @@ def test_a_fault_of_the_host_is_not_one_of_the_file() -> None:
 
 @pytest.mark.real
 def test_after_a_power_cut_all_others_are_waited_for() -> None:
-    (procedure,) = [p for p in planned("waiting").procedures if "missing" in p.title]
+    (procedure,) = [p for p in planned("waiting").procedures if is_search(p)]
     last = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
     assert "cancel_wait_for_all" in procedure.lines[last + 1]
     assert all("--confirm" not in line for line in procedure.lines[:last])
     assert "(wait_for_all)" in procedure.lines[last - 1]
+    assert not commands(procedure), "a test of a machine without a sign of life"
+    assert "check its cable" in procedure.lines[0]
 
 
 @pytest.mark.real
 @pytest.mark.parametrize("has_ssh", [True, False])
-def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh) -> None:
+def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh, monkeypatch) -> None:
+    monkeypatch.setattr(Route, "is_next_hop_unresolved", False)
     (procedure,) = [
         p for p in planned("waiting", has_ssh=has_ssh).procedures if "missing" in p.title
     ]

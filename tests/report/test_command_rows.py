@@ -61,6 +61,7 @@ def test_the_steps_of_a_procedure_have_sudo(line, typed, with_sudo):
     assert step_as_typed(line) == typed
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "command",
     [

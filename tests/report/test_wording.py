@@ -28,7 +28,7 @@ def board(*findings, verbose=False):
 
 def test_a_wrong_clock_is_not_in_the_configuration():
     _, listed = board(found("SEC003"), found("TIM008", severity=Severity.ERROR), found("RUN029"))
-    assert re.findall(r"(?m)^(?!more:)\w[\w ]+:$|(?<=error )[A-Z]+\d+", listed) == [
+    assert re.findall(r"(?m)^(?!more:|next:)\w[\w ]+:$|(?<=error )[A-Z]+\d+", listed) == [
         *("found:", "RUN029"),
         *("in the current state:", "TIM008"),
         *("in the configuration:", "SEC003"),

@@ -3,9 +3,12 @@
 import pytest
 
 from hadoctor.facts.node.cluster import Failure, Observation, Operation, ResourceState
+from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
+from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState, Voter
 from hadoctor.finding import Severity
 
@@ -117,3 +120,15 @@ def test_a_vote_that_would_give_quorum_is_an_error_with_a_restart(quorum, keys, 
     lost = finding("RUN030", quorum._replace(voters=(Voter(1, 1),)), device, running)
     assert (lost.severity is Severity.ERROR) is is_decisive
     assert lost.fix.title.startswith("restart corosync-qdevice") is is_decisive
+
+
+@pytest.mark.parametrize(
+    ("is_lasting", "advice"), [(True, "end nginx (PID 7)"), (False, "on a, end what")]
+)
+def test_the_advice_of_a_look_at_the_node_outranks_that_for_a_need(is_lasting, advice):
+    seen = Observation("nginx (PID 7) listens on port 80", "end nginx (PID 7)", is_lasting)
+    stopped = ResourceState("web", "ocf:heartbeat:nginx", "Stopped")
+    cluster = resources(stopped, failures=(FAILED._replace(observed=(seen,)),))
+    port = Need(NeedKind.PORT, "80", problem="is used by nginx", value="*")
+    takeovers = Takeovers(node="a", restart_obstacles=(StartObstacle("web", "a", port),))
+    assert finding("RUN444", cluster, takeovers).fix.title.startswith(advice)

@@ -196,3 +196,15 @@ def test_a_job_gets_probes_only_if_the_gate_has_counted_on_them(has_probes, monk
     gate = Gate(cluster.access, cluster.nodes, has_probes=has_probes)
     (job,) = repair_plan((), (), {"n1": Plan((END,), ())}, {}, gate, gate.rollout).jobs
     assert job.has_probes is has_probes
+
+
+BLOCKED = {"managed": "false", "blocked": "true"}
+
+
+@table("before, steps", {"by this end": (UNMANAGED, ["web1"]), "all along": (BLOCKED, [])})
+def test_a_resource_that_is_blocked_only_seems_unmanaged(before, steps, monkeypatch):
+    web = WEB._replace(on_fail="block", flags=before)
+    cluster = pair(web)
+    script(monkeypatch, cluster, react(containing(EDIT), web._replace(flags=BLOCKED)))
+    gate = Gate(cluster.access, cluster.nodes, has_probes=False)
+    assert commands(gate.repair("n1", END)) == steps

@@ -14,7 +14,7 @@ from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.observe.last_primary import data_ages
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.plan.planners.cib import UNMONITORED
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
 from hadoctor.scheduler.cib_xml import in_maintenance
@@ -167,3 +167,19 @@ def test_nodes_that_no_coordinator_has_seen_yet_are_not_taken_for_lost(propertie
     cluster = Cluster("12").running(APP).having(has_dc=has_dc, properties=properties)
     simulation = Simulation(cluster.access, cluster.status, scheduler, "", None, print)
     assert (simulation._live_state is not None) is has_dc
+
+
+def test_a_no_to_an_outdated_replica_leads_to_the_last_primary():
+    before = health(REPLICAS, BOTH_CRASHED)
+    (risk,) = starts_without_primary(before, health(REPLICAS._replace(on="1")), before).risks
+    assert "on n2, which has the newest data" in risk.way_out
+
+
+@table("is_trial, ending", {
+    "a person's retry": (True, "although it may cause an outage of ip?"),
+    "another job": (False, "with an outage of ip?"),
+})  # fmt: skip
+def test_a_move_that_needs_a_second_failure_is_only_possible(is_trial, ending):
+    job = fakes.repair(is_trial=is_trial)
+    job = job._replace(work=job.work._replace(disruption=Disruption.FAILOVER, affected=("ip",)))
+    assert question([change_of(job, 1, with_node=False)]).endswith(ending)

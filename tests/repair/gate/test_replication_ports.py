@@ -8,7 +8,6 @@ from hadoctor.facts.node.cluster import Ban
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
-from hadoctor.repair.next_steps import _way_around_risk
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.verify.outages import OutageFinder
@@ -57,7 +56,7 @@ def test_a_person_sees_the_closed_port_and_the_safe_way(work):
     change = change_of(job, 1, with_node=False)
     assert "lose writes" in question([change])
     assert any("blocks tcp/7790 from 10.0.0.1" in risk and COMMAND in risk for risk in change.risks)
-    assert COMMAND in _way_around_risk([job]).advice
+    assert any(COMMAND in risk.way_out for risk in job.prediction.risks)
     (risk,) = (risk for risk in job.prediction.risks if risk.way_out)
     assert risk.needs_person
     assert COMMAND not in risk.text, "a saved plan compares it"
@@ -72,7 +71,7 @@ def test_so_does_one_whose_pacemaker_is_waiting_already():
     gate = Gate(cluster.access, ["n1", "n2"])
     plans = {"n2": Plan((OPEN_FIREWALL,), ())}
     (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=True).jobs
-    assert COMMAND in _way_around_risk([job]).advice
+    assert any(COMMAND in risk.way_out for risk in job.prediction.risks)
     assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator(present=False))
 
 
