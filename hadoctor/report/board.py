@@ -23,7 +23,7 @@ from hadoctor.engine.registry import rule_of
 from hadoctor.engine.results import Inapplicable
 from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.facts.node.gaps import ClusterPart
-from hadoctor.finding import Reported, Severity
+from hadoctor.finding import Reported, Severity, guided_choice
 from hadoctor.phrase import listed
 from hadoctor.report.causes import (
     FoldedCause,
@@ -356,11 +356,21 @@ def _awaits_confirmation(report: Report) -> bool:
     return not fencing_after_fix(report.causes[0])
 
 
+def _without_first_way(cause: FoldedCause) -> FoldedCause:
+    """Returns a cause without the first of several ways out, with which the report ends."""
+    reported = cause.shown.reported
+    others = reported.finding.fix.alternatives[1:] if reported.finding.fix else ()
+    if not others:
+        return cause
+    reported = reported._replace(finding=reported.finding._replace(fix=guided_choice(*others)))
+    return cause._replace(shown=cause.shown._replace(reported=reported))
+
+
 def _blocked_lines(causes: Sequence[FoldedCause]) -> Lines:
     """Yields only the errors and the way out, which is long. The headline and the services say what follows
     from them, and must stay on the screen."""
     yield [("plain", "probable cause:")]
-    yield from short_cause_lines(causes[0])
+    yield from short_cause_lines(_without_first_way(causes[0]))
     if others := [*filter(_has_error, causes[1:])]:
         yield [("plain", "also found:")]
     for cause in others:

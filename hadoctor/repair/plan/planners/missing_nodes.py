@@ -72,7 +72,7 @@ def find_missing_nodes(
     way_out = (
         [*_go_without(dead, cluster, quorum)] if dead and not isinstance(quorum, Unknown) else []
     )
-    if list(cluster.missing) == dead and not any(map(_has_answered, peer_routes)):
+    if list(cluster.missing) == dead and peer_routes and not any(map(_has_answered, peer_routes)):
         yield context.procedure(
             f"bring {missing} back"
             + (f", or continue without {'it' if is_one else 'them'}" if way_out else ""),
