@@ -113,7 +113,10 @@ def without_failures(cib: bytes, resource: Instances, nodes: Collection[str]) ->
     """Returns the CIB after the failures of a resource were cleared on these nodes. Where it runs, a probe
     has found it again, and elsewhere it is still to be probed."""
     root = ET.fromstring(cib)
-    counts = (f"fail-count-{resource.id}#", f"last-failure-{resource.id}#")
+    # The instances of a unique clone have their own counts.
+    counts = tuple(
+        f"{kind}-{resource.id}{end}" for kind in ("fail-count", "last-failure") for end in "#:"
+    )
     for state in node_states(root, nodes):
         remove_attributes(transient_sets([state]), lambda name: name.startswith(counts))
         for parent, history in _histories(state, resource.id):
