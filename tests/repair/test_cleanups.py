@@ -9,6 +9,7 @@ from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import cleanup_commands, refresh_commands
 from hadoctor.repair.work.step import EDITS_CIB, Repair, Run
+from tests.repair.fake_cluster import Cluster
 from tests.repair.tables import table
 
 
@@ -81,3 +82,10 @@ def test_a_refresh_names_each_instance_that_has_a_name_of_its_own(resources, nam
     assert [command[3:] for command in chosen] == [
         (f"--resource={name}", "--node=n2") for name in names
     ]
+
+
+def test_a_cleanup_of_all_failed_nodes_spares_another_member_on_a_third():
+    nodes = Cluster("123").status.nodes["n1"].cluster.nodes
+    records = {"nodes": nodes, "failures": (*FAILED, IP_FAILED._replace(node="n3"))}
+    chosen = commands(CLONED_GROUP, records, ["n1", "n2"], at_once=True)
+    assert [command[-1] for command in chosen] == ["--node=n1", "--node=n2"]

@@ -21,7 +21,9 @@ def cleanup_commands(
     one command if that is possible."""
     commands = tuple(_cleanup_on(node, resource, state) for node in nodes)
     without_node = {command[:-1] for command in commands}
-    needs_node = resource.first.is_clone_instance and any("--force" in item for item in commands)
+    needs_node = resource.first.is_clone_instance and any(
+        _has_failed_neighbour(resource, node, state) for node in {*nodes, *state.online_names}
+    )
     return tuple(without_node) if at_once and len(nodes) > 1 and not needs_node else commands
 
 
