@@ -157,8 +157,9 @@ def with_standby(rollout: Rollout) -> Rollout | None:
     return Rollout(rollout.nodes, (*leading, *in_turn), Disruption.FAILOVER)
 
 
-def unmask_action(cluster: ClusterContext, unit: str) -> Action:
-    return Execute((cluster.local,), ("systemctl", "unmask", unit), ("systemctl", "mask", unit))
+def unmask_action(cluster: ClusterContext, unit: str, file_state: str = "masked") -> Action:
+    words = ("--runtime", unit) if file_state == "masked-runtime" else (unit,)
+    return Execute((cluster.local,), ("systemctl", "unmask", *words), ("systemctl", "mask", *words))
 
 
 def _in_maintenance(cluster: ClusterContext, *stops: Action) -> tuple[Action, ...]:

@@ -38,20 +38,23 @@ def start_together(
     is_requested = any(cure.code in selected for cure in cures)
     if len(nodes) < 2 or not is_requested or not set(nodes).issuperset(observed.down):
         return
-    masked = [(name, unit.name) for name in nodes for unit in stopped[name] if is_masked(unit)]
+    masked = [(name, unit) for name in nodes for unit in stopped[name] if is_masked(unit)]
     if not (observed.running or masked):
         return  # That is the start of the whole cluster, which scripts get too.
     cluster, down = observed.cluster, observed.down
     actions: list[Action] = [
         Require(Need.DOWN, down) if down else Require(Need.MEMBERS, cluster.nodes),
-        *(unmask_action(cluster._replace(local=name), unit) for name, unit in masked),
+        *(
+            unmask_action(cluster._replace(local=name), unit.name, unit.unit_file_state)
+            for name, unit in masked
+        ),
         *([Start(down, cluster.units[:-1])] if down else []),
         Start(nodes, (PACEMAKER,)),
     ]
     is_everywhere = len(nodes) >= len(ClusterContext.derived(hosts[0].facts).nodes)
     place = "all nodes" if is_everywhere else listed(nodes)
     title = f"start {'the cluster' if down else PACEMAKER} on {place}"
-    masks = _masks(masked)
+    masks = _masks([(name, unit.name) for name, unit in masked])
     title = f"unmask {masks}, and {title}" if masks else title
     yield rollout_procedure(title, cures, cluster, *actions)._replace(
         is_proposed=True, who=f"somebody has masked {masks}" if masks else ""

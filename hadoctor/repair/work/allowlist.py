@@ -55,6 +55,7 @@ _COMMANDS: dict[str, Events] = {
     rf"ip neigh (del|replace) {_ADDRESS} {_INTERFACE}( lladdr {_ADDRESS} nud permanent)?": JOINS,
     rf"ip6?tables -[ID] INPUT -s {_ADDRESS} -p udp --dport \d{{1,5}} -j DROP": JOINS,
     r"systemctl kill --signal=CONT pacemaker": JOINS,
+    r"systemctl (mask|unmask) --runtime (corosync|corosync-qdevice|pacemaker)": NO_EVENT,
     r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))": NO_EVENT,
     r"mkdir -p /etc/systemd/system/sbd\.service\.d": NO_EVENT,
     r"env CIB_file=/var/lib/pacemaker/cib/cib\.xml"

@@ -215,7 +215,8 @@ def _start_actions(
 ) -> Iterator[Action]:
     if any(unit.drop_ins or unit.has_bad_setting for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
-    yield from (unmask_action(cluster, unit.name) for unit in units if is_masked(unit))
+    for unit in filter(is_masked, units):
+        yield unmask_action(cluster, unit.name, unit.unit_file_state)
     yield Start((cluster.local,), tuple(names))
 
 
