@@ -6,6 +6,7 @@ from collections.abc import Collection
 
 from hadoctor import thing
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
@@ -26,7 +27,7 @@ from hadoctor.repair.observe.address_copies import (
 )
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
-from hadoctor.repair.observe.unwatched import ResumedMonitors
+from hadoctor.repair.observe.unwatched import ResumedMonitors, failed_with_dependents
 from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.operations import Operations
@@ -40,7 +41,7 @@ from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
 from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
-from hadoctor.repair.work.actions import Execute, Expect, Require, Rollout, Start, flatten, nodes_of
+from hadoctor.repair.work.actions import Execute, Rollout, flatten
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run
 
@@ -49,6 +50,7 @@ SETTLE_SECONDS = 45.0
 _NETWORK_PROGRAMS = frozenset(
     "ip tc ethtool nmcli sysctl hostname hostnamectl iptables ip6tables nft ufw firewall-cmd".split()
 )
+_RECOVERIES = (LossKind.FAILURE, LossKind.INTERRUPTION, LossKind.MOVE)
 _LOSSES_WITHOUT_ROLLBACK = (
     LossKind.MOVE,
     LossKind.REPLICA,
@@ -373,15 +375,24 @@ class JobRun:
             job = self._job
             self._tell("comparing the cluster with before")
             losses = self._measure_losses(job.prediction.final_approval(job.disruption))
-            if losses and ClusterEvent.END_OF_MAINTENANCE in job.events:
+            if losses and (ClusterEvent.END_OF_MAINTENANCE in job.events or self._is_first_start):
                 self._planner.diagnose_again()
             self._losses = [loss for loss in losses if not self._is_recovery(loss)]
         return self._losses or []
 
+    @property
+    def _is_first_start(self) -> bool:
+        """Returns whether the job starts Pacemaker while that runs nowhere."""
+        is_start = bool(_started_nodes(self._job))
+        return is_start and service_overview(self._snapshots_before).is_stack_down
+
     def _is_recovery(self, loss: LiveLoss) -> bool:
         """Returns whether a loss is only the way in which Pacemaker gets a resource running properly: the
-        restart of one that had stopped unnoticed, with what depends on it, or the stop of a copy that a trial
-        has found."""
+        restart of one that had stopped unnoticed, with what depends on it, the move of one that has failed
+        at the first start of Pacemaker, or the stop of a copy that a trial has found."""
+        if self._is_first_start:
+            retried = failed_with_dependents(self._planner.diagnosis.snapshots)
+            return loss.kind in _RECOVERIES and without_instance_number(loss.subject) in retried
         if resumed := self._resumed_monitors():
             subject = without_instance_number(loss.subject)
             if loss.kind is LossKind.FAILURE:
@@ -476,13 +487,7 @@ class JobRun:
 
 
 def _started_nodes(job: Job) -> set[str]:
-    """Returns the nodes of a rollout that only starts daemons. Its first step names all, but only checks."""
-    actions = job.work.actions if isinstance(job.work, Rollout) else ()
-    changes = [action for action in actions if not isinstance(action, (Require, Expect))]
-    if not (changes and isinstance(changes[-1], Start)):
-        return set()
-    is_local = all(isinstance(action, (Start, Execute)) for action in changes)
-    return {node for action in changes for node in nodes_of(action)} if is_local else set()
+    return job.work.started_nodes if isinstance(job.work, Rollout) else set()
 
 
 def _may_disconnect(work: Transfer | Repair | Rollout) -> bool:

@@ -12,7 +12,7 @@ from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.health import SYNC_TIME, Approval, LossKind
 from hadoctor.repair.observe.status import ClusterStatus, PacemakerStatus, poll
 from hadoctor.repair.observe.waiting import Notify, wait
-from hadoctor.repair.work.actions import Action, Rollout
+from hadoctor.repair.work.actions import PACEMAKER, Action, Rollout
 from hadoctor.repair.work.refusal import refuse_any
 from hadoctor.repair.work.step import Disruption, Events
 
@@ -36,6 +36,8 @@ class RunMonitor:
         """Whether to carry on without lost nodes and despite failures, as a clean-up must."""
         self.latest = ClusterStatus({}, {})
         self._failures: set[tuple[str, str, str]] | None = None
+        self._is_first_start: bool | None = None
+        """Whether Pacemaker ran nowhere before. A resource that then fails to start was down anyway."""
 
     def poll(self) -> ClusterStatus:
         self.latest = poll(self.access, self.nodes)
@@ -99,8 +101,12 @@ class RunMonitor:
         return "S_TRANSITION_ENGINE" in states
 
     def _refuse_new_failures(self, status: ClusterStatus) -> None:
+        if self._is_first_start is None:
+            self._is_first_start = bool(self.rollout.started_nodes) and not status.running(
+                PACEMAKER
+            )
         answer = status.pacemaker()
-        if answer is None or not answer[1].cluster.dc:
+        if self._is_first_start or answer is None or not answer[1].cluster.dc:
             return
         failures = {
             (failure.task, failure.resource, failure.node) for failure in answer[1].cluster.failures

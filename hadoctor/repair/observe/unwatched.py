@@ -107,6 +107,18 @@ def _appearing_failures(old: Instances, new: Instances) -> Iterator[tuple[str, b
             yield failure.node, not before
 
 
+def failed_with_dependents(snapshots: Snapshots) -> set[str]:
+    """Returns the resources that have a failure on record, and all that must restart or move with them."""
+    view = best_member_view(snapshots)
+    if view is None:
+        return set()
+    failed = {item.id for item in by_resource(view.state) if item.failures}
+    pacemaker = view.facts.get(Pacemaker)
+    return (
+        with_dependents(pacemaker, failed, failed) if isinstance(pacemaker, Pacemaker) else failed
+    )
+
+
 def with_dependents(
     pacemaker: Pacemaker, restarted: Collection[str], moved: Collection[str]
 ) -> set[str]:

@@ -154,6 +154,15 @@ class Rollout(NamedTuple):
         actions = flatten(self.actions)
         return any(isinstance(action, Execute) and action.filters_packets for action in actions)
 
+    @property
+    def started_nodes(self) -> set[str]:
+        """Returns its nodes, if it only starts daemons. Its first step names all, but only checks."""
+        changes = [action for action in self.actions if not isinstance(action, (Require, Expect))]
+        if not (changes and isinstance(changes[-1], Start)):
+            return set()
+        is_local = all(isinstance(action, (Start, Execute)) for action in changes)
+        return {node for action in changes for node in nodes_of(action)} if is_local else set()
+
 
 def flatten(actions: Iterable[Action]) -> Iterator[Action]:
     for action in actions:

@@ -1,13 +1,17 @@
 """After the end of maintenance, "verified" excuses the recovery of what had stopped, and nothing else."""
 
+from types import SimpleNamespace
+
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair import job_run
 from hadoctor.repair.job_run import JobRun
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.work.actions import PACEMAKER, Start
 from hadoctor.repair.work.step import ClusterEvent, Run
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import resources
@@ -131,3 +135,25 @@ def test_which_new_errors_are_a_recovery(before, code, resource, is_verified, cl
     error = fakes.finding(code)
     error = error._replace(finding=error.finding._replace(about=resources(resource)))
     assert ended(before, STOPPED, error=error).verified is is_verified
+
+
+@table("was_down, loss, is_verified", {
+    "a resource fails at its first start": (True, failure("app"), True),
+    "what it takes along moves": (True, move("disk"), True),
+    "an unrelated service moves": (True, move("db"), False),
+    "it stays down": (True, LiveLoss(LossKind.OUTAGE, "app", "it is down"), False),
+    "Pacemaker ran before": (False, failure("app"), False),
+})  # fmt: skip
+def test_which_losses_the_first_start_excuses(was_down, loss, is_verified, clock, monkeypatch):
+    overview = SimpleNamespace(is_stack_down=was_down)
+    monkeypatch.setattr(job_run, "service_overview", lambda _: overview)
+    job = fakes.rollout()
+    job = job._replace(work=job.work._replace(actions=(Start(("n1", "n2"), (PACEMAKER,)),)))
+    site = Site([fakes.Fault(job, losses=(loss,))])
+    site.before, site.after = status(), MOVED
+    # Only n1 has facts here.
+    monkeypatch.setattr(fakes, "NODES", ("n1",))
+    planner = fakes.FakePlanner(site, Scope.CLUSTER)
+    sessions = fakes.FakeSessions(site, (), site.access)
+    run = JobRun(job, sessions, planner, fakes.FakeOperator(), site.operations)
+    assert run.carry_out(ask=False).verified is is_verified
