@@ -1,6 +1,7 @@
 """An agent of the site's own. hadoctor can neither look for a copy of its service, nor see why it fails.
 
-Its start fails while a node has the file /run/no-start, and its probe while it has /run/no-probe."""
+Its start fails while a node has the file /run/no-start, and its probe while it has /run/no-probe.
+A number in the first file is the seconds until that failure."""
 
 from __future__ import annotations
 
@@ -20,7 +21,7 @@ _AGENT = "/usr/lib/ocf/resource.d/heartbeat/Shop"
 _SCRIPT = """#!/bin/sh
 state=/run/$OCF_RESOURCE_INSTANCE.runs
 case $1 in
-start) [ ! -e /run/no-start ] && touch $state;;
+start) [ ! -s /run/no-start ] || sleep $(cat /run/no-start); [ ! -e /run/no-start ] && touch $state;;
 stop) rm -f $state;;
 monitor) [ -e $state ] && exit 0; [ -e /run/no-probe ] && exit 1; exit 7;;
 meta-data) exec /usr/lib/ocf/resource.d/heartbeat/Dummy meta-data;;

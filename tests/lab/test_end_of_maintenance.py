@@ -205,6 +205,19 @@ class TestAddress:
         assert boots(cluster) == before
 
 
+@pytest.mark.exhaustive
+def test_a_replica_that_was_restarted_by_hand_follows_its_primary_again(lab: Lab) -> None:
+    """It comes back as a primary. After a probe, the agent would end the replication."""
+    with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:
+        primary, replica = REDIS.active(cluster), REDIS.standby(cluster)
+        sh(primary, BEGIN)
+        REDIS.ask(cluster, "REPLICAOF NO ONE", replica)
+        write(cluster, "meanwhile")
+        assert "refused" not in in_person(primary, *FIX).text
+        assert until(lambda: "meanwhile" in REDIS.read(cluster, replica), bool, LIMIT)
+        assert (REDIS.active(cluster), REDIS.replicas(cluster)) == (primary, 1)
+
+
 def test_swapped_roles_are_refused(lab: Lab) -> None:
     lab.close()
     with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:

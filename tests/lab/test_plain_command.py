@@ -204,6 +204,33 @@ def test_a_saved_cleanup_of_a_clone_still_applies(lab: Lab, release: str) -> Non
             assert (copies(cluster, "shop"), failure_records(cluster)) == (["n1", "n2"], set())
 
 
+@pytest.mark.exhaustive
+def test_the_move_back_of_a_unique_clone_needs_the_permission_for_a_move(lab: Lab) -> None:
+    cluster = lab.shared(**KNET)
+    one = cluster["n1"]
+    text = f"{SHOP}clone shops shop meta globally-unique=true clone-node-max=2\nlocation here shops 1000: n1"
+    with configured(cluster, text, "shops", "shop"):
+        fail_start(cluster, one)
+        assert copies(cluster, "shop") == ["n2"]
+        in_a_script(one, *FIX, "--select", "RUN045", "--yes", "--allow", "restart")
+        assert copies(cluster, "shop") == ["n2"]
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("mask", ["mask", "mask --runtime"])
+def test_the_start_of_a_pair_is_kept_if_a_resource_then_fails(lab: Lab, mask: str) -> None:
+    lab.close()
+    with lab.cluster(**KNET) as cluster, configured(cluster, SHOPS, "site shop"):
+        one, two = cluster.nodes
+        everywhere(cluster, "systemctl stop pacemaker")
+        sh(one, "echo 6 > /run/no-start")
+        sh(two, f"systemctl {mask} pacemaker")
+        assert "FAILED" not in in_person(one, *FIX, policy=no_to("again|[Cc]lear")).text
+        settle_after_start(cluster)
+        assert copies(cluster, "shop") == ["n2"]
+        assert "masked" not in two.sh("systemctl is-enabled pacemaker").out
+
+
 def test_the_start_of_a_stopped_pair_starts_no_second_copy(lab: Lab) -> None:
     lab.close()
     with lab.cluster(fencing=False, **KNET) as cluster:

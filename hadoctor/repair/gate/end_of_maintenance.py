@@ -6,12 +6,13 @@ what cannot be searched for is named."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.replicas import runs_as_primary
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Concern, Unchecked
@@ -41,6 +42,8 @@ class _Change(NamedTuple):
     """The places to probe, in order."""
     stop: str = ""
     """The command that ends a second copy, with its node."""
+    unsure: tuple[Instance, ...] = ()
+    """The place of that copy, if it may be another instance of the same program."""
 
 
 class EndOfMaintenance:
@@ -59,6 +62,7 @@ class EndOfMaintenance:
         self._state = state
         self._starts = starts
         self._places = _released_places(state.cluster, after)
+        self._not_to_probe: set[str] = set()
         self._recorded = active_instances(state.cluster)
         online = state.cluster.online_names
         self._hosts = {
@@ -84,13 +88,23 @@ class EndOfMaintenance:
         if changes:
             yield _refusal(changes, self._state.cluster)
         yield from self._unsearched()
-        if names := sorted({id_ for id_, _ in self._places}):
-            yield Unchecked(sh(_TYPE_FIRST, names[0] if len(names) == 1 else "NAME"))
+        if names := sorted({id_ for id_, _ in self._places} - self._not_to_probe):
+            yield Unchecked(sh(_TYPE_FIRST, self._name_to_type(names)))
+
+    def _name_to_type(self, names: list[str]) -> str:
+        """Returns the only resource, or a placeholder. A unique clone is only known by its own name."""
+        if len(names) > 1:
+            return "NAME"
+        state = next(item for item in by_resource(self._state.cluster) if item.id == names[0]).first
+        return state.id if state.id == names[0] else state.parents[0]
 
     def _homes(self, resource: str) -> list[str]:
-        """Returns where Pacemaker considers a resource running, or else where it will start it."""
+        """Returns where Pacemaker considers a resource running, or else where it will start it. Replicas
+        belong in both places."""
         recorded = [node for id_, node in self._recorded if id_ == resource]
-        return recorded or [node for id_, node in self._starts if id_ == resource]
+        starting = [node for id_, node in self._starts if id_ == resource]
+        has_replicas = self._state.pacemaker.resources[resource].promotable
+        return [*recorded, *starting] if has_replicas else recorded or starting
 
     def _exposed(self) -> list[Instance]:
         """Returns the places where a copy would be the second one."""
@@ -116,9 +130,9 @@ class EndOfMaintenance:
         homes = [(resource, home) for home in self._homes(resource)]
         if both := [home for _, home in self._running.intersection(homes)]:
             stop = sh("{}    # on {}", copy.sighting.stop_command, node)
-            return _Change(
-                resource, f"{resource} runs on {listed(sorted((*both, node)))} at once", stop=stop
-            )
+            why = f"{resource} runs on {listed(sorted((*both, node)))} at once"
+            unsure = () if copy.sighting.is_exact else ((resource, node),)
+            return _Change(resource, why, stop=stop, unsure=unsure)
         # The old place comes last, so that the resource is never without one.
         stale = ((resource, node), *(home for home in homes if home in self._recorded))
         return _Change(
@@ -135,25 +149,48 @@ class EndOfMaintenance:
                 node: runs_as_primary(service, self._access.world(self._hosts[node]))
                 for node in expected.keys() & self._hosts.keys()
             }
-            unknown = [node for node in expected if real.get(node) is None]
-            if wrong := [
-                node for node in expected if node not in unknown and real[node] != expected[node]
-            ]:
-                # The old primary comes last, so that the resource is never without one.
-                nodes = sorted((*wrong, *unknown), key=expected.__getitem__)
-                why = f"the role of {service.id} on {listed(wrong)} was changed by hand"
-                yield _Change(
-                    service.id,
-                    f"{why}, and its monitor would fail",
-                    tuple((service.id, node) for node in nodes),
-                )
-            elif len(unknown) > 1:
-                # A switchover changes two roles, so one node may stay unknown.
-                text = (
-                    f"hadoctor could not look at the roles of {service.id}; if they were swapped by hand,"
-                    " Pacemaker restarts it, and may promote the old primary"
-                )
-                yield Unchecked(text, stake=Stake.SWITCHOVER)
+            stopped = {node for id_, node in self._empty if id_ == service.id}
+            yield from self._judge_roles(service.id, expected, real, stopped)
+
+    def _judge_roles(
+        self,
+        resource: str,
+        expected: Mapping[str, bool],
+        real: Mapping[str, bool | None],
+        stopped: Collection[str],
+    ) -> Iterator[_Change | Concern]:
+        """Judges the roles of replicas. The mappings say whether each node is the primary."""
+        unknown = [node for node in expected if real.get(node) is None]
+        wrong = [node for node in expected if node not in unknown and real[node] != expected[node]]
+        primaries = [node for node in expected if expected[node]]
+        if wrong and all(node in wrong or node in stopped for node in primaries):
+            # The old primary comes last, so that the resource is never without one.
+            nodes = sorted((*wrong, *unknown), key=expected.__getitem__)
+            why = f"the role of {resource} on {listed(wrong)} was changed by hand"
+            stale = tuple((resource, node) for node in nodes)
+            yield _Change(resource, f"{why}, and its monitor would fail", stale)
+        elif wrong:
+            # After a probe, the agent would let the replicas follow that second primary.
+            self._not_to_probe.add(resource)
+            policy = strict_monitors(self._state.pacemaker).get(resource)
+            result = (
+                f"its monitor fails, and has on-fail={policy}"
+                if policy
+                else "Pacemaker restarts it"
+            )
+            yield Unchecked(
+                f"{resource} calls itself the primary on {listed(wrong)}, where Pacemaker expects a replica;"
+                f" {result}, and what was only written there is lost",
+                is_unread_node=any(node not in self._hosts for node in primaries),
+                stake=Stake.WRITES,
+            )
+        elif len(unknown) > 1:
+            # A switchover changes two roles, so one node may stay unknown.
+            text = (
+                f"hadoctor could not look at the roles of {resource}; if they were swapped by hand,"
+                " Pacemaker restarts it, and may promote the old primary"
+            )
+            yield Unchecked(text, stake=Stake.SWITCHOVER)
 
     def _strict_monitors(self) -> Iterator[_Change | Concern]:
         policies = strict_monitors(self._state.pacemaker)
@@ -218,6 +255,9 @@ def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
     steps: list[str] = []
     if stops:
         steps += ("Stop the copy that is unknown to Pacemaker, or else the other one:", *stops)
+    if unsure := [place for change in changes for place in change.unsure]:
+        steps.append("If that process has nothing to do with the cluster, do this instead:")
+        steps += (sh("  {}", command) for command in refresh_commands(unsure, cluster))
     if stale:
         steps.append("Let Pacemaker find out what has changed:")
         steps += (sh("  {}", command) for command in refresh_commands(stale, cluster))

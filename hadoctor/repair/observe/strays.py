@@ -4,6 +4,7 @@ Pacemaker probes that node, and by default restarts everything that it finds on 
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -166,11 +167,21 @@ def ruled_out(world: World, pacemaker: Pacemaker) -> set[str]:
     """Returns the services that this host was searched for, and does not run."""
     sightings = examine(world, pacemaker)
     unseen = {item.resource for item in sightings if not (item.runs or item.why_unknown)}
-    return unseen - {service.id for service in pacemaker.services if _evades_its_unit(service)}
+    elusive = (
+        item for item in pacemaker.services if _evades_its_unit(item) or _has_own_program(item)
+    )
+    return unseen - {service.id for service in elusive}
+
+
+def _has_own_program(service: Resource) -> bool:
+    """Returns whether a parameter names a program whose process the search does not know."""
+    entry = service_of(service)
+    programs = {posixpath.basename(path) for path in entry.binary if path in entry.from_cib}
+    return bool(entry.processes) and not programs.issubset(entry.processes)
 
 
 def _evades_its_unit(service: Resource) -> bool:
-    """An agent starts its service without the unit, so only a known process would show that copy."""
+    """Returns whether only a known process would show a copy, as its agent starts it without the unit."""
     has_agent = service.agent is not None and service.agent.class_ not in UNIT_CLASSES
     return has_agent and bool(service_units(service)) and not service_of(service).processes
 

@@ -42,12 +42,13 @@ def start_together(
     if not (observed.running or masked):
         return  # That is the start of the whole cluster, which scripts get too.
     cluster, down = observed.cluster, observed.down
+    unmasks = (
+        unmask_action(cluster._replace(local=name), unit.name, unit.unit_file_state)
+        for name, unit in masked
+    )
     actions: list[Action] = [
         Require(Need.DOWN, down) if down else Require(Need.MEMBERS, cluster.nodes),
-        *(
-            unmask_action(cluster._replace(local=name), unit.name, unit.unit_file_state)
-            for name, unit in masked
-        ),
+        *unmasks,
         *([Start(down, cluster.units[:-1])] if down else []),
         Start(nodes, (PACEMAKER,)),
     ]

@@ -61,7 +61,7 @@ def stakes(prediction):
 @table("cluster, asked, steps, named", {
     "it runs where it should": (pair(WEB, nginx_on="1"), "n1 n2", [], set()),
     "it was moved": (pair(WEB, nginx_on="2"), "n1 n2", ["web2", "web1"], set()),
-    "it runs twice": (pair(WEB, nginx_on="12"), "n1 n2", ["kill 1    # on n2"], set()),
+    "it runs twice": (pair(WEB, nginx_on="12"), "n1 n2", ["kill 1    # on n2", "web2"], set()),
     "its own node was not searched":
         (pair(WEB._replace(on="2"), nginx_on="1"), "n1", ["web1", "web2"], set()),
     "the other node was not": (pair(WEB, nginx_on="1"), "n1", [], {Stake.SECOND_COPY}),
@@ -144,7 +144,8 @@ def test_the_default_and_the_worst_monitor_count():
 @table("primaries, asked, steps, named", {
     "the roles are as recorded": ({1: True, 2: False}, "n1 n2", [], set()),
     "they were swapped": ({1: False, 2: True}, "n1 n2", ["db2", "db1"], set()),
-    "the replica was promoted": ({1: True, 2: True}, "n1 n2", ["db2"], set()),
+    "the replica was promoted": ({1: True, 2: True}, "n1 n2", [], {Stake.WRITES}),
+    "and the old primary does not answer": ({2: True}, "n1 n2", [], {Stake.WRITES}),
     "only the old primary was asked": ({1: False}, "n1", ["db2", "db1"], set()),
     "it is still the primary": ({1: True}, "n1", [], set()),
     "the service cannot be asked": ({}, "n1 n2", [], {Stake.SWITCHOVER}),
@@ -208,3 +209,20 @@ def test_a_resource_that_is_blocked_only_seems_unmanaged(before, steps, monkeypa
     script(monkeypatch, cluster, react(containing(EDIT), web._replace(flags=BLOCKED)))
     gate = Gate(cluster.access, cluster.nodes, has_probes=False)
     assert commands(gate.repair("n1", END)) == steps
+
+
+def test_no_probe_is_advised_for_a_second_primary(judge, monkeypatch):
+    monkeypatch.setattr(end_of_maintenance, "runs_as_primary", lambda *_: True)
+    assert not any("--refresh" in item.text for item in judge(pair(REPLICAS)).unchecked)
+
+
+def test_a_replica_may_be_started_by_hand_where_pacemaker_would_start_it(judge):
+    redis = REPLICAS._replace(agent="ocf:heartbeat:redis")
+    cluster = pair(redis._replace(on="1")).on("12", also="redis-server")
+    assert not judge(cluster, redis).objections
+
+
+def test_a_program_with_another_name_is_not_taken_for_stopped(judge):
+    web = WEB._replace(on_fail="stop", parameters={"httpd": "/usr/bin/openresty"})
+    prediction = judge(pair(web))
+    assert (prediction.objections, Stake.OUTAGE in prediction.stakes) == ((), True)
