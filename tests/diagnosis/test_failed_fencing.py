@@ -102,7 +102,7 @@ def printed(node, folder, capsys):
 def test_the_report_does_not_ask_for_patience(node, tmp_path, capsys):
     report = printed(node, tmp_path, capsys)
     assert report.startswith("n1 was lost; fencing has failed, so nothing will start or move")
-    assert re.search(f"{CONFIRM}\n  = or: correct its fence device", report)
+    assert re.search(f"(?s)= fix: correct its fence device.*\nnext.*{CONFIRM}\n$", report)
 
 
 @pytest.mark.real

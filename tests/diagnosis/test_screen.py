@@ -96,7 +96,8 @@ def rows(made, *, verbose=False):
 
 
 def squeezed(text):
-    return "".join(text.replace("\\", "").split())
+    """Returns the text without what depends on its rows, such as the punctuation around a command."""
+    return re.sub(r"[\s\\$;,.:']", "", text)
 
 
 def mentions(words, shown):

@@ -104,7 +104,8 @@ def test_kept_listed_and_undone(cluster):
         f"Undo {identity}: close the key on n2",
         "undone: close the key on n2",
         "the services are as before: hadoctor saw none stop or move",
-        "to see what is wrong now: hadoctor diagnose --on n1",
+        "to see what is wrong now:",
+        "  hadoctor diagnose --on n1",
     ]
 
 

@@ -100,3 +100,12 @@ def test_rejected_packets_are_past_once_the_node_has_joined(status, last, severi
     node = NodeSnapshot("node", 0.0, {}, {Log: log, RunningMap: running})
     (found,) = (one for one in alone(node).report.findings if one.code == "RUN037")
     assert found.severity.name == severity
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("state", "has_tests"), [("FAILED", False), ("STALE", True)])
+def test_a_node_without_a_sign_of_life_gets_no_tests(state, has_tests) -> None:
+    routes = Routes((Route(0, "10.0.0.1", "10.0.0.2", "eth0")._replace(neighbour_state=state),))
+    found = planned(world(), GONE, routes, conf=CONF)
+    assert told(found) is has_tests
+    assert ("check its cable" in str(found.procedures)) is not has_tests

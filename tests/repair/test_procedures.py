@@ -10,7 +10,6 @@ import pytest
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.routing import Route
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
@@ -102,14 +101,11 @@ def test_after_a_power_cut_all_others_are_waited_for() -> None:
     assert "cancel_wait_for_all" in procedure.lines[last + 1]
     assert all("--confirm" not in line for line in procedure.lines[:last])
     assert "(wait_for_all)" in procedure.lines[last - 1]
-    assert not commands(procedure), "a test of a machine without a sign of life"
-    assert "check its cable" in procedure.lines[0]
 
 
 @pytest.mark.real
 @pytest.mark.parametrize("has_ssh", [True, False])
-def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh, monkeypatch) -> None:
-    monkeypatch.setattr(Route, "is_next_hop_unresolved", False)
+def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh) -> None:
     (procedure,) = [
         p for p in planned("waiting", has_ssh=has_ssh).procedures if "missing" in p.title
     ]

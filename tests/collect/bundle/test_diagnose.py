@@ -91,7 +91,7 @@ def test_board_and_incident(diagnose):
     assert re.search(
         r"(?s)17:26:\d\d: node2 was fenced.*firewall.*17:26:36  node1  fenced node2", whole
     )
-    assert text.endswith(f"\nnext: hadoctor history {bundle('fenced-crmsh4')}\n")
+    assert text.endswith(f"\nnext:\n  $ hadoctor history {bundle('fenced-crmsh4')}\n")
     assert "not checked: the firewall, which may be the cause" in text
     assert "node2: not checked" in diagnose(bundle("partial-crmsh4"), format_="human")[1]
 

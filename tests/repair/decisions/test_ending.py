@@ -490,7 +490,7 @@ def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnos
     before, _, after = said.partition("[y/N]")
     assert "copy the data" in before
     assert "copy the data" in after
-    assert "next: hadoctor" not in after
+    assert "next:" not in after
 
 
 @table("code, severity, reason", {
