@@ -88,7 +88,7 @@ def with_predicted_cleanups(diagnosis: Diagnosis) -> Diagnosis:
     def replaced(reported: Reported) -> Reported:
         fix = reported.finding.fix
         if is_corrected(reported):
-            fix = guided(command)
+            fix = guided(f"try it again: {command}")
         elif fix and fix.before_cleanup:
             fix = cure_and_cleanup(fix.before_cleanup, command)
         return reported._replace(finding=reported.finding._replace(fix=fix))

@@ -22,7 +22,7 @@ from .obedient import last_line, run_line, steps_in
 from .polling import until
 from .service_faults import BY_NAME, failed
 from .services import APACHE, LIMIT, MARIADB, NGINX, options, settle
-from .terminal import Session
+from .terminal import Session, no_to
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
@@ -95,16 +95,20 @@ def test_one_node_returns_from_a_power_cut(lab: Lab) -> None:
 def test_an_outage_does_not_slide_into_advice(lab: Lab) -> None:
     lab.close()
     cluster = tutorial.shared_web_site(lab)
-    one = cluster["n1"]
+    one, two = cluster.nodes
+    # Only the node that is on standby has that card, so hadoctor does not remove the setting itself.
+    sh(one, "ip link add ens99 type veth", "ip link set ens99 up")
+    sh(one, f"crm_attribute --node {one.uname} --name standby --update on", WAIT)
     sh(one, "crm_resource -r virtual_public_ip -p nic -v ens99", WAIT)
     assert not NGINX.answers(cluster)
 
-    screen = run_line(one, f"sudo {FIX}", as_admin=True)
-    edit, check = (command for _, command in commands(cluster, one, screen))
-    assert run_line(one, edit, as_admin=True).code == 0
+    screen = run_line(two, f"sudo {FIX}", no_to("standby"), as_admin=True)
+    edit, check = (command for _, command in commands(cluster, two, screen))
+    assert run_line(two, edit, as_admin=True).code == 0
     assert until(lambda: NGINX.answers(cluster), bool, LIMIT)
-    assert not run_line(one, check, as_admin=True).about_changes
+    assert not run_line(two, check, as_admin=True).about_changes
     sh(one, "crm_attribute --name no-quorum-policy --query | grep -q ignore")
+    cluster.close()
 
 
 def test_an_error_from_before_the_correction_is_called_old(lab: Lab) -> None:
@@ -132,7 +136,7 @@ def test_the_fix_for_a_status_page_names_its_handler(lab: Lab) -> None:
         sh(one, f"crm_resource --move -r apache-group --node {other.name}")
         await_failure(cluster, other, "apache")
 
-        advice = ending(run_line(one, FIX))
+        advice = ending(run_line(one, FIX, no_to("Clear|Try")))
         assert "SetHandler server-status" in advice
         assert "access log" in advice
         sh(other, f"sed -i s/#SetHandler/SetHandler/ {conf}")

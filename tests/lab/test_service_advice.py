@@ -12,7 +12,7 @@ from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
-from .obedient import InWords, obey
+from .obedient import InWords, obey, run_line
 from .polling import until
 from .service_faults import BY_NAME, failed, make
 from .services import APACHE, LIMIT, NGINX, PAF, PGSQL, REDIS, Replicated, Service, options, settle
@@ -67,8 +67,8 @@ def test_a_start_that_failed_on_the_other_node(lab: Lab) -> None:
         settle(cluster)
         run(standby, "mv /root/logs /var/log/nginx")
         words = InWords(
-            f"on {standby.name}: .*{NGINX.log}.*/var/log/nginx exists now.*?; {THEN_FIX}",
-            lambda _: None,
+            f"on {standby.name}: .*{NGINX.log}.*/var/log/nginx exists now.*?again: hadoctor diagnose --fix",
+            lambda _: run_line(active, "hadoctor diagnose --fix --all", no_to("cli-prefer")),
         )
         obey(
             cluster,
@@ -220,6 +220,11 @@ def test_a_former_primary_that_its_lock_file_keeps_out(lab: Lab) -> None:
         settle(cluster)
 
         steps = f"fix: .*pg_basebackup.*{PGSQL.lock}.*?{THEN_FIX}"
-        words = InWords(steps, lambda _: PGSQL.prepare_return(cluster, old))
+
+        def rebuild(_: object) -> None:
+            PGSQL.prepare_return(cluster, old)
+            run_line(new, "hadoctor diagnose --fix")
+
+        words = InWords(steps, rebuild)
         obey(cluster, new, lambda: PGSQL.replicas(cluster), words, patience=LIMIT)
         assert PGSQL.read(cluster, old) == {"kept"}

@@ -132,3 +132,10 @@ def test_the_advice_of_a_look_at_the_node_outranks_that_for_a_need(is_lasting, a
     port = Need(NeedKind.PORT, "80", problem="is used by nginx", value="*")
     takeovers = Takeovers(node="a", restart_obstacles=(StartObstacle("web", "a", port),))
     assert finding("RUN444", cluster, takeovers).fix.title.startswith(advice)
+
+
+def test_the_advice_for_an_old_error_stays_the_same_but_has_a_condition():
+    failure = FAILED._replace(reason="Failed to access httpd status page.")
+    old = failure._replace(observed=(Observation("it is old", is_outdated=True),))
+    advice = failed("apache", failure).fix.title
+    assert failed("apache", old).fix.title == f"unless that change was the correction, {advice}"

@@ -161,7 +161,9 @@ def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
     if is_corrected([failure]):
         return ""
     seen = next((item.advice for item in failure.observed if item.advice), "")
-    return seen or advice_for(failure, instances, agent) or advice_without_cause(failure, agent)
+    advice = seen or advice_for(failure, instances, agent) or advice_without_cause(failure, agent)
+    is_outdated = any(item.is_outdated for item in failure.observed)
+    return f"unless that change was the correction, {advice}" if is_outdated else advice
 
 
 def leading_failure(failures: Iterable[Failure]) -> Failure | None:

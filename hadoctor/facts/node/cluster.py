@@ -111,6 +111,8 @@ class Observation(NamedTuple):
     """Whether it only says that nothing was found."""
     is_gone: bool = False
     """Whether what the error names was checked again, and is in order now."""
+    is_outdated: bool = False
+    """Whether it says that the service's files have changed since, which may have been the correction."""
 
 
 class Failure(NamedTuple):

@@ -246,11 +246,8 @@ class _Inspector:
         """Yields that an error is old, if the files of its service have changed since."""
         error = self._error(failure)
         if error and error.time and self._is_reconfigured(error):
-            advice = error.headline.advice
-            yield Observation(
-                "that error is old: its configuration has changed since",
-                advice and f"unless that change was the correction, {advice}",
-            )
+            text = "that error is old: its configuration has changed since"
+            yield Observation(text, is_outdated=True)
 
     def _error(self, failure: Failure) -> _Error | None:
         headline = headline_of(failure)
