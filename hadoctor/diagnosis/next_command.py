@@ -116,10 +116,7 @@ def step_for_a_person(
         if then and needs_no_cleanup(root):
             then = _diagnose_again(diagnosis)
         return cure._replace(then=then) if cure else step
-    off = [
-        host.name for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF
-    ]
-    if step and step.node not in off:
+    if step and step.node not in _nodes_that_may_be_off(diagnosis):
         return step
     is_symptom_of_incident = (
         diagnosis.report.causes[0].incident and causal_role(root).is_peer_symptom
@@ -135,6 +132,15 @@ def step_for_a_person(
         # The report has just listed the others.
         return cure._replace(advice=ways[0])
     return cure or step or _command_that_shows_more(diagnosis)
+
+
+def _nodes_that_may_be_off(diagnosis: Diagnosis) -> set[str]:
+    """Returns the nodes that do not answer ssh. One that the cluster still sees only filters it."""
+    view = best_member_view(diagnosis.snapshots)
+    silent = (
+        host for host in diagnosis.snapshots.unreachable if host.kind is ConnectionFailure.OFF
+    )
+    return {host.name for host in silent} - set(view.state.online_names if view else ())
 
 
 def search_for_cause(diagnosis: Diagnosis, *, has_ssh: bool) -> NextCommand:

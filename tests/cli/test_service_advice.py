@@ -10,8 +10,10 @@ from hadoctor.defect import AwaitsRecovery, Intent
 from hadoctor.diagnosis.next_command import next_command, step_for_a_person
 from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.engine import Cause
-from hadoctor.facts.node.cluster import FailCount, Failure
+from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure
 from hadoctor.facts.node.instances import INFINITY
+from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.finding import guided
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.report.diagnosis import render_diagnosis
 from hadoctor.report.short_report import short_report
@@ -206,3 +208,20 @@ def test_on_a_live_node_the_cleanup_is_left_to_the_run_that_predicts_it(view, ha
     render_diagnosis(failed_on_n2(view), screen := io.StringIO())
     assert ("--cleanup" in screen.getvalue()) is has_cleanup
     assert screen.getvalue().endswith(f"  {FIX_COMMAND}\n") is not has_cleanup
+
+
+@pytest.mark.parametrize("is_member", [True, False])
+def test_a_person_is_sent_to_a_node_without_ssh_only_if_the_cluster_sees_it(is_member, monkeypatch):
+    diagnosis = diagnosed(Case(view="n2 unreachable"))
+    silent = tuple(
+        host._replace(kind=ConnectionFailure.OFF) for host in diagnosis.snapshots.unreachable
+    )
+    symptom = found("RUN013")
+    symptom = symptom._replace(finding=symptom.finding._replace(fix=guided("check the firewalls")))
+    diagnosis = diagnosis._replace(
+        report=diagnosis.report._replace(causes=(Cause(symptom),)),
+        snapshots=diagnosis.snapshots._replace(unreachable=silent),
+        has_looked_for_remedies=True,
+    )
+    monkeypatch.setattr(ClusterState, "online_names", {"n1", "n2"} if is_member else {"n1"})
+    assert (step_for_a_person(diagnosis).label == "next, on n2") is is_member
