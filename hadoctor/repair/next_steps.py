@@ -1,12 +1,17 @@
 """Chooses what the user does after `diagnose --fix`, from the last diagnosis and the results of the run.
 
-`_IN_ORDER` lists the possible steps. Each is a function that gets the `_End` of the run, and returns None if
-it does not apply. The first that applies gives the last line of the screen. To add a step, write such a
-function, put it into that list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
+`_IN_ORDER` lists the choices. Each is a function that gets the `_End` of the run. It returns None if the next
+one is to be asked, and an empty `WayOn` if nothing is left to do. The first answer ends the screen; only an
+address that must still be announced follows it. To add a choice, write such a function, put it into that
+list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
 
-A *cause* is a root finding with its consequences. A *job* is a change that hadoctor can make, and a
-*procedure* has steps for a person to type. If the safety gate refuses a job, that becomes a procedure with a
-*way forward*, which says what to do instead."""
+* A *cause* is a root finding with its consequences. Its *fix* is the correction that its rule proposes, and a
+  `Cure` is that fix in the words of a last line.
+* A *job* is a change that hadoctor can make, and a *procedure* has steps for a person to type. The `cures` of
+  either are the findings that it ends.
+* If the safety gate refuses a job, that becomes a procedure with a *way forward*: what to do instead.
+* A *referral* sends the user to the nodes that a run has not read, because ssh was declined or has failed. No
+  referral is made if all of them are silent."""
 
 from __future__ import annotations
 
@@ -64,7 +69,7 @@ _FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
 
 
 class NextStep(NamedTuple):
-    """Something that the user must do."""
+    """Something that the user must do. It is printed as `label: advice`, with a row for each command."""
 
     label: str = "next"
     """It says where or when, such as "next, on n2"."""
@@ -73,8 +78,9 @@ class NextStep(NamedTuple):
     instructions: tuple[str, ...] = ()
     """The lines of a procedure."""
     has_condition: bool = False
-    """Whether the user must check or accept something before typing the commands."""
+    """Whether the user must check or accept something before typing the commands. They then get no `$`."""
     needs_root: bool = True
+    """Whether the commands get sudo, if the user has started hadoctor with it."""
 
 
 class Invocation(NamedTuple):
@@ -97,16 +103,21 @@ class WayOn(NamedTuple):
     work: ManualWork | None = None
     """The procedure or refusal that they are about."""
     command: NextCommand | None = None
-    """For a program: a command that is safe without a condition. `way_on` sets it, whichever step wins."""
+    """For a program: a command that is safe without a condition. `way_on` sets it, whichever choice wins."""
 
 
 class _End(NamedTuple):
     """How a run has ended."""
 
     outcome: RepairOutcome
+    """What was planned and done. `ssh_failed` says that ssh reached no other node, and `ssh_denied` that a
+    login was refused. `silent_nodes` are the names of those that did not answer on the network. Of the last
+    plan, `by_node` has all procedures, and `by_hand` those that no job replaces."""
     diagnosis: Diagnosis
     """The last one, from after all changes."""
     remainder: Remainder
+    """What is left: a procedure `to_follow` now, further ones `to_mention`, and the lost nodes `to_confirm`
+    as off."""
     run: Invocation
     cause: Cause | None
     """The first cause that still needs a step."""
@@ -114,6 +125,10 @@ class _End(NamedTuple):
     @property
     def fix_again(self) -> str:
         return self.run.diagnose_command("--fix")
+
+    @property
+    def has_fix(self) -> bool:
+        return self.cause is not None and self.cause.finding.finding.fix is not None
 
     @property
     def is_about_resource(self) -> bool:
@@ -157,9 +172,9 @@ class _End(NamedTuple):
 def way_on(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
 ) -> WayOn:
-    """Returns the first step of `_IN_ORDER` that applies, and the command for a program."""
+    """Returns the first choice of `_IN_ORDER` that applies, and the command for a program."""
     end = _End(outcome, diagnosis, remainder, run, _first_cause(outcome, diagnosis))
-    way = next((way for step in _IN_ORDER if (way := step(end)) is not None), WayOn())
+    way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), WayOn())
     return way._replace(
         steps=(*way.steps, *_announcements(outcome)),
         command=_command_with_saved_plan(end) or _safe_command(end),
@@ -191,8 +206,9 @@ def _take_way_back(end: _End) -> WayOn | None:
 
 
 def _make_fencing_work(end: _End) -> WayOn | None:
-    """Returns the fix that lets the cluster fence the nodes that it waits for. The confirmation by hand is
-    more dangerous, and stands above it."""
+    """Returns the fix that lets the cluster fence the nodes that it waits for.
+
+    The confirmation by hand is more dangerous. So it is printed first, and the fix is the last line."""
     cause, lost = end.cause, end.remainder.to_confirm
     warning = fencing_after_fix(cause) if cause and lost else ""
     cure = cure_of(cause.finding, end.diagnosis) if cause and warning else None
@@ -308,12 +324,12 @@ def _run_postponed_job(end: _End) -> WayOn | None:
 
 def _follow_procedure(end: _End) -> WayOn | None:
     """Returns the steps by hand that the plan has for the cause."""
-    work = _procedure(end.cause, end.diagnosis, end.remainder)
+    work = _procedure(end)
     return WayOn((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
 
 
 def _follow_diagnosis(end: _End) -> WayOn | None:
-    """Returns the step with which a plain `diagnose` would end."""
+    """Returns the fix of the cause, or a command that shows more, much as a plain `diagnose` ends."""
     return WayOn(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
 
 
@@ -323,7 +339,7 @@ def _look_after_failure(end: _End) -> WayOn | None:
 
 
 _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
-    # While these last, no other step can help.
+    # While these last, nothing else can help.
     _take_way_back,
     _make_fencing_work,
     _confirm_lost_nodes,
@@ -339,6 +355,7 @@ _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
     _run_open_job,
     _run_postponed_job,
     _follow_procedure,
+    # This applies to any cause, so a new choice about one belongs above it.
     _follow_diagnosis,
     # No cause is left.
     _look_after_failure,
@@ -495,18 +512,20 @@ def _with_predicted_cleanup(
     )
 
 
-def _procedure(
-    cause: Cause | None, diagnosis: Diagnosis, remainder: Remainder
-) -> ManualWork | None:
+def _procedure(end: _End) -> ManualWork | None:
     """Returns the procedure for the cause, unless the gate has refused it."""
-    has_fix = cause is not None and cause.finding.finding.fix is not None
+    cause, diagnosis, remainder = end.cause, end.diagnosis, end.remainder
     # The steps to follow are those for the report's first cause.
     is_first = cause is None or cause == diagnosis.report.causes[0]
     for work in remainder.to_follow if is_first else (*remainder.to_follow, *remainder.to_mention):
         procedure = work.procedure
         # The search for a missing node ends with the way to go on without it.
         is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)
-        if procedure.lines and _may_cure(procedure.cures, cause) and not (has_fix and is_general):
+        if (
+            procedure.lines
+            and _may_cure(procedure.cures, cause)
+            and not (end.has_fix and is_general)
+        ):
             return None if procedure.way_forward else work
     return None
 
@@ -601,6 +620,7 @@ def _steps_with_pcs(outcome: RepairOutcome, diagnosis: Diagnosis) -> Iterator[Ne
 
 
 def _announcements(outcome: RepairOutcome) -> Iterator[NextStep]:
+    """Yields a step for each address whose clients may still send to a copy that has ended."""
     for item in outcome.announcements:
         if not item.is_sent:
             advice = f"tell the clients that still send to the old copy of {item.address}"
