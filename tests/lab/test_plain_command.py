@@ -244,7 +244,7 @@ def test_the_start_of_a_stopped_pair_starts_no_second_copy(lab: Lab) -> None:
             act()
             settle_after_start(cluster)
             actions = executed.actions_between(earlier, executed.logs(cluster))
-            return [item.node for item in actions if (item.task, item.subject) == ("start", "vip")]
+            return [item.machine for item in actions if item[:2] == ("start", "vip")]
 
         def in_one_job() -> None:
             session = in_person(one, *FIX)
