@@ -545,3 +545,10 @@ def test_an_error_is_old_if_the_configuration_has_changed_since(observed, change
     seen = observed(NGINX, failure, **settings(changed))
     assert any(item.text.startswith("that error is old") for item in seen) is is_old
     assert not any(item.is_lasting or item.is_gone for item in seen)
+
+
+def test_a_change_next_to_the_data_does_not_make_an_error_old(observed):
+    changed = ConfigSetting("changed", str(AFTER), "/var/lib/pgsql/data/postgresql.conf")
+    failure = START._replace(reason="Failed to access httpd status page.")
+    seen = observed(NGINX, failure, read_settings=((changed,),))
+    assert not any(item.is_outdated for item in seen)

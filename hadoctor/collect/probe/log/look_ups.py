@@ -245,7 +245,10 @@ class _Inspector:
     def _changed_since(self, failure: Failure) -> Iterator[Observation]:
         """Yields that an error is old, if the files of its service have changed since."""
         error = self._error(failure)
-        if error and error.time and self._is_reconfigured(error):
+        # Next to the data, a folder changes without an edit.
+        places = (item.place for item in self._all_settings if item.keyword == "changed")
+        is_with_data = any(is_below(place, ["/var"]) for place in places)
+        if error and error.time and not is_with_data and self._is_reconfigured(error):
             text = "that error is old: its configuration has changed since"
             yield Observation(text, is_outdated=True)
 

@@ -120,6 +120,10 @@ def _settings(world: World, config: str, hidden_folders: Sequence[str]) -> Itera
                 yield ConfigSetting(keyword, value.rstrip("/"), place)
             yield from path_settings(keyword, line, place)
     existing = [path for path in files if inspect_path(path, "", hidden_folders).kind == FILE]
+    # Agents write included files there, as pgsql does at each start.
+    existing = [
+        path for path in existing if path == config or not path.startswith(("/var/", "/run/"))
+    ]
     # A folder changes when a file is removed from it.
     places = (*existing, *map(os.path.dirname, existing))
     changed = max((os.stat(path).st_ctime for path in places), default=0)
