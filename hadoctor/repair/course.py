@@ -155,7 +155,11 @@ class RepairCourse:
         if not outcome.results or outcome.failed or outcome.is_declined:
             return
         has_retried = any(result.job.is_trial for result in outcome.results)
-        if has_retried and not (self._consent.select or has_problem(self.planner.diagnosis)):
+        has_ended_outage = self._outage.has_seen_outage and self._consent.dialogue_with(
+            self._operator
+        )
+        is_over = not (self._consent.select or has_problem(self.planner.diagnosis))
+        if (has_retried or has_ended_outage) and is_over:
             return  # The service is back, and all else can wait.
         # A repair may show that this node's fault was not the only one.
         if need := self._need(outcome.last_plan):

@@ -63,6 +63,10 @@ class OutageOrder:
         self._preparations: set[object] = set()
         """The keys of the jobs that were offered to prepare another one."""
 
+    @property
+    def has_seen_outage(self) -> bool:
+        return self._had_outage
+
     def note_done(self, job: Job) -> None:
         self._tried.update(job.cleanups)
 

@@ -3,8 +3,10 @@
 import pytest
 
 from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.repair import course
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.work.step import JOINS, Run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -24,8 +26,8 @@ def outcome_of(diagnose, monkeypatch):
     """Returns a function like `diagnose`, which returns the outcome of the run."""
     outcomes, run = [], RepairCourse.run
 
-    def recording(course, scope):
-        outcomes.append(run(course, scope))
+    def recording(self, scope):
+        outcomes.append(run(self, scope))
         return outcomes[-1]
 
     def last_outcome(*arguments):
@@ -89,3 +91,11 @@ def test_only_a_change_whose_fault_is_gone_is_needless(
     outcome = outcome_of(cluster, f"--all --fix --approve {path}")
     left = len(outcome.not_tried + outcome.missed), len(outcome.no_longer_needed)
     assert left == (not_tried, needless)
+
+
+def test_after_an_outage_no_login_is_offered_for_what_can_wait(diagnose, monkeypatch):
+    monkeypatch.setattr(OutageOrder, "has_seen_outage", True)
+    cluster = FakeCluster([A, ELSEWHERE])
+    monkeypatch.setattr(course, "has_problem", lambda _: False)
+    diagnose(cluster, "--fix", "y\n" * 4)
+    assert cluster.scopes == [NODE]
