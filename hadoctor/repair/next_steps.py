@@ -328,6 +328,15 @@ def _follow_procedure(end: _End) -> WayOn | None:
     return WayOn((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
 
 
+def _check_silent_nodes(end: _End) -> WayOn | None:
+    """Returns a look at the missing nodes, if ssh has got no answer from them. The fix of that cause would
+    only be to run something there."""
+    nodes = end.outcome.silent_nodes
+    if not (nodes and end.cause and causal_role(end.cause.finding).shows == Condition.NODE_ABSENT):
+        return None
+    return WayOn((NextStep(BY_HAND, f"check the power, console and network of {listed(nodes)}"),))
+
+
 def _follow_diagnosis(end: _End) -> WayOn | None:
     """Returns the fix of the cause, or a command that shows more, much as a plain `diagnose` ends."""
     return WayOn(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
@@ -355,6 +364,7 @@ _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
     _run_open_job,
     _run_postponed_job,
     _follow_procedure,
+    _check_silent_nodes,
     # This applies to any cause, so a new choice about one belongs above it.
     _follow_diagnosis,
     # No cause is left.

@@ -199,6 +199,9 @@ def with_risk(job, **fields):
     "the other node may be up": (
         ended(procedures=(steps("RUN018"),)), (ABSENT, cause("RUN018")), "switch it on",
     ),
+    "a missing node has not answered ssh":
+        (ended(ssh_failed=True, silent_nodes=("n2",)), (ABSENT,), "power, console and network of n2"),
+    "a silent node is not the cause": (ended(ssh_failed=True, silent_nodes=("n2",)), (PORT,), "tcp/80"),
     "only advice is left": (ended(results=done()), (ADVICE,), ""),
     "there was only advice": (ended(), (ADVICE,), "set up fencing"),
     "nothing is wrong": (ended(results=done()), (), ""),
