@@ -24,6 +24,7 @@ from hadoctor.facts.node.action_failures import (
     observations,
     summarize_failure,
     timed_out,
+    unless_outdated,
 )
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.instances import Instances
@@ -100,7 +101,8 @@ def trouble_finding(
         fix = guided(cleanup + sh(" --node={}", seen_on))
     else:
         place = sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""
-        fix = cure_and_cleanup(_correction(trouble), cleanup + place)
+        correction = unless_outdated(_correction(trouble), observations(trouble.failures))
+        fix = cure_and_cleanup(correction, cleanup + place)
     lead = leading_failure(trouble.failures)
     headline = _headline(trouble)
     explanation = headline.meaning if headline else None

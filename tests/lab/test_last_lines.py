@@ -124,7 +124,7 @@ def test_an_error_from_before_the_correction_is_called_old(lab: Lab) -> None:
         sh(mounted, f"chown mysql {folder}")
         screen = run_line(mounted, FIX)
         assert MARIADB.answers(cluster)
-        assert "is mounted" not in ending(screen)
+        assert "belongs to" not in ending(screen).partition("older than the retry")[0]
 
 
 def test_the_fix_for_a_status_page_names_its_handler(lab: Lab) -> None:

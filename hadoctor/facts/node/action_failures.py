@@ -162,7 +162,12 @@ def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
         return ""
     seen = next((item.advice for item in failure.observed if item.advice), "")
     advice = seen or advice_for(failure, instances, agent) or advice_without_cause(failure, agent)
-    is_outdated = any(item.is_outdated for item in failure.observed)
+    return unless_outdated(advice, failure.observed)
+
+
+def unless_outdated(advice: str, observed: Iterable[Observation]) -> str:
+    """Returns the advice with a condition, if the service's files have changed since its error."""
+    is_outdated = any(item.is_outdated for item in observed)
     return f"unless that change was the correction, {advice}" if is_outdated else advice
 
 
