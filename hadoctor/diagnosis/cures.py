@@ -83,13 +83,16 @@ def with_predicted_cleanups(diagnosis: Diagnosis) -> Diagnosis:
     """Returns a diagnosis of live nodes with `diagnose --fix` in the place of each cleanup.
 
     A cleanup can move a service that runs, and only that command predicts it."""
+    snapshots = diagnosis.snapshots
+    if snapshots.pasted or not (snapshots.is_local_only or snapshots.ssh_results):
+        return diagnosis
     command = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
 
     def replaced(reported: Reported) -> Reported:
         fix = reported.finding.fix
         if is_corrected(reported):
             fix = guided(f"try it again: {command}")
-        elif fix and fix.before_cleanup:
+        elif fix and fix.before_cleanup and is_resource_trouble(reported):
             fix = cure_and_cleanup(fix.before_cleanup, command)
         return reported._replace(finding=reported.finding._replace(fix=fix))
 

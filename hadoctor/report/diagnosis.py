@@ -41,7 +41,7 @@ def render_diagnosis(
 ) -> None:
     """Writes the diagnosis. `repairing` says whether it is shown as part of a repair, and so needs no next
     command."""
-    if (diagnosis.snapshots.is_local_only or diagnosis.snapshots.ssh_results) and not repairing:
+    if not repairing:
         diagnosis = with_predicted_cleanups(diagnosis)
     report, snapshots, columns = (
         diagnosis.report,
