@@ -34,6 +34,7 @@ from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoRun, UndoState, m
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.report.change import change_lines, question
+from hadoctor.report.command_rows import message_rows
 from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import printable
@@ -91,10 +92,10 @@ def undo(
                     undo_repair(nodes, repair_id, stop_cluster, yes=yes, earlier=done, later=later)
                 )
     except UsageError as error:
-        fail(str(error), Exit.USAGE)
+        fail(message_rows(str(error)), Exit.USAGE)
     except RefusedError as error:
         extent = "nothing more" if done else "nothing"
-        fail(f"{extent} was undone: {printable(str(error))}", Exit.CHANGE_FAILED)
+        fail(message_rows(f"{extent} was undone: {printable(str(error))}"), Exit.CHANGE_FAILED)
 
 
 def list_repairs(on: Sequence[str] | None) -> None:

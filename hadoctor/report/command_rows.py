@@ -59,6 +59,15 @@ def _split_line(line: list[Piece]) -> Lines:
             yield [("plain", " " * margin), HANG, (style, words)]
 
 
+def message_rows(text: str) -> list[str]:
+    """Returns the rows of an error message, of which each command has its own."""
+    return [
+        f"  {as_typed(part)}" if index % 2 else part
+        for index, part in enumerate(split_at_commands(text))
+        if part
+    ]
+
+
 def split_at_commands(text: str) -> list[str]:
     """Returns words and commands by turns. It begins and ends with words, which may be empty.
 
@@ -86,6 +95,10 @@ def _end_of_command(text: str) -> int:
 def _word_ends(text: str) -> Iterator[int]:
     for word in re.finditer(SHELL_WORD, text):
         if word[0].startswith("("):
+            return
+        if text.startswith("    # ", word.end()):
+            # A comment may have commas.
+            yield word.end() + len(text[word.end() :].partition(";")[0])
             return
         yield word.end()
         if re.search(r"(?:[;,:]|\w\.)$", word[0]):

@@ -6,7 +6,12 @@ import pytest
 
 from hadoctor.collect import sudo_user
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.report.command_rows import split_at_commands, step_as_typed, with_command_rows
+from hadoctor.report.command_rows import (
+    message_rows,
+    split_at_commands,
+    step_as_typed,
+    with_command_rows,
+)
 from hadoctor.report.text import HANG, Advice
 from tests.repair.tables import table
 
@@ -22,6 +27,7 @@ def with_sudo(monkeypatch):
     "two commands": ("so: rm -f a; ls -l b", ["so:", "rm -f a", "", "ls -l b", ""]),
     "a chain stays whole": ("so: rm -f a && ls -l b", ["so:", "rm -f a && ls -l b", ""]),
     "a quoted separator": ("so: rm -f 'a; b', or not", ["so:", "rm -f 'a; b'", "or not"]),
+    "a comment": ("so: ls -l a    # here, or there", ["so:", "ls -l a    # here, or there", ""]),
     "a remark": ("so: ls -l a (on n2)", ["so:", "ls -l a", "(on n2)"]),
     "hadoctor in quotes":
         ("start it with 'hadoctor diagnose --fix'", ["start it with:", "hadoctor diagnose --fix", ""]),
@@ -80,3 +86,8 @@ def test_with_sudo_a_shell_does_what_it_does_for_root(command, with_sudo):
 
     as_user = f'export WHO=admin; sudo() {{ WHO=root command "$@"; }}; {as_typed(command)}'
     assert output(as_user) == output(f"export WHO=root; {command}")
+
+
+def test_the_command_of_an_error_message_has_a_row(with_sudo):
+    rows = message_rows("unknown repair 'a: rm -f b'; to list all: hadoctor undo --list")
+    assert rows == ["unknown repair 'a: rm -f b'; to list all:", "  sudo hadoctor undo --list"]
