@@ -15,7 +15,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.command_rows import with_command_rows
+from hadoctor.report.command_rows import split_at_commands, with_command_rows
 from hadoctor.report.entry import has_lines, labelled_alternatives
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
@@ -76,11 +76,18 @@ def render_diagnosis(
 
 
 def _has_plain_names(diagnosis: Diagnosis) -> bool:
-    """Returns whether no name could pass for the start of a command. A bundle may come from a stranger."""
+    """Returns whether no name could pass for the start of a command. A bundle may come from a stranger.
+
+    A message tells nobody what to type. So a command that it shares with the advice is part of a name."""
     findings = diagnosis.report.findings
     names = [name for item in findings for name in item.on]
     names += (thing.name for item in findings for thing in item.finding.about)
-    return not any(": " in name or " '" in name for name in names)
+    return not any(": " in name or " '" in name for name in names) and not any(
+        f": {command}" in finding.message
+        for finding in (item.finding for item in findings)
+        for text in (finding.why, finding.fix.title if finding.fix else "")
+        for command in split_at_commands(text or "")[1::2]
+    )
 
 
 class ShortCause(NamedTuple):

@@ -8,6 +8,7 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from hadoctor.report import FORMATS
+from tests.api_shape import FIXTURES
 from tests.cli.here import hadoctor
 
 HOSTILE = "\x1b]0;x\x07\x9b2J\u202e<svg/onload=x>]]>"
@@ -77,3 +78,14 @@ def test_the_head_of_a_diff(paths):
     with open(paths[0], "w") as file:
         file.write("totem {\n    version = 2\n}\n")
     assert "\\x0a::stop" in harmless_output("check", "--diff", paths[0]).partition("\n")[0]
+
+
+@pytest.mark.real
+def test_a_name_in_a_strangers_facts_gets_no_row_of_a_command(cli):
+    conf = "/etc/nginx/nginx.conf"
+    for node in ("n1", "n2"):
+        facts = (FIXTURES / "demo/facts" / f"{node}.json").read_text()
+        Path(f"{node}.json").write_text(facts.replace(conf, f"{conf}: rm -rf /srv; x"))
+    rows = [row.strip() for row in cli("diagnose n1.json n2.json").out.splitlines()]
+    assert any("rm -rf /srv" in row for row in rows)
+    assert "rm -rf /srv" not in rows
