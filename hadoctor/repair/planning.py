@@ -388,9 +388,7 @@ class RepairPlanner:
         plans = {}
         for name, planned in answers.items():
             if planned is None:
-                self._operator.say(
-                    f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
-                )
+                self._operator.say(f"{name} no longer answers, so its repairs must be run there")
             else:
                 plans[name] = _only_harmless(planned) if name in suspect_files else planned
         return plans

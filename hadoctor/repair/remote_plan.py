@@ -124,7 +124,7 @@ def _plan_remotely(
         if connection.lost is not None:
             raise connection.lost
     masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
-    lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
+    lines = ("Make this change on the node itself, or run there:", "  hadoctor diagnose --fix")
     local_only = (Procedure(repair.title, repair.cures, AFFECTS_SECRET, lines) for repair in masked)
     repairs = tuple(repair for repair in planned.repairs if repair not in masked)
     return planned._replace(repairs=repairs, procedures=(*local_only, *planned.procedures))

@@ -23,9 +23,7 @@ _FAILURE_TEXTS: dict[Status | RunState, str] = {
     RunState.UNDONE: "FAILED and rolled back",
     RunState.STUCK: "FAILED, and rollback failed too",
 }
-_INTERRUPTED_TEXT = (
-    "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
-)
+_INTERRUPTED_TEXT = "INTERRUPTED; run this again to finish it, or undo it on all nodes"
 
 
 def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str]:
