@@ -8,10 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+import pytest
+
 from . import executed
 from .administrator import sh
 from .cluster import Cluster
+from .everyday import KNET
 from .failed_resources import set_meta
+from .lab import Lab
 from .layout import everywhere
 from .service_faults import clean_up
 from .services import settle
@@ -51,6 +55,16 @@ def configured(cluster: Cluster, text: str, outermost: str, inner: str = "") -> 
         sh(one, *stop, WAIT, f"crm -F configure delete {outermost} {inner}", WAIT)
         everywhere(cluster, "rm -f /run/shop*.runs /run/site.runs")
         clean_up(cluster)
+
+
+class WithShops:
+    """Gives the tests of a class a shared cluster with the resources `SHOPS`."""
+
+    @pytest.fixture
+    def cluster(self, lab: Lab) -> Iterator[Cluster]:
+        cluster = lab.shared(**KNET)
+        with configured(cluster, SHOPS, "site shop"):
+            yield cluster
 
 
 def copies(cluster: Cluster, resource: str) -> list[str]:

@@ -20,7 +20,7 @@ from .plan import FLOATING
 from .polling import until
 from .service_faults import clean_up, failed
 from .services import NGINX, PAF, PGSQL, REDIS, Replicated, options, settle
-from .shop import SHOPS, WAIT, configured, copies, stops_during
+from .shop import WAIT, WithShops, copies, stops_during
 from .terminal import Session, no_to
 
 __all__ = ["lab"]
@@ -68,14 +68,8 @@ def follow_refusal(cluster: Cluster, node: Node, resource: str) -> None:
     assert is_managed(cluster)
 
 
-class TestOwnAgent:
+class TestOwnAgent(WithShops):
     """These tests share a cluster."""
-
-    @pytest.fixture
-    def cluster(self, lab: Lab) -> Iterator[Cluster]:
-        cluster = lab.shared(**KNET)
-        with configured(cluster, SHOPS, "site shop"):
-            yield cluster
 
     def test_a_failure_still_keeps_the_service_from_its_broken_node(self, cluster: Cluster) -> None:
         one = cluster["n1"]

@@ -5,7 +5,7 @@ Each test makes its fault twice. The typed command meets the first, and hadoctor
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
@@ -24,7 +24,7 @@ from .polling import until
 from .released import on_lab_nodes
 from .service_faults import failed
 from .services import REDIS, options, settle
-from .shop import SHOPS, WAIT, configured, copies, stops_during
+from .shop import SHOPS, WAIT, WithShops, configured, copies, stops_during
 from .terminal import no_to
 
 __all__ = ["lab"]
@@ -37,14 +37,8 @@ def cleanup(resource: str) -> str:
     return f"crm_resource --cleanup --resource {resource}"
 
 
-class TestOwnAgent:
+class TestOwnAgent(WithShops):
     """These tests share a cluster."""
-
-    @pytest.fixture
-    def cluster(self, lab: Lab) -> Iterator[Cluster]:
-        cluster = lab.shared(**KNET)
-        with configured(cluster, SHOPS, "site shop"):
-            yield cluster
 
     def test_a_retry_starts_no_second_copy(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
