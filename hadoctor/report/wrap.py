@@ -27,9 +27,28 @@ _AMBIGUOUS_PROGRAMS = (
     r"ufw(?= (?:allow|delete|insert|prepend) )",
     r"(?:crm|pcs)(?= (?:configure|resource|node|cluster|property|constraint|stonith) )",
     r"hadoctor(?= (?:check|diagnose|drill|undo|generate|rule trust) )",
+    r"hadoctor(?= (?:check|generate)(?:;|$))",
+    r"(?:ausearch|blockdev|chronyd|fuser|hdbnsutil|iscsiadm|lvmdevices|mokutil|multipath|nc)(?= -)",
+    r"(?:pacemakerd|pgrep|prlimit|restorecon|sapcontrol|setsebool|sg_persist|uname|vgs)(?= -)",
+    r"(?:corosync|nginx)(?= -t\b)",
+    r"ip(?= (?:addr|neigh|route)(?:;|$)| route list )",
+    r"apachectl(?= configtest)",
+    r"coredumpctl(?= list)",
+    r"ha-manager(?= set )",
+    r"lvm(?= systemid)",
+    r"modinfo(?= drbd)",
+    r"pcs(?= quorum device add )",
+    r"sbd(?= query-watchdog)",
+    r"semanage(?= (?:fcontext|port) -)",
+    r"virsh(?= migrate )",
 )
 """Patterns for programs whose names also occur in ordinary sentences, so that the next word decides."""
-PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGRAMS))})(?= )"
+_WITHOUT_ARGUMENTS = "corosync-keygen dmesg findmnt lsblk lvs pvs vgs SAPHanaSR-showAttr".split()
+"""The programs that are a whole command if a semicolon or the end of the text follows."""
+PROGRAM = (
+    rf"(?<![\w/.-])(?:(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGRAMS))})(?= )"
+    rf"|(?:{'|'.join(_WITHOUT_ARGUMENTS)})(?=;|$))"
+)
 """Matches the name of a program at the start of a command."""
 
 
