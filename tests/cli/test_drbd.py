@@ -258,7 +258,7 @@ CHOOSE, IF_SPLIT = "choose whose data to keep", "if it is a split brain"
     ),
     "unequal settings": (
         ALONE, ["drbd r0: incompatible protocol settings"],
-        "incompatible protocol settings", "compare drbdadm dump",
+        "incompatible protocol settings", "compare the settings on the nodes: drbdadm dump",
     ),
     "unrelated data": (
         ALONE, ["block drbd0: Unrelated data, aborting!"], "Unrelated data, aborting!", "make sure",

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.facts.logs.executions import FAILED_RESULT
+from hadoctor.report.command_rows import split_at_commands
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 PASTED = FIXTURES / "pasted"
@@ -212,7 +213,8 @@ def test_history_gives_a_line_the_meaning_and_advice_of_diagnose(cli, line):
     finding = json.loads(cli("diagnose post.txt --format json").out)["findings"][0]
     (lead,) = json.loads(cli("history post.txt --format json").out)["leads"]
     assert lead["cause"] == finding["message"]
-    assert f"fix: {lead['advice']}" in first_cause(cli, "post.txt")
+    rows = " ".join(filter(None, split_at_commands(lead["advice"])))
+    assert f"fix: {rows}" in first_cause(cli, "post.txt")
     out = words(cli("history post.txt").out)
     assert f"cause: {lead['cause']} next: {lead['advice']}" in out
     assert not re.search("cannot explain|no known message", out)

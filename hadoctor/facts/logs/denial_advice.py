@@ -113,8 +113,8 @@ def _port_advice(denial: Denial, policy: _Policy) -> str:
         "udp" if denial.object_class == "udp_socket" else "tcp",
         denial.port,
     )
-    listing = "" if policy.port_type else " (semanage port -l lists the types)"
-    return f"give the port the service's type on every node{listing}: {command}"
+    listing = "" if policy.port_type else "list the types: semanage port -l; then "
+    return f"{listing}give the port the service's type on every node: {command}"
 
 
 def _label_advice(denial: Denial, policy: _Policy) -> str:

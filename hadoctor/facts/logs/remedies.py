@@ -12,7 +12,7 @@ from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
 
 SYSTEM_ERRORS = {
-    "Read-only file system": "find out why it is read-only (dmesg; findmnt), and mount it writable",
+    "Read-only file system": "find out why it is read-only: dmesg; findmnt; then mount it writable",
     "No space left on device": "free space or inodes: df -h; df -i",
     "Disk quota exceeded": "free space, or raise the quota",
     "Input/output error": "check the disk and its paths: dmesg",
@@ -43,7 +43,7 @@ _SETTINGS = (
 _NETWORK_REMEDIES = {
     # A Unix socket has no port.
     r"(?i)^(?!.*(?:unix|\.sock\b)).*address (?:already|is) in use": (
-        "find the process that uses the port with ss -tlnp;"
+        "find the process that uses the port: ss -tlnp;"
         " a service that the cluster manages must be stopped and disabled in systemd"
     ),
     r"(?i)cannot assign requested address": (
