@@ -19,9 +19,14 @@ FIX_COMMAND = "hadoctor diagnose --fix"
 WITH_FIX = f"with '{FIX_COMMAND}'"
 """Follows the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced
 or replace the CIB; the command checks first."""
-PLAN_FIRST = "(first: hadoctor plan --stop NODE)"
+AFTER_PLAN = "after you have previewed the stop: hadoctor plan --stop NODE"
 """Replaces `WITH_FIX` for the restart of a member, where hadoctor may have no repair."""
-AFTER_PROBE = "after 'crm_resource --refresh -r NAME' for each resource started or stopped by hand"
+PLAN_FIRST = "(first: hadoctor plan --stop NODE)"
+"""The same as a remark, for a text whose commands get no rows."""
+AFTER_PROBE = (
+    "after you have refreshed each resource started or stopped by hand:"
+    " crm_resource --refresh -r NAME"
+)
 """The condition for the end of maintenance: without it, a service that was moved by hand starts twice. A
 refresh of all resources would also erase the history by which the cluster stops an edited or deleted one."""
 PREDICTION_HEADING = "Pacemaker's scheduler predicts:"

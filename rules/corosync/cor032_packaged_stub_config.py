@@ -72,5 +72,5 @@ def packaged_stub_config(corosync: Corosync) -> Findings:
             "unchanged example from the package: the only node is 'node1' at 127.0.0.1",
             at=node.span,
             why="this host forms a cluster of its own",
-            fix=guided("copy the file of another node; for a new cluster, use hadoctor generate"),
+            fix=guided("copy the file of another node; for a new cluster: hadoctor generate"),
         )

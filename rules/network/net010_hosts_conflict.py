@@ -134,7 +134,7 @@ def hosts_conflict(
                         severity=Severity.WARNING,
                         fix=guided(
                             sh(
-                                "check which one answers (ping -- {}, ping -- {}), and correct the other one on every node",
+                                "check which one answers: ping -- {}; ping -- {}; then correct the other one on every node",
                                 str(first.literal),
                                 str(nodelist_address),
                             )

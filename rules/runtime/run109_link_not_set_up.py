@@ -35,10 +35,10 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import PLAN_FIRST
+from hadoctor.phrase import AFTER_PLAN
 from hadoctor.rule import Condition, Findings, When, rule
 
-SCTP_ADVICE = f"load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync {PLAN_FIRST}"
+SCTP_ADVICE = f"use knet_transport: udp, or load the driver on all nodes: modprobe sctp; then restart corosync {AFTER_PLAN}"
 
 
 @rule(
@@ -47,7 +47,7 @@ SCTP_ADVICE = f"load the driver on all nodes (modprobe sctp), or use knet_transp
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice=f"correct what the message names; then restart corosync on this node {PLAN_FIRST}",
+    advice=f"correct what the message names; then restart corosync on this node {AFTER_PLAN}",
 )
 def link_not_set_up(running: RunningMap, log: Log) -> Findings:
     sctp = any(

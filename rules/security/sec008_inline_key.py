@@ -59,5 +59,5 @@ def inline_key(corosync: CorosyncFile) -> Findings:
             f"line {key.span.line} contains the cluster key itself",
             at=key.section.head_span,
             why="corosync.conf is usually world-readable, and gets copied",
-            fix=guided("create a new key with corosync-keygen, and remove the line"),
+            fix=guided("create a new key: corosync-keygen; then remove the line"),
         )

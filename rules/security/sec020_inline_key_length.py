@@ -69,5 +69,5 @@ def inline_key_length(corosync: Corosync) -> Findings:
             at=key.section.head_span,
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=guided("use a key file instead, created with corosync-keygen"),
+            fix=guided("use a key file instead; to create one: corosync-keygen"),
         )

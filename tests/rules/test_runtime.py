@@ -396,8 +396,8 @@ def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     assert isinstance(finding.data, AwaitsRecovery)
     assert finding.fix
     assert finding.fix.title.startswith(
-        "let the cluster manage it again, after 'crm_resource --refresh -r NAME' for each resource"
-        " started or stopped by hand; then restart it"
+        "let the cluster manage it again, after you have refreshed each resource started or stopped"
+        " by hand: crm_resource --refresh -r NAME; then restart it"
     )
 
 

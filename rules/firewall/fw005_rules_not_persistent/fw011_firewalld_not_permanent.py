@@ -66,9 +66,9 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
             evidence(sh("firewall-cmd {}", [*scope, "--list-all-zones"]), entry.entry),
             why=f"it {'is lost' if entry.is_only_at_runtime else 'takes effect'} when firewalld reloads or restarts",
             fix=guided(
-                "repeat the firewall-cmd with --permanent"
+                "repeat your firewalld command with --permanent"
                 if entry.is_only_at_runtime
-                else "repeat the firewall-cmd without --permanent"
+                else "repeat your firewalld command without --permanent"
             ),
             data=entry,
         )

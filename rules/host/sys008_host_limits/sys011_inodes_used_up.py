@@ -52,7 +52,7 @@ from . import NEEDED_FOLDERS
     | Condition.PACEMAKER_DOWN
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
-    advice="find the folders with the most files (du --inodes -x), and delete those you don't need",
+    advice="find the folders with the most files: du --inodes -x; then delete those you don't need",
 )
 def inodes_used_up(storage: Storage) -> Findings:
     for space in storage.file_systems:

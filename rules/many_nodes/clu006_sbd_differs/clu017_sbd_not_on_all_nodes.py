@@ -37,7 +37,7 @@ If a node without SBD never runs resources.
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
-from hadoctor.phrase import PLAN_FIRST
+from hadoctor.phrase import AFTER_PLAN
 from hadoctor.rule import Findings, rule
 
 from .._sides import format_groups, group_by_value, group_locations
@@ -46,7 +46,7 @@ from .._sides import format_groups, group_by_value, group_locations
 @rule(
     "CLU017",
     severity=Severity.ERROR,
-    advice=f"on the other nodes: systemctl enable sbd; then restart the cluster services there {PLAN_FIRST}",
+    advice=f"on the other nodes: systemctl enable sbd; then restart the cluster services there {AFTER_PLAN}",
 )
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
     units = [(peer, services.get("sbd")) for peer, services in peers.with_fact(Services)]

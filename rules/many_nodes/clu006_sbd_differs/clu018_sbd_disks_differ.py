@@ -114,4 +114,4 @@ def _compare_names(names: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -
             yield Finding(text, at, notes, why=WHY)
         else:
             text = "SBD_DEVICE has different names on the nodes, which can mean the same disks"
-            yield Unchecked(f"{text}: compare their UUIDs (sbd -d DISK dump)", at)
+            yield Unchecked(f"{text}: compare their UUIDs: sbd -d DISK dump", at)

@@ -148,7 +148,7 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
         "masked": sh("find out who masked it, and run: systemctl unmask -- {}", unit),
         "not-found": "install that unit, or remove the requirement",
         "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
-    }.get(blocker.state, sh("correct what systemd-analyze verify -- {} reports", unit))
+    }.get(blocker.state, sh("find the mistake: systemd-analyze verify -- {}; correct it", unit))
     return f"{first}; then: {start_command(start)}"
 
 

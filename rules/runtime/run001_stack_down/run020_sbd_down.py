@@ -51,7 +51,7 @@ from . import not_running_finding
 RESTART = f"it starts only with corosync: restart corosync and pacemaker {WITH_FIX}"
 """The unit of sbd refuses a manual start."""
 AFTER_FAILURE = (
-    "correct what made it exit: test each disk (sbd -d DEVICE dump) and the watchdog (sbd query-watchdog);"
+    "correct what made it exit; test each disk: sbd -d DEVICE dump; then the watchdog: sbd query-watchdog;"
     f" only then start the cluster here {WITH_FIX}"
 )
 """The advice if the disks and the watchdog could not be examined, so that no other rule reports them."""

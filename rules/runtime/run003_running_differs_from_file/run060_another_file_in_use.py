@@ -51,7 +51,7 @@ from . import is_alone
     layer="corosync",
     shows=Condition.STALE_SETTINGS,
     may_cause=Condition.CUT_OFF | Condition.PACKETS_REJECTED,
-    advice="find the option that names the other file: systemctl cat corosync, and its EnvironmentFile",
+    advice="find the option that names the other file, in the unit or its EnvironmentFile: systemctl cat corosync",
 )
 def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -> Findings:
     process = stack.corosync

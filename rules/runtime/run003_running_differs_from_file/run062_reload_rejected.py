@@ -60,6 +60,6 @@ def reload_rejected(running: RunningMap) -> Findings:
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
         at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
         why="it keeps the old settings, but cannot start with this file",
-        fix=guided(f"see what corosync -t reports, correct it, and reload {WITH_FIX}"),
+        fix=guided(f"see what is wrong: corosync -t; then correct it, and reload {WITH_FIX}"),
         data=RefusedReload(),
     )

@@ -232,7 +232,7 @@ CAUSES = (
     MissingNodeCause(
         "a filter here",
         "a firewall or filter on this node drops the packets",
-        "check the firewall of this node; as root, hadoctor diagnose sees where they are dropped",
+        "check the firewall of this node; to see where they are dropped, as root: hadoctor diagnose",
         lambda signs: (
             "" if signs.dropped_here else signs.answers or signs.peer_down or signs.not_dropped_here
         ),

@@ -171,7 +171,7 @@ def _with_way_out(
     warning = "no node is the primary, and either may have the older data"
     if primaries:
         warning = f"the primary is {listed(sorted(primaries))}, but may have the older data"
-    ways = f"{choice} ({image}); then, {first}", f"after saving, {second}", *reconnect
+    ways = f"{choice}: {image}; then, {first}", f"after saving, {second}", *reconnect
     ending = f"{choice} ({warning})", "RUN051 above has the steps", *reconnect
     return finding._replace(
         why=f"{warning}; a failover to {listed(sides[1])} would bring back other data",

@@ -53,7 +53,7 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
         return
     if cluster.maintenance or cluster.stop_all_resources:
         name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"
-        probe = f", and {AFTER_PROBE}" if cluster.maintenance else ""
+        probe = f", and {AFTER_PROBE}; then" if cluster.maintenance else ""
         yield Finding(
             "the cluster is in maintenance mode: nothing is started, stopped or recovered"
             if cluster.maintenance
@@ -85,7 +85,7 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
 
 def _switched_off_finding(names: list[str], state: str, line: str, setting: str) -> Finding:
     command = Shell.NONE.delete_meta(names[0], setting)
-    probe = f", {AFTER_PROBE}" if setting == "is-managed" else ""
+    probe = f", {AFTER_PROBE}; then" if setting == "is-managed" else ""
     return Finding(
         f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
         at=crm_mon_evidence(f'id="{names[0]}" {line}'),

@@ -81,10 +81,10 @@ def hana_without_replication(cluster: ClusterState) -> Findings:
         )
     ]
     steps = (
-        "register it as the secondary (hdbnsutil -sr_register)"
+        "register it as the secondary: hdbnsutil -sr_register OPTIONS"
         if has_primary
-        else "enable replication on the site with the good data (hdbnsutil -sr_enable) and register"
-        " the other one (hdbnsutil -sr_register)"
+        else "enable replication on the site with the good data: hdbnsutil -sr_enable OPTIONS;"
+        " then register the other one: hdbnsutil -sr_register OPTIONS"
     )
     yield Finding(
         f"HANA's system replication is off on {quoted([*dict.fromkeys(role.node for role in unreplicated)], 8)}",

@@ -61,7 +61,7 @@ MAX_REPORTED = 5
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
-    advice="see what was denied: journalctl -b | grep -i denied (SELinux: ausearch -m avc)",
+    advice="see what was denied: journalctl -b | grep -i denied; for SELinux: ausearch -m avc",
 )
 def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     yield from log_findings(log, "denied", layer="host")

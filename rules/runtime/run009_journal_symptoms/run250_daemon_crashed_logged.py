@@ -49,7 +49,7 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
     severity=Severity.INFO,
     layer="corosync",
     when=When.PAST,
-    advice="read the journal of that time; after a crash, also see coredumpctl list",
+    advice="read the journal of that time; after a crash, also see: coredumpctl list",
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
     # RUN040 reports daemons that the OOM killer ended.

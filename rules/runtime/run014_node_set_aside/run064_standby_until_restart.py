@@ -91,7 +91,11 @@ def standby_until_restart(
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",
                 severity=None if usable else Severity.ERROR,
-                fix=guided(f"{AFTER_PROBE}: {command}" if state == "maintenance" else command),
+                fix=guided(
+                    f"end it only {AFTER_PROBE}; then: {command}"
+                    if state == "maintenance"
+                    else command
+                ),
                 about=(thing.node(node.name),),
                 data=TransientNodeState(node.name, state),
                 # A person may have set this state on purpose, so the diagnosis adds when it was set. The

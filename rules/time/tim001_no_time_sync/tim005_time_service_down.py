@@ -98,10 +98,10 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)
     elif unit and unit.unmet_condition:
         reason = f"; systemd skips {unit.name}, as {unit.unmet_setting or 'a condition'} is not met"
-        start = f"meet the condition or remove it, then {start}"
+        start = f"meet the condition or remove it; then: {start}"
     elif unit and first.failed:
         reason = f" ({unit.ending})" if unit.ending else ""
-        start = sh("see why it has failed: journalctl -u {} -n 20; then ", unit.name) + start
+        start = sh("see why it has failed: journalctl -u {} -n 20; then: ", unit.name) + start
     finding = Finding(
         f"no time service is running: {listed(names)} {state}{reason}",
         at=evidence(
@@ -111,6 +111,8 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         if config_error
         else (),
         why=WHY,
-        fix=guided(f"correct what chronyd -p reports, then {start}" if config_error else start),
+        fix=guided(
+            f"see what is wrong: chronyd -p; correct it; then: {start}" if config_error else start
+        ),
     )
     return with_last_lines(finding, unit)
