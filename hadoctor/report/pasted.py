@@ -21,7 +21,7 @@ from hadoctor.report.health import describe_verdict
 from hadoctor.report.next_step import more_lines, next_rows
 from hadoctor.report.services import services_line
 from hadoctor.report.summary import describe_targets
-from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
@@ -90,7 +90,7 @@ def pasted_document(
         yield []
     yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
     if shows_leads:
-        yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
+        yield from ([HANG, ("plain", Advice(text))] for text in requests_for_output(diagnosis))
     if short.last_line:
         yield from next_rows(short.last_line)
 
