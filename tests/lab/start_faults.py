@@ -16,6 +16,7 @@ BROKEN_AGENT = f"! cmp -s {DUMMY} {DUMMY}2"
 RUN = "start-stop-daemon --start --make-pidfile --pidfile /run/shop.pid --startas"
 END = "kill $(cat /run/shop.pid); rm /run/shop.pid"
 PLAIN_AGENT = f"cp {DUMMY} {DUMMY}2"
+MUTE_SERVER = "import socket, time; s = socket.create_server(('127.0.0.1', 8471)); time.sleep(900)"
 PYTHON_AGENT = """#!/usr/bin/python3
 import os, sys
 sys.path.append("/usr/lib/ocf/lib/heartbeat")
@@ -143,6 +144,18 @@ FAULTS = (
         )
         + "; sleep 20",
         ('it waits for "/usr/bin/tail -f /dev/null',),
+        f"{END}; sleep 1; {PLAIN_AGENT}",
+        BROKEN_AGENT,
+    ),
+    Fault(
+        "agent-waits-for-a-server",
+        f"{RUN} /usr/bin/python3 --background -- -c {shlex.quote(MUTE_SERVER)}; sleep 2; "
+        + agent(
+            f"curl -s -o /dev/null http://billing:{PASSWORD}@127.0.0.1:8471/{PASSWORD}?key={PASSWORD}",
+            "op start timeout=200s",
+        )
+        + "; sleep 20",
+        ("127.0.0.1:8471",),
         f"{END}; sleep 1; {PLAIN_AGENT}",
         BROKEN_AGENT,
     ),

@@ -69,7 +69,8 @@ def observed(monkeypatch):
         text = f"primitive app {primitive.replace(' ', ' params ', 1)}\n{answers.get('crm', '')}"
         subject = pacemaker_subject(Source("a.crm", text.encode()), "crm", DEFAULT_TARGETS)
         app = ResourceState("app", "", "Started", ("n1",) if runs else ())
-        state = ClusterState("n1", resources=(app,), failures=(failure, *answers.get("others", ())))
+        failures = (failure, *answers.get("others", ()))
+        state = ClusterState("n1", resources=(app, *answers.get("active", ())), failures=failures)
         local = LocalCluster(subject.facts.get(Pacemaker), state, "n1")
         monkeypatch.setattr(look_ups, "local_cluster", lambda *_: local)
         monkeypatch.setattr(look_ups, "bound_ports", lambda _: (port,))
@@ -383,6 +384,13 @@ HOLDERS = {
 @pytest.mark.parametrize(("holder", "advice"), HOLDERS.values(), ids=HOLDERS)
 def test_the_advice_fits_the_process(observed, holder, advice):
     assert advice in observed(NGINX, IN_USE, **held_by(holder))[0].advice
+
+
+@pytest.mark.parametrize(("node", "may_kill"), [("n1", False), ("n2", True)])
+def test_the_process_of_another_resource_is_never_killed(observed, node, may_kill):
+    other = {"crm": "primitive admin nginx", "active": [ResourceState("admin", "", "", (node,))]}
+    advice = observed(NGINX, IN_USE, **held_by(COPY), **other)[0].advice
+    assert ("kill 7" in advice, "the resource admin" in advice) == (may_kill, not may_kill)
 
 
 def test_a_worker_stands_for_its_main_process(monkeypatch):

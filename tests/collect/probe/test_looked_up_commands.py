@@ -102,6 +102,9 @@ SERVERS = {
     "an address": ("curl -u hunter2:1234 10.0.0.5:81/hunter2", "10.0.0.5:81"),
     "a password with a slash": ("curl http://hunter2:12/34@db.example/", ""),
     "a password with a blank": ("curl http://hunter2:12 34@db.example/", ""),
+    "a port of its own": ("pg_isready -h 10.0.0.9 -p 5433", "10.0.0.9:5433"),
+    "its own address": ("app --listen 127.0.0.1:8000 --bind-address=0.0.0.0", ""),
+    "a secret like an address": ("app --password 10.20.30.40 --token=https://hunter2/x", ""),
     "a host in the query": ("curl http://a.example/?to=http://hunter2/", "a.example:80"),
 }
 
@@ -109,9 +112,15 @@ SERVERS = {
 @pytest.mark.parametrize(("command", "server"), SERVERS.values(), ids=SERVERS)
 def test_a_command_that_hangs_shows_its_server_and_no_more(monkeypatch, machine, command, server):
     awaited = facts_after_look_ups(monkeypatch, machine).pending_operations[0].awaited
-    assert awaited.partition(", which asks ")[2] == server
+    assert awaited.partition(", whose command names ")[2] == server
     assert "hunter2" not in awaited
     answer = failure_traces.awaited_command(machine, "app", "", "app.service", 20)
     sent = MASKING_BY_TASK[failure_traces.awaited_command](answer, Masks([]))
     assert "hunter2" not in str(sent)
     assert failure_traces.masked_awaited(sent, Masks([]))[1:] == ((server,) if server else ())
+
+
+@pytest.mark.parametrize("command", ["/usr/bin/python3 /opt/migrate.py --to http://db/x"])
+def test_the_script_stays_next_to_its_server(monkeypatch, machine, command):
+    awaited = facts_after_look_ups(monkeypatch, machine).pending_operations[0].awaited
+    assert awaited == "/usr/bin/python3 /opt/migrate.py, whose command names db:80"

@@ -206,7 +206,9 @@ class _Inspector:
         question = self.resource.id, self.script, self.unit, action.seconds
         if answer := masked_awaited(self._ask(awaited_command, *question), self._masks):
             command, *servers = answer
-            asks = f"{command.partition(' ')[0]}, which asks {listed(dict.fromkeys(servers), NAMED_MAX)}"
+            # What follows the program and its script is mostly masked.
+            program = re.sub(r" [^/].*", "", command)
+            asks = f"{program}, whose command names {listed(dict.fromkeys(servers), NAMED_MAX)}"
             return action._replace(awaited=asks if servers else f'"{command}"')
         is_silent = action.task == "start" and not action.logged
         return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
@@ -567,6 +569,8 @@ class _Inspector:
             return "stop and disable the socket unit that has this port: systemctl list-sockets"
         if holder.unit and holder.unit not in managed:
             return f"stop and disable {holder.unit}, or use another port"
+        if (owner := self._possible_owner(holder)) and not self._is_in_own_unit(holder):
+            return f"use another port, as {process} may belong to the resource {owner}"
         if self._is_copy(holder) or self._is_in_own_unit(holder):
             command = sh("kill {}", [item.pid for item in holders])
             return f"end {process}, which may be left over from this resource: {command}"
@@ -574,13 +578,26 @@ class _Inspector:
             return f"use another port, or end {process} if no resource of the cluster needs it"
         return f"end {process}, or use another port"
 
-    def _left_processes(self, failure: Failure) -> Iterator[Observation]:
+    @cached_property
+    def _active_resources(self) -> list[Resource]:
         states = (state for state in self.local.cluster.resources if self.local.node in state.nodes)
         active = {without_instance_number(state.id) for state in states}
-        if failure.task != "start" or self.unit or self.resource.id in active:
+        return [item for item in self.local.pacemaker.primitives if item.id in active]
+
+    def _possible_owner(self, process: MainProcess) -> str:
+        """Returns another resource on this node that has the unit of a process, or runs its program."""
+        for other in self._active_resources:
+            names = {name[:PROCESS_NAME_MAX] for name in service_of(other).processes}
+            is_in_unit = bool(process.unit) and process.unit == resource_unit(other)
+            if other.id != self.resource.id and (is_in_unit or process.name in names):
+                return other.id
+        return ""
+
+    def _left_processes(self, failure: Failure) -> Iterator[Observation]:
+        others = self._active_resources
+        if failure.task != "start" or self.unit or any(o.id == self.resource.id for o in others):
             return
         # A name shows nothing if another resource runs the same program.
-        others = (item for item in self.local.pacemaker.primitives if item.id in active)
         names = {*self.service.processes}.difference(*(service_of(o).processes for o in others))
         short_names = sorted(name[:PROCESS_NAME_MAX] for name in names)
         if left := self._ask(left_processes, self.resource.id, short_names):

@@ -30,11 +30,13 @@ from hadoctor.util.masks import Masks
 from hadoctor.util.secrets import mask_command
 
 _SERVER = (
-    r"(?<!\S)(?:--[\w-]{1,40}=)?(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
+    r"(?<!\S)(?P<option>--?[\w-]{1,40}[= ])?(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
     r"(?P<host>[\w.-]{1,253}|\[[0-9a-fA-F:]{2,39}\])|(?P<address>\d{1,3}(?:\.\d{1,3}){3}))"
-    r"(?::(?P<port>\d{1,5}))?(?![^\s/?#])"
+    r"(?:(?::| -p | --port[= ]| )(?P<port>\d{1,5}))?(?![^\s/?#])"
 )
 """A URL up to its path, or an IPv4 address. A name without a scheme could be a user or a password."""
+_NOT_A_SERVER = r"(?i)pass|pwd|token|secret|key|auth|bind|listen|interface|source"
+"""Matches the options whose value is a secret, or an address of this host."""
 _PORTS = {"http": "80", "https": "443"}
 
 
@@ -153,7 +155,8 @@ def _servers(command: str) -> Iterator[str]:
     """Yields each host in a command line, with its port if that is known, and nothing else of a URL."""
     for found in re.finditer(_SERVER, command):
         # With a later @, what looks like a host and port may be a user and the start of a password.
-        if "@" not in command[found.end() :]:
+        is_login = "@" in command[found.end() :]
+        if not (is_login or re.search(_NOT_A_SERVER, found.group("option") or "")):
             host = found.group("host") or found.group("address")
             port = found.group("port") or _PORTS.get(found.group("scheme"))
             yield f"{host}:{port}" if port else host
