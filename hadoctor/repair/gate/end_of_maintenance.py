@@ -14,7 +14,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
-from hadoctor.phrase import either, listed
+from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.gate.prediction import Concern, Unchecked
 from hadoctor.repair.gate.second_copies import Copy, copies_among, objections_to
 from hadoctor.repair.observe.health import ResourceHealth
@@ -23,7 +23,7 @@ from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import examine, ruled_out, single_services
 from hadoctor.repair.observe.unwatched import strict_monitors, unwatched_places
 from hadoctor.repair.work.cleanups import refresh_commands
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.history import last_operations
 
@@ -169,6 +169,15 @@ class EndOfMaintenance:
             why = f"the role of {resource} on {listed(wrong)} was changed by hand"
             stale = tuple((resource, node) for node in nodes)
             yield _Change(resource, f"{why}, and its monitor would fail", stale)
+        elif wrong and (unread := [node for node in primaries if node not in self._hosts]):
+            self._not_to_probe.add(resource)
+            why = (
+                f"{resource} calls itself the primary on {listed(wrong)}, and its old primary"
+                f" {listed(unread)} was not read"
+            )
+            risk = f"{why}; Pacemaker undoes that, and what was only written on {listed(wrong)} is lost"
+            way = (*WITH_SSH, f"Or run this on {unread[0]}:", f"  {FIX_COMMAND}")
+            yield Unmet(why, way, needs_ssh=True, risk=risk, stake=Stake.WRITES)
         elif wrong:
             # After a probe, the agent would let the replicas follow that second primary.
             self._not_to_probe.add(resource)
@@ -181,7 +190,6 @@ class EndOfMaintenance:
             yield Unchecked(
                 f"{resource} calls itself the primary on {listed(wrong)}, where Pacemaker expects a replica;"
                 f" {result}, and what was only written there is lost",
-                is_unread_node=any(node not in self._hosts for node in primaries),
                 stake=Stake.WRITES,
             )
         elif len(unknown) > 1:

@@ -216,6 +216,15 @@ def test_no_probe_is_advised_for_a_second_primary(judge, monkeypatch):
     assert not any("--refresh" in item.text for item in judge(pair(REPLICAS)).unchecked)
 
 
+def test_a_new_primary_whose_old_one_was_not_read_asks_for_ssh(judge, monkeypatch):
+    monkeypatch.setattr(end_of_maintenance, "runs_as_primary", lambda *_: True)
+    prediction = judge(pair(REPLICAS._replace(promoted="2")), asked="n1")
+    (unmet,) = prediction.unmet
+    assert (unmet.needs_ssh, unmet.stake) == (True, Stake.WRITES)
+    assert "Or run this on n2:" in unmet.way_forward
+    assert not prediction.for_a_person().objections
+
+
 def test_a_replica_may_be_started_by_hand_where_pacemaker_would_start_it(judge):
     redis = REPLICAS._replace(agent="ocf:heartbeat:redis")
     cluster = pair(redis._replace(on="1")).on("12", also="redis-server")
