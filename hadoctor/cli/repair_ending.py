@@ -34,11 +34,12 @@ from hadoctor.repair.remainder import (
     remaining_outages,
 )
 from hadoctor.report import jobs
+from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.diagnosis import short_causes, short_report_lines
 from hadoctor.report.distribution import remaining_steps
 from hadoctor.report.ending import Ending, ending_lines, with_outages
 from hadoctor.report.job_change import job_name
-from hadoctor.report.repairs import instruction_lines, procedure_lines, selection_of
+from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import state_sentences, unexamined_remark
 from hadoctor.report.text import Advice, Lines, Piece, indented_line, plural
 

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings
-from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
-from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
@@ -38,12 +35,6 @@ class ExaminedNode(NamedTuple):
         """Returns a finding with the name of this node, which it has only once."""
         text = message_with_code(reported)
         return text if self.name in text.split() else f"on {self.name}, {text}"
-
-
-def conditions_of(reported: Reported) -> Condition:
-    """Returns all that a finding shows, causes or finds."""
-    role, rule = causal_role(reported), rule_of(reported.code)
-    return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
 
 
 def message_with_code(reported: Reported) -> str:

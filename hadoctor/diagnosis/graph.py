@@ -163,6 +163,12 @@ def causal_role(reported: Reported) -> CausalRole:
     )
 
 
+def conditions_of(reported: Reported) -> Condition:
+    """Returns all that a finding shows, causes or finds."""
+    role, rule = causal_role(reported), rule_of(reported.code)
+    return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
+
+
 def prevents_fencing(reported: Reported, role: CausalRole) -> bool:
     """Returns whether a finding with this role says that fencing cannot work now."""
     fails = Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.tasks.paths import is_below
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of, message_with_code
-from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.examined_nodes import ExaminedNode, message_with_code
+from hadoctor.diagnosis.graph import causal_role, conditions_of
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.config_drift import differences

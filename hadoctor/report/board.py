@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
-from hadoctor.diagnosis.examined_nodes import conditions_of
+from hadoctor.diagnosis.graph import conditions_of
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
 from hadoctor.diagnosis.next_command import page_of
 from hadoctor.diagnosis.urgency import (

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable, width
 from hadoctor.report.wrap import COMMAND_IN_MESSAGE, PROGRAM, SHELL_WORD
+from hadoctor.util.secrets import mask_named_secrets
 
 _COMMAND = re.compile(rf"(?:sudo )?(?:{PROGRAM}|{COMMAND_IN_MESSAGE})|sudo sh -c ")
 _OPENING = re.compile(
@@ -37,6 +38,17 @@ def step_as_typed(line: str) -> str:
     command = line.removeprefix("$ ") if line.startswith("$ ") else line.lstrip(" ")
     is_command = line.startswith("$ ") or (line.startswith(" ") and _COMMAND.match(command))
     return line.removesuffix(command) + as_typed(command) if is_command else line
+
+
+def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
+    """Yields the lines of a procedure."""
+    for line in lines:
+        text = step_as_typed(printable(masked_command(line)))
+        if text.startswith(("$", " ")):
+            # Commands stay whole, so that they can be copied.
+            yield [("plain", " " * indent), ("plain", text)]
+        else:
+            yield [("plain", " " * indent), HANG, ("plain", Advice(text))]
 
 
 def with_command_rows(lines: Iterable[list[Piece]]) -> Lines:
@@ -103,3 +115,16 @@ def _word_ends(text: str) -> Iterator[int]:
         yield word.end()
         if re.search(r"(?:[;,:]|\w\.)$", word[0]):
             return
+
+
+def masked_command(text: str) -> str:
+    """Returns the text with secrets masked, but with its quotes and the start of a shell comment kept.
+
+    `mask_named_secrets` can take a name in a command for a secret, and put stars over the closing quote or
+    the `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was
+    meant to be quoted or a comment."""
+    data = text.encode("utf-8", "surrogateescape")
+    shown = bytearray(mask_named_secrets(data))
+    for kept in re.finditer(rb"""['"]|    # """, data):
+        shown[kept.start() : kept.end()] = kept[0]
+    return shown.decode("utf-8", "replace")

@@ -8,8 +8,7 @@ from typing import NamedTuple
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.repair.next_steps import NextStep
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.report.command_rows import command_row, with_command_rows
-from hadoctor.report.repairs import instruction_lines
+from hadoctor.report.command_rows import command_row, instruction_lines, with_command_rows
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
@@ -22,9 +21,8 @@ from hadoctor.repair.work.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.command_rows import step_as_typed
-from hadoctor.report.text import HANG, Advice, Lines, Piece, difference, printable
-from hadoctor.util.secrets import mask_named_secrets
+from hadoctor.report.command_rows import instruction_lines, masked_command, step_as_typed
+from hadoctor.report.text import HANG, Lines, Piece, difference, printable
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan.node_plan import Plan
@@ -68,16 +66,6 @@ def procedure_lines(procedure: Procedure) -> Lines:
     yield from instruction_lines(procedure.lines)
 
 
-def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
-    for line in lines:
-        text = step_as_typed(printable(_mask_secrets(line)))
-        if text.startswith(("$", " ")):
-            # Commands stay whole, so that they can be copied.
-            yield [("plain", " " * indent), ("plain", text)]
-        else:
-            yield [("plain", " " * indent), HANG, ("plain", Advice(text))]
-
-
 def selection_of(procedure: Procedure) -> str:
     """Returns the value of --select that shows a procedure."""
     return ",".join(dict.fromkeys(symptom.code for symptom in procedure.cures))
@@ -95,7 +83,7 @@ def colored_step(step: Step) -> Lines:
     from hadoctor.repair.work.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []
-    lines = ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)
+    lines = ["change the CIB:", *map(masked_command, changes)] if changes else step_lines(step)
     if isinstance(step, Run) and step.awaited_members > 1:
         lines[0] += "    # as soon as it would fence no node"
     return colored_lines(lines)
@@ -125,20 +113,7 @@ def step_lines(step: Step) -> list[str]:
 
 
 def command_line(words: Argv) -> str:
-    return printable(_mask_secrets(sh("{}", words)))
-
-
-def _mask_secrets(text: str) -> str:
-    """Returns the text with secrets masked, but with its quotes and the start of a shell comment kept.
-
-    `mask_named_secrets` can take a name in a command for a secret, and put stars over the closing quote or
-    the `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was
-    meant to be quoted or a comment."""
-    data = text.encode("utf-8", "surrogateescape")
-    shown = bytearray(mask_named_secrets(data))
-    for kept in re.finditer(rb"""['"]|    # """, data):
-        shown[kept.start() : kept.end()] = kept[0]
-    return shown.decode("utf-8", "replace")
+    return printable(masked_command(sh("{}", words)))
 
 
 def plan_object(plan: Plan) -> dict[str, Any]:
@@ -150,7 +125,7 @@ def plan_object(plan: Plan) -> dict[str, Any]:
                 "title": procedure.title,
                 "cures": _symptom_objects(procedure.cures),
                 "why": procedure.why,
-                "lines": [_mask_secrets(line) for line in procedure.lines],
+                "lines": [masked_command(line) for line in procedure.lines],
                 "fix_cluster": bool(procedure.rollouts),
             }
             for procedure in plan.procedures

@@ -10,7 +10,8 @@ from typing import Protocol
 
 from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
-from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
+from hadoctor.diagnosis.examined_nodes import ExaminedNode
+from hadoctor.diagnosis.graph import conditions_of
 from hadoctor.diagnosis.reboot import Reboot, predict_reboot
 from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan

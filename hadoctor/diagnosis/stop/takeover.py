@@ -10,7 +10,8 @@ from typing import TypeVar
 
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
-from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
+from hadoctor.diagnosis.examined_nodes import ExaminedNode
+from hadoctor.diagnosis.graph import conditions_of
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange
 from hadoctor.diagnosis.stop.requests import RequestJudge
 from hadoctor.facts import Facts, Unknown

@@ -1,7 +1,7 @@
 """Turns findings and wanted files into steps.
 
 * `activation` reloads or restarts. `cluster` calls it for the nodes that were reached, and `share` for one
-  node whose peers were not. `script` prints the same steps, with `shell_writer` and `sed`, and
+  node whose peers were not. `script` prints the same steps, with `shell_writer`, and
   `node_steps` for somebody without ssh. `first_start` starts Pacemaker on all nodes at once.
 * `node_plan` calls the `planners` of one node, with a `context` and its `sound_peers`. `intents`, `urgency`
   and `failed_before` refine the result. `retry_offer` says whether a person may try a resource again.

@@ -14,9 +14,9 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from hadoctor.command import Command, is_plain, sh
+from hadoctor.engine.sed import sed
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.observe.cluster_context import ClusterContext
-from hadoctor.repair.plan.sed import sed
 from hadoctor.repair.work.actions import (
     CONF,
     Action,

@@ -12,6 +12,7 @@ from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, sh
 from hadoctor.defect import Drift, RefusedReload
+from hadoctor.engine.sed import sed
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference
 from hadoctor.facts.node.processes import Stack
@@ -53,7 +54,6 @@ from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.node_steps import diff_lines, steps_on_each_node
 from hadoctor.repair.plan.planners.quorum_device import certificate_lines
 from hadoctor.repair.plan.script import script
-from hadoctor.repair.plan.sed import sed
 from hadoctor.repair.plan.shell_writer import SET_PATH, ShellWriter
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import (
@@ -143,6 +143,8 @@ def correct_errors(context: Context, host: LiveHost, cluster: ClusterContext) ->
         return
     errors = _in_text(context, host, Severity.ERROR)
     if host.is_down and (fatal := tuple(error for error in errors if error.finding.blocks)):
+        if cluster.proxmox:
+            return  # The diagnosis has the steps, as they depend on which copy can be written.
         if not cluster.peers:
             cluster = intended_cluster(host.facts)._replace(has_ssh=cluster.has_ssh)
         yield context.procedure(
@@ -380,12 +382,6 @@ def _start_parts(
 ) -> Iterator[ProcedurePart]:
     """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
     assert host.conf is not None
-    if cluster.proxmox:
-        yield f"$ diff {PROXMOX_CONF} {CONF}"
-        yield "If they differ, use the one from Proxmox VE:"
-        yield f"  cp {PROXMOX_CONF} {CONF} && {cluster.start}"
-        yield f"If not, correct {cluster.conf_hint} on a node that has quorum. Then copy it here as above."
-        return
     if not cluster.all_nodes:
         yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
         yield sh("  {} && {}", _fetch_line(host.release), cluster.start)

@@ -8,13 +8,15 @@ from difflib import SequenceMatcher
 from hadoctor.command import Command, sh
 
 
-def sed(before: bytes, after: bytes, path: str) -> Command:
-    """Returns the command that prints a file with the change."""
+def sed(before: bytes, after: bytes, path: str, *, in_place: bool = False) -> Command:
+    """Returns the command that prints a file with the change, or changes it `in_place`."""
     options = [
         word
         for part in _sed_args(_split_lines(before), _split_lines(after))
         for word in ("-e", part)
     ]
+    if in_place:
+        return sh("sed -i {} {}", options, path)
     return sh("sed {} {}", options, path) if options else sh("cat {}", path)
 
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.repair.plan.sed import sed
+from hadoctor.engine.sed import sed
 
 LINES = st.lists(
     st.sampled_from(["", "}", "totem {", "    token: 1000", "a\\b 'x' $HOME", "\ttab", "é"]),
