@@ -29,7 +29,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -56,14 +56,15 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
             fix=guided(restore),
         )
         return
+    is_newer = local_version > state.version
+    first = "" if is_newer else f" raise its config_version to {state.version + 1}, and then,"
     yield Finding(
         f"{LOCAL_CONF} (version {local_version}) differs from {PROXMOX_CONF} (version {state.version})",
         at=evidence(f"diff {PROXMOX_CONF} {LOCAL_CONF}"),
         why="this node no longer gets changes from Proxmox VE"
-        if local_version > state.version or not state.version
+        if is_newer or not state.version
         else "Proxmox VE will overwrite the local file",
         fix=guided(
-            f"if the local file is right, put it in {PROXMOX_CONF} with config_version"
-            f" {max(local_version, state.version) + 1}; otherwise: {restore}"
+            f"if the local file is right,{first} with quorum: {INSTALL_LOCAL_CONF}; otherwise: {restore}"
         ),
     )

@@ -57,8 +57,8 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 at=at,
                 why="it could not be started or stopped, and the HA manager no longer touches it",
                 fix=guided(
-                    f"read its failed task on {service.node}; then {disable}, correct what that task reports, and set"
-                    " it to started"
+                    f"read its failed task on {service.node}; then: {disable}; then correct what that task"
+                    " reports, and set it to started"
                 ),
                 about=about,
                 shows=Condition.RESOURCE_FAULTY,

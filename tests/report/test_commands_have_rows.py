@@ -38,8 +38,6 @@ MENTIONS = {
     "corosync-qnetd on",
     "sysctl and",
 }
-NOT_REWORDED = {"RUN292"}
-"""The rules whose advice still has a command inside a sentence."""
 
 
 def catalogue_advice() -> Iterator[tuple[str, str]]:
@@ -52,8 +50,7 @@ def catalogue_advice() -> Iterator[tuple[str, str]]:
 def rule_advice() -> Iterator[tuple[str, str]]:
     for path in sorted(RECORDS.iterdir()):
         for code, record in read_records(path).items():
-            if code not in NOT_REWORDED:
-                yield from ((code, text) for text in re.findall(r"(?m)^ +\w+ fix: (.*)", record))
+            yield from ((code, text) for text in re.findall(r"(?m)^ +\w+ fix: (.*)", record))
 
 
 def faults(text: str) -> Iterator[str]:

@@ -59,6 +59,16 @@ class Pmxcfs(NamedTuple):
     """config_version in /etc/pve; 0 if there is none."""
     local_version: int | None = None
     """config_version in /etc/corosync; None without that file."""
+    is_frozen: bool = False
+    """Whether it does not answer, so that each program that reads it hangs."""
+    is_separate: bool = False
+    """Whether it accepts writes and shares none, although the node has a corosync.conf."""
+    is_cut_off: bool = False
+    """Whether it stays read-only, although corosync has quorum."""
+    silent_peers: tuple[str, ...] = ()
+    """The members of corosync whose pmxcfs it does not see."""
+    last_error: str = ""
+    """The line of its log that says why it has not started."""
 
 
 @compared(

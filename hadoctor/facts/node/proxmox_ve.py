@@ -4,6 +4,7 @@ all nodes, and the advice that findings about it quote."""
 from __future__ import annotations
 
 import re
+from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
@@ -16,6 +17,11 @@ PROXMOX_CONF = "/etc/pve/corosync.conf"
 /etc/corosync/corosync.conf on all nodes and reloads it."""
 LOCAL_CONF = "/etc/corosync/corosync.conf"
 """The copy that corosync reads."""
+PMXCFS = "/usr/bin/pmxcfs"
+MEMBERS = "/etc/pve/.members"
+"""The file in which pmxcfs says whom it sees."""
+INSTALL_LOCAL_CONF = f"cp {LOCAL_CONF} {PROXMOX_CONF}.new && mv {PROXMOX_CONF}.new {PROXMOX_CONF}"
+"""Makes this node's copy that of the cluster. pmxcfs would pass on a file that is half written."""
 QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
 PAUSE_HA = (
     "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"
@@ -39,6 +45,35 @@ class Proxmox(NamedTuple):
         if not isinstance(files, Unknown):
             return Proxmox(files.pmxcfs is not None or files.get(PROXMOX_CONF) is not None)
         return Proxmox(isinstance(conf, Corosync) and _written_by_pvecm(conf))
+
+
+class FolderState(Enum):
+    """What /etc/pve does on a node. The worst state comes first."""
+
+    SEPARATE = auto()
+    """It is the node's own. What is written there reaches no other node."""
+    FROZEN = auto()
+    DOWN = auto()
+    READ_ONLY = auto()
+    WRITABLE = auto()
+
+    @staticmethod
+    def of(files: ClusterFiles | Unknown) -> FolderState | None:
+        """Returns None without Proxmox VE, and if the state could not be read."""
+        if isinstance(files, Unknown) or files.pmxcfs is None:
+            return None
+        if files.pmxcfs.is_frozen or files.pmxcfs.down:
+            return FolderState.FROZEN if files.pmxcfs.is_frozen else FolderState.DOWN
+        if files.pmxcfs.is_separate or PROXMOX_CONF in files.absent:
+            return FolderState.SEPARATE
+        if (shared := files.get(PROXMOX_CONF)) is None:
+            return None
+        return FolderState.WRITABLE if accepts_writes(shared.mode) else FolderState.READ_ONLY
+
+
+def accepts_writes(mode: int) -> bool:
+    """Returns whether a file in /etc/pve can be written. pmxcfs takes that bit away while it cannot."""
+    return bool(mode & 0o200)
 
 
 def _written_by_pvecm(conf: Corosync) -> bool:
@@ -77,6 +112,10 @@ class HaManager(NamedTuple):
     def is_dead(self) -> bool:
         return self.state.startswith("old timestamp")
 
+    @property
+    def holds_watchdog(self) -> bool:
+        return self.state.startswith(("active", "lost_", "maintenance"))
+
 
 class HaService(NamedTuple):
     """A guest in `ha-manager status`. `id` is like vm:100 or ct:101."""
@@ -85,6 +124,10 @@ class HaService(NamedTuple):
     node: str
     state: str
     """started, stopped, error, fence, recovery, freeze …"""
+
+    @property
+    def is_stopped(self) -> bool:
+        return self.state in ("stopped", "disabled", "ignored")
 
 
 @ignored_when_comparing_snapshots
@@ -95,3 +138,23 @@ class HaStatus(NamedTuple):
     services: tuple[HaService, ...] = ()
     fencing: str = ""
     """armed, standby, disarming or disarmed; empty before pve-ha-manager 5.1.3."""
+
+    @property
+    def is_in_use(self) -> bool:
+        """Returns whether a guest has HA, or a manager still holds a watchdog."""
+        return bool(self.services) or any(part.holds_watchdog for part in self.managers)
+
+    def guests_on(self, node: str) -> tuple[str, ...]:
+        """Returns the HA guests that are meant to run on a node."""
+        own = (service for service in self.services if service.node == node)
+        return tuple(service.id for service in own if not service.is_stopped)
+
+
+def may_use_ha(status: HaStatus | Unknown) -> bool:
+    """Returns whether the watchdog of the HA manager may reset a node that loses its quorum."""
+    return isinstance(status, Unknown) or status.is_in_use
+
+
+def may_use_ha_on(facts: Facts) -> bool:
+    """Returns whether a node has Proxmox VE, and `may_use_ha`."""
+    return facts.get(Proxmox) == Proxmox(present=True) and may_use_ha(facts.get(HaStatus))

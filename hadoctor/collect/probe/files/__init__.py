@@ -10,12 +10,10 @@ from __future__ import annotations
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.files.capacity import memory, storage
 from hadoctor.collect.probe.files.permissions import authkey, cluster_files
-from hadoctor.collect.probe.files.proxmox import ha_status
+from hadoctor.collect.probe.files.proxmox import JOURNAL, ha_status
 from hadoctor.facts.node.capacity import Memory, Storage
 from hadoctor.facts.node.files import Authkey, ClusterFiles
-from hadoctor.facts.node.proxmox_ve import (
-    HaStatus,
-)
+from hadoctor.facts.node.proxmox_ve import MEMBERS, HaStatus
 
 PROBES = (
     Probe(ClusterFiles, "files", cluster_files),
@@ -26,5 +24,5 @@ PROBES = (
 )
 
 
-READS = ("ha-manager status",)
+READS = ("ha-manager status", f"cat {MEMBERS}", JOURNAL)
 """The commands and files that these probes may read: see `declarations`."""

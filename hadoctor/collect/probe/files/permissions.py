@@ -55,7 +55,10 @@ PACKAGE_FOLDERS = {
 
 def cluster_files(world: World) -> ClusterFiles:
     states: list[FileState] = []
+    shared = pmxcfs(best_effort(world))
     paths = [*CLUSTER_FOLDERS, *CLUSTER_FILES, *log_folders(world)]
+    if shared and shared.is_frozen:
+        paths.remove(PROXMOX_CONF)
     absent_paths = []
     for folder, names in zip(
         LISTED_FOLDERS, best_effort(world).listings(LISTED_FOLDERS), strict=True
@@ -106,7 +109,7 @@ def cluster_files(world: World) -> ClusterFiles:
         shared_memory=None
         if isinstance(shared_memory, Unknown)
         else _file_state(SHARED_MEMORY, shared_memory),
-        pmxcfs=pmxcfs(best_effort(world)),
+        pmxcfs=shared,
         has_unused_authkey=_has_unused_authkey(best_effort(world)),
     )
 

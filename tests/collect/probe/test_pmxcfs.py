@@ -1,0 +1,98 @@
+"""What the probe makes of /etc/pve. The texts are those of pmxcfs 8.1.3."""
+
+from __future__ import annotations
+
+from hadoctor.collect.probe.files.permissions import cluster_files
+from hadoctor.collect.probe.files.proxmox import JOURNAL, ha_status, pmxcfs
+from hadoctor.collect.probe.world import CommandResult, ProcessInfo
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, MEMBERS, PMXCFS, PROXMOX_CONF
+from tests.repair.tables import table
+
+from .worlds import world
+
+CONF = "totem {\n  config_version: 3\n}\n"
+SOUND = Pmxcfs(version=3, local_version=3)
+ALONE = '{\n"nodename": "n1",\n"version": 0\n}\n'
+UNRESOLVED = "[main] crit: Unable to resolve node name 'n1' to a non-loopback IP address"
+QUORUM = "corosync-quorumtool -s -i"
+
+
+def members(quorate=1, online=1):
+    return (
+        '{\n"nodename": "n1",\n"version": 5,\n'
+        f'"cluster": {{ "name": "demo", "version": 3, "nodes": 2, "quorate": {quorate} }},\n'
+        '"nodelist": {\n  "n1": { "id": 1, "online": 1, "ip": "10.10.0.1"},\n'
+        f'  "n2": {{ "id": 2, "online": {online}}}\n  }}\n}}\n'
+    )
+
+
+def quorum(quorate, *ids):
+    rows = "".join(f"         {id_}          1 10.10.0.{id_}\n" for id_ in ids)
+    return f"Quorate: {quorate}\n\nMembership information\n----\n    Nodeid      Votes Name\n{rows}"
+
+
+def node(text, mode=0o640, files=(PROXMOX_CONF, LOCAL_CONF), **commands):
+    stats = (
+        {PROXMOX_CONF: ("file", mode, "root", "www-data", 1, 0.0)} if PROXMOX_CONF in files else {}
+    )
+    return world(
+        {PMXCFS: "", **dict.fromkeys(files, CONF)},
+        {f"cat {MEMBERS}": text or (1, "", "No such file"), **commands},
+        stats=stats,
+        processes=[ProcessInfo("pmxcfs", 7)] if text else [],
+    )
+
+
+def down(*lines):
+    return node("", files=[LOCAL_CONF], **{JOURNAL: "\n".join(lines)})
+
+
+@table("machine, expected", {
+    "sound": (node(members()), SOUND),
+    "a peer is off": (node(members(0, 0), 0o440, **{QUORUM: quorum("No", 1)}), SOUND),
+    "a peer votes without pmxcfs":
+        (node(members(1, 0), **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(silent_peers=("n2",))),
+    "it does not follow corosync":
+        (node(members(0), 0o440, **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(is_cut_off=True)),
+    "corosync has not run since its start": (node(ALONE, 0o440), SOUND),
+    "local mode": (node(ALONE), SOUND._replace(is_separate=True)),
+    "only corosync has the file": (node(ALONE, files=[LOCAL_CONF]), Pmxcfs(is_separate=True)),
+    "no cluster": (node(ALONE, files=[]), Pmxcfs()),
+    "it cannot start": (down(UNRESOLVED), Pmxcfs(down=True, last_error=UNRESOLVED)),
+    "it was stopped later": (down(UNRESOLVED, "[main] notice: teardown filesystem"), Pmxcfs(down=True)),
+})  # fmt: skip
+def test_the_state(machine, expected):
+    assert pmxcfs(machine) == expected
+
+
+def test_pmxcfs_gets_time_to_follow_corosync():
+    machine, texts = (
+        node(members(), **{QUORUM: quorum("Yes", 1, 2)}),
+        [members(), members(0), members(0)],
+    )
+    run = machine.run
+    machine.run = lambda *words, **_: (
+        CommandResult(0, texts.pop(), "") if words[0] == "cat" else run(*words)
+    )
+    assert (pmxcfs(machine), texts) == (SOUND, [])
+
+
+def test_a_frozen_one_is_not_touched():
+    machine, touched = node(members()), []
+    machine.run = lambda *_, **__: Unknown("cat timed out", Missing.NO_ANSWER)
+    for name in ("read", "stat"):
+        ask = getattr(machine, name)
+        setattr(
+            machine, name, lambda path, *rest, ask=ask: touched.append(path) or ask(path, *rest)
+        )
+    assert cluster_files(machine).pmxcfs == Pmxcfs(is_frozen=True)
+    assert LOCAL_CONF in touched
+    assert not [path for path in touched if path.startswith("/etc/pve")]
+
+
+def test_no_program_starts_without_proxmox():
+    machine = world()
+    machine.run = None
+    assert (pmxcfs(machine), any(ha_status(machine))) == (None, False)
