@@ -11,6 +11,7 @@ which has the steps of `hadoctor check`.
 * `troubled_resources` finds the warnings about a resource that is in trouble.
 * `services` gives the first part of a report, and `next_command` the last. `cures` says what a person must
   do about a cause.
+* `proxmox/` has the services of Proxmox VE, and the ways out of its outages.
 * `without_ssh` says how the repair of one node continues on the others.
 * `root_causes/` arranges the findings as root causes with their consequences.
 * `rejected_files` joins a message about a rejected file with the finding in that file.

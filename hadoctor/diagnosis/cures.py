@@ -10,6 +10,7 @@ from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fenci
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import may_be_deliberate
+from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn, timed_out
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported, cure_and_cleanup, guided
@@ -25,6 +26,8 @@ class Cure(NamedTuple):
     """Where, unless the advice says so."""
     then: str = ""
     """The command that follows it."""
+    steps: tuple[str, ...] = ()
+    """The lines of a procedure that carries it out."""
 
     @property
     def label(self) -> str:
@@ -50,6 +53,12 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     return Cure(advice, nodes if needs_place else ()) if advice else None
 
 
+def cure_with_steps(cause: Cause) -> Cure | None:
+    """Returns the fix of a cause with its procedure, if it has one. That says where each step is taken."""
+    fix = cause.finding.finding.fix
+    return Cure(fix.title, steps=cause.steps) if fix and cause.steps else None
+
+
 def _names_its_node(root: Reported) -> bool:
     """Returns whether a finding about a resource names a node. If not, it is about the reporting one."""
     has_node = any(thing.kind is ThingKind.NODE for thing in root.finding.about)
@@ -69,7 +78,9 @@ def _is_fault_of_its_node(root: Reported) -> bool:
 def _advice(reported: Reported, *, is_local: bool, with_cleanup: bool = True) -> str:
     fix = reported.finding.fix
     if fix is None:
-        return ""
+        # The message says what the value must be.
+        names = (thing.name for thing in _resources(reported) if needs_no_cleanup(reported))
+        return next((f"correct that setting of '{name}'" for name in names), "")
     if isinstance(reported.finding.data, DestructiveFix):
         return reported.finding.data.first_step
     if not with_cleanup and is_corrected(reported):

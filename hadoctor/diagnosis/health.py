@@ -107,7 +107,7 @@ class Operation(Enum):
 
 
 def judge_operation(report: Report, overview: ServiceOverview) -> Operation:
-    if overview.outages or overview.is_stack_down:
+    if overview.has_outage:
         return Operation.OUTAGE
     verdict = judge_health(report)
     if verdict.faults or any(is_current_problem(cause.findings) for cause in report.causes):

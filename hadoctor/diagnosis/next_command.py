@@ -15,7 +15,14 @@ from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
 from hadoctor.diagnosis.coverage import unexamined_nodes
-from hadoctor.diagnosis.cures import Cure, cure_of, is_corrected, likely_suspects, needs_no_cleanup
+from hadoctor.diagnosis.cures import (
+    Cure,
+    cure_of,
+    cure_with_steps,
+    is_corrected,
+    likely_suspects,
+    needs_no_cleanup,
+)
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
@@ -108,6 +115,10 @@ def step_for_a_person(
     root = diagnosis.report.causes[0].finding
     suspects = likely_suspects(diagnosis)
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
+    # One node does not know enough for steps on all of them, and `--fix` may do them itself.
+    has_more_to_offer = diagnosis.snapshots.is_local_only or diagnosis.is_repairable([root], ())
+    if not (step and has_more_to_offer) and (cure := cure_with_steps(diagnosis.report.causes[0])):
+        return cure
     if step and step.purpose == _AFTER_CORRECTION:
         cure = cure_of(root, diagnosis, with_cleanup=not step.is_repair)
         if cure is None and is_corrected(root):

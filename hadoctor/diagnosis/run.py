@@ -24,6 +24,7 @@ from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.planned_states import planned_states
+from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.diagnosis.recent_incidents import find_history
 from hadoctor.diagnosis.rejected_files import with_rejections_as_evidence
 from hadoctor.diagnosis.related_incidents import related_incident
@@ -201,6 +202,10 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
         if overview.outages and (view := best_member_view(snapshots)):
             causes = standby_first(causes, overview, view.state)
     causes = with_suspects_marked(causes, snapshots)
+    if causes and has_proxmox(member.facts for member in snapshots.members):
+        from hadoctor.diagnosis.proxmox.outages import with_ways_out
+
+        causes = with_ways_out(causes, snapshots)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     coverage = coverage_of(snapshots, causes)
     return report._replace(

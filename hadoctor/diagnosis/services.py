@@ -9,6 +9,7 @@ from enum import Enum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
+from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
@@ -24,6 +25,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
+    from hadoctor.diagnosis.proxmox.services import PveServices
 
 
 class ServiceState(Enum):
@@ -83,6 +85,14 @@ class ServiceOverview(NamedTuple):
     may_also_run_on: tuple[str, ...] = ()
     """The missing nodes whose Pacemaker has not answered, if fencing is off. The others only assume that
     they are idle."""
+    proxmox: PveServices | None = None
+    """The services of Proxmox VE, which has them instead of Pacemaker's."""
+
+    @property
+    def has_outage(self) -> bool:
+        return bool(
+            self.outages or self.is_stack_down or (self.proxmox and self.proxmox.has_outage)
+        )
 
     @property
     def outages(self) -> tuple[Service, ...]:
@@ -199,7 +209,15 @@ def _overview_without_status(snapshots: Snapshots) -> ServiceOverview:
     if not any(gaps.is_clustered(member.facts) for member in members):
         return ServiceOverview(why_unknown="there is no corosync.conf")
     if not any(gaps.uses_pacemaker(member.facts) for member in members):
-        return ServiceOverview(why_none="Pacemaker is not used")
+        if not has_proxmox(member.facts for member in members):
+            return ServiceOverview(why_none="Pacemaker is not used")
+        from hadoctor.diagnosis.proxmox.nodes import PveNode
+        from hadoctor.diagnosis.proxmox.services import pve_services
+
+        services = pve_services([PveNode(member.name, member.facts) for member in members])
+        is_unknown = services.unread and not (services.folders or services.unshared)
+        why = "/etc/pve could not be read" if is_unknown else ""
+        return ServiceOverview(why_unknown=why, proxmox=services)
     reasons = [
         entry.why
         for member in members

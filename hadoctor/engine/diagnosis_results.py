@@ -25,6 +25,8 @@ class Cause(NamedTuple):
     """The orderly stops before `incident` that explain why further nodes of the findings are down."""
     is_suspect: bool = False
     """Whether it is a defect in the setup of a resource that is in trouble now."""
+    steps: tuple[str, ...] = ()
+    """The lines of a procedure that carries out its fix, if that takes several nodes."""
 
     @property
     def orderly_stops(self) -> tuple[Incident, ...]:

@@ -22,7 +22,7 @@ from hadoctor import thing
 from hadoctor.command import Command, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix
-from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of, needs_no_cleanup
+from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of, cure_with_steps, needs_no_cleanup
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
@@ -262,6 +262,14 @@ def _avoid_declined_risk(end: _End) -> WayOn | None:
     return WayOn((NextStep(BY_HAND, f"{'; '.join(ways)}; then run this again"),))
 
 
+def _follow_steps_of_cause(end: _End) -> WayOn | None:
+    """Returns the steps that the diagnosis has for the cause, unless hadoctor has a job for it."""
+    cure = cure_with_steps(end.cause) if end.cause else None
+    if cure is None or end.open_jobs or end.jobs(Reason.POSTPONED):
+        return None
+    return WayOn((NextStep(cure.label, cure.advice, instructions=cure.steps),))
+
+
 def _go_to_other_nodes(end: _End) -> WayOn | None:
     """Returns how a run without ssh goes on, on the other nodes. A resource's fix is known without them."""
     referral, refusal = end.remainder.referral, end.refusal
@@ -356,6 +364,7 @@ _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
     _look_at_harm,
     # These are about the first cause.
     _avoid_declined_risk,
+    _follow_steps_of_cause,
     _go_to_other_nodes,
     _follow_refusal,
     _examine_unread_nodes,

@@ -9,7 +9,7 @@ from hadoctor.diagnosis.cures import Cure
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
 from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
-from hadoctor.report.command_rows import command_row
+from hadoctor.report.command_rows import command_row, instruction_lines
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 if TYPE_CHECKING:
@@ -28,6 +28,9 @@ def next_line(step: NextCommand | Cure) -> list[Piece]:
 
 def next_rows(step: NextCommand | Cure) -> list[list[Piece]]:
     """Returns the end of a diagnosis, where a command has a row of its own."""
+    if isinstance(step, Cure) and step.steps:
+        title = step._replace(advice=f"{step.advice}:")
+        return [next_line(title), *instruction_lines(step.steps, indent=2)]
     if isinstance(step, Cure):
         return [next_line(step)]
     label = [HANG, ("plain", printable(f"{step.label}:"))]

@@ -41,8 +41,7 @@ PHRASES = {
 
 def services_line(overview: ServiceOverview) -> list[Piece]:
     """Returns the first part of a report, such as `services: web is down; vip runs on n1`."""
-    is_down = overview.outages or overview.is_stack_down
-    style = "error" if is_down else "warning" if overview.why_unknown else "plain"
+    style = "error" if overview.has_outage else "warning" if overview.why_unknown else "plain"
     return [("plain", "services: "), HANG, (style, describe_services(overview))]
 
 
@@ -51,6 +50,10 @@ def describe_services(overview: ServiceOverview) -> str:
         return "Pacemaker runs on no node, so it runs no service"
     if overview.why_unknown:
         return printable(f"unknown ({overview.why_unknown})")
+    if overview.proxmox:
+        from hadoctor.report.proxmox import service_clauses
+
+        return printable("; ".join(service_clauses(overview.proxmox)))
     if overview.why_none:
         return f"none ({overview.why_none})"
     groups = _groups(overview.services)
@@ -111,6 +114,9 @@ def state_sentences(
     operation = judge_operation(diagnosis.report, overview)
     if overview.is_stack_down:
         return [("error", "Pacemaker runs on no node, so all services are down.")]
+    if overview.proxmox:
+        style = "error" if overview.has_outage else "good" if earlier.has_outage else "plain"
+        sentences.append((style, f"{describe_services(overview)}."))
     if operation is Operation.OUTAGE:
         for group in _groups(overview.outages):
             is_still_down = group[0].state is ServiceState.DOWN and group[0].name in was_down

@@ -6,7 +6,7 @@ Other users than root can read or replace the cluster's key.
 
 Anyone with the key can impersonate a cluster node: change the membership and the configuration, and so run programs as
 root on every node. The key often becomes readable when it is copied with scp or over a shared folder. corosync doesn't
-check the owner and mode of the file.
+check the owner and mode of the file. On Proxmox VE, `pvecm add` writes it with the mode 0644 on each node that joins.
 
 `check` also reports a key next to a corosync.conf that every user can read, and a command or task that gives the key
 such a mode. A task that copies the key without a mode is advice, as only a new file gets 0644.
@@ -46,6 +46,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 
 _RISK = "anyone with the key can impersonate a node, and run programs on all nodes"
+_BY_PVECM = "pvecm add writes this mode on each node that joins"
 
 
 def _in_files(setup: HostSetup) -> Findings:
@@ -96,10 +97,11 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
     fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
     access = _describe_access(state)
     if access:
+        is_joined = isinstance(files, ClusterFiles) and files.pmxcfs and state.mode == 0o644
         yield Finding(
             f"{access} {state.path} ({state.permissions} {state.owner}:{state.group})",
             at=at,
-            why=_RISK,
+            why=f"{_RISK}; {_BY_PVECM}" if is_joined else _RISK,
             fix=fix,
         )
     # Any permission besides the owner's right to read.

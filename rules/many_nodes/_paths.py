@@ -7,7 +7,10 @@ from typing import NamedTuple
 
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.log import Log, Symptom
+from hadoctor.facts.node.outdated_key import nodes_with_old_key
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Ping, Pings
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import BrokenPaths, Peer, Peers
 from hadoctor.finding import Unchecked
@@ -152,8 +155,22 @@ def rejecting_pairs(peers: Peers) -> list[Pair]:
     """Returns the separated pairs whose packets arrive, but are rejected at both ends."""
     logged, working = set(logged_rejections(peers)), connected_pairs(peers)
     return [
-        pair for pair in separated_pairs(peers) if logged.issuperset(pair) and pair not in working
+        pair
+        for pair in separated_pairs(peers)
+        if pair not in working and (logged.issuperset(pair) or _rejects_old_key(pair))
     ]
+
+
+def _rejects_old_key(pair: Pair) -> bool:
+    """Returns whether knet accepts no packet at either end, and one of them has not read its key.
+
+    This only counts on Proxmox VE. Elsewhere scripts would restart a node that they have left alone so far."""
+    for peer, other in (pair, pair[::-1]):
+        paths = peer.get(PacketPaths)
+        own = paths.to(other.node.label) if isinstance(paths, PacketPaths) and other.node else ()
+        if peer.get(Proxmox) != Proxmox(True) or not any(path.is_rejected_by_knet for path in own):
+            return False
+    return bool(nodes_with_old_key({peer.name: peer.facts for peer in pair}))
 
 
 def peers_without_ring(peers: Peers) -> list[Peer]:

@@ -52,10 +52,12 @@ No packet has been rejected for a while:
 """
 
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
-from hadoctor.facts.peers import Peers
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN
+from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.source import Span
 
 from ._paths import (
     group_failures,
@@ -81,14 +83,13 @@ def running_key_differs(peers: Peers) -> Findings:
         yield unchecked_not_simultaneous(peers)
         return
     for failure in group_failures(rejecting_pairs(peers)):
-        logged = logged_rejections(peers)[failure.ends[0]]
         paths = failure.paths(separated_pairs(peers))
         old = nodes_with_old_key({peer.name: peer.facts for peer in failure.ends})
         if outdated := [peer for peer in failure.ends if peer.name in old]:
-            logged, names = logged_rejections(peers)[outdated[0]], list_names(outdated)
+            names = list_names(outdated)
             yield Finding(
                 f"corosync on {names} still runs with the old key: the key file is newer than the daemon",
-                outdated[0].evidence(logged.origin, logged.line),
+                _rejection(outdated[0], peers),
                 why="the packets arrive but are rejected; copying a key does not change a running daemon",
                 fix=guided(f"restart the cluster services on {names} {WITH_FIX}"),
                 about=node_things(outdated),
@@ -105,9 +106,15 @@ def running_key_differs(peers: Peers) -> Findings:
             f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"
             if failure.common_node
             else f"corosync runs with different keys or ciphers on {list_names(failure.ends)}",
-            failure.ends[0].evidence(logged.origin, logged.line),
+            _rejection(failure.ends[0], peers),
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
             fix=guided(fix),
             about=node_things(failure.suspected_peers),
             data=paths,
         )
+
+
+def _rejection(peer: Peer, peers: Peers) -> Span:
+    if logged := logged_rejections(peers).get(peer):
+        return peer.evidence(logged.origin, logged.line)
+    return peer.evidence(CAPTURE_ORIGIN, "packets arrive, and knet accepts none")

@@ -74,7 +74,9 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 
 def _qdevice_fix() -> Fix:
-    return guided(f"{QDEVICE_SETUP}; not two_node: 1, as {WHY_QDEVICE}")
+    return guided(
+        f"do not set two_node, as {WHY_QDEVICE}; add a third vote while both run: {QDEVICE_SETUP}"
+    )
 
 
 def _two_node_fix(corosync: Corosync) -> Fix | None:

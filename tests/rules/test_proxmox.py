@@ -43,7 +43,7 @@ def test_two_nodes(path: str, files: ClusterFiles, edits: bool) -> None:
     (finding,) = findings(path, files)
     assert finding.fix is not None
     assert bool(finding.fix.edits) is edits
-    assert finding.fix.title.startswith("set two_node" if edits else "pvecm qdevice setup")
+    assert finding.fix.title.endswith("two_node: 1" if edits else "pvecm qdevice setup ADDRESS")
 
 
 def test_a_file_is_recognized_by_its_layout() -> None:

@@ -51,6 +51,4 @@ def has_outage(snapshots: Snapshots) -> bool:
     """Returns whether a service is down, or Pacemaker runs nowhere."""
     overview = service_overview(snapshots)
     states = {service.state for service in overview.services}
-    return bool(
-        overview.outages or overview.is_stack_down or ServiceState.NOT_IN_PARTITION in states
-    )
+    return overview.has_outage or ServiceState.NOT_IN_PARTITION in states

@@ -48,7 +48,7 @@ from hadoctor.report.pasted import (
 )
 from hadoctor.report.services import describe_services
 from hadoctor.report.summary import baseline_lines, describe_targets
-from hadoctor.report.text import plural
+from hadoctor.report.text import plural, printable
 from hadoctor.report.uncounted import uncounted_lines, uncounted_total
 
 
@@ -134,7 +134,9 @@ def document(
 
 def _next_step(step: NextCommand | Cure) -> Html:
     if isinstance(step, Cure):
-        return tag("p", styled(next_line(step)[1:]))
+        advice = tag("p", styled(next_line(step)[1:]))
+        steps = "\n".join(map(printable, step.steps))
+        return tag("div", advice, tag("pre", steps)) if steps else advice
     return tag("p", styled(next_line(step)[:-1]), code(step.command))
 
 

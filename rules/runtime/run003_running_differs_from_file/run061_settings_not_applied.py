@@ -48,7 +48,7 @@ from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, PROXMOX_CONF, Proxmox
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA, PROXMOX_CONF, HaStatus, Proxmox, may_use_ha
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.wording import evidence
@@ -77,6 +77,7 @@ def settings_not_applied(
     running: RunningMap,
     stack: Stack | Unknown,
     proxmox: Proxmox,
+    ha_status: HaStatus | Unknown,
     sockets: Sockets | Unknown,
 ) -> Findings:
     process = None if isinstance(stack, Unknown) else stack.corosync
@@ -115,7 +116,7 @@ def settings_not_applied(
             ],
             why=why,
             fix=Fix(
-                _remedy(max(change.required_action for change in changes), proxmox),
+                _remedy(max(change.required_action for change in changes), proxmox, ha_status),
                 (),
                 Applicability.GUIDED,
             ),
@@ -164,7 +165,7 @@ def _place_of(difference: Difference, running: RunningMap) -> Span:
     return evidence("ss -a -u -n -p", f"corosync: port {difference.running}")
 
 
-def _remedy(required_action: Requires, proxmox: Proxmox) -> str:
+def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | Unknown) -> str:
     distribute = (
         f"save it as {PROXMOX_CONF} with a higher config_version"
         if proxmox.present
@@ -175,7 +176,9 @@ def _remedy(required_action: Requires, proxmox: Proxmox) -> str:
         return f"{reload}, and restart corosync-qdevice on each"
     if required_action < Requires.DEVICE_RESTART:
         return reload
-    how = f"; before that, {PAUSE_HA}" if proxmox.present else f", {WITH_FIX}"
+    how = f", {WITH_FIX}"
+    if proxmox.present:
+        how = f"; before that, {PAUSE_HA}" if may_use_ha(ha_status) else ""
     restart = (
         "restart the cluster software on one node after the other"
         if required_action is Requires.ROLLING_RESTART

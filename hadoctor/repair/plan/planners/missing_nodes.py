@@ -69,10 +69,13 @@ def find_missing_nodes(
         if name not in misresolved
     ]
     missing, is_one = listed(cluster.missing), len(cluster.missing) == 1
-    way_out = (
-        [*_go_without(dead, cluster, quorum)] if dead and not isinstance(quorum, Unknown) else []
-    )
+    way_out: list[str] = []
+    # The diagnosis has the way out for Proxmox VE.
+    if dead and not (isinstance(quorum, Unknown) or cluster.proxmox):
+        way_out += _go_without(dead, cluster, quorum)
     if list(cluster.missing) == dead and peer_routes and not any(map(_has_answered, peer_routes)):
+        if cluster.proxmox:
+            return
         yield context.procedure(
             f"bring {missing} back"
             + (f", or continue without {'it' if is_one else 'them'}" if way_out else ""),
@@ -182,8 +185,6 @@ def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if only_waits:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
-    elif cluster.proxmox:
-        yield "  pvecm expected 1"
     else:
         yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
     if cluster.pacemaker:

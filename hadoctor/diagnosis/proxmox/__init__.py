@@ -1,0 +1,21 @@
+"""Diagnoses a cluster of Proxmox VE. It has no Pacemaker, and its service is /etc/pve.
+
+* `nodes` says what each node has, and which of them may join the others without a loss.
+* `services` says what /etc/pve and the HA guests do.
+* `outages` chooses the way out for each cause, and `steps` writes it.
+
+These machines carry other people's guests. So hadoctor only prints the steps that write in /etc/pve, and
+those that stop corosync on a node with quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hadoctor.facts import Facts
+from hadoctor.facts.node.files import ClusterFiles
+
+
+def has_proxmox(nodes: Iterable[Facts]) -> bool:
+    """Returns whether Proxmox VE is installed on any of these nodes."""
+    files = (facts.get(ClusterFiles) for facts in nodes)
+    return any(isinstance(item, ClusterFiles) and item.pmxcfs for item in files)

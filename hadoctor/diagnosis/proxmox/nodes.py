@@ -1,0 +1,144 @@
+"""Describes the nodes of Proxmox VE, and says which of them may join the others without a loss."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.file_versions import group_by_conf, group_by_key
+from hadoctor.facts.node.files import Authkey, ClusterFiles, Pmxcfs
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.nodelist import NodelistNode
+
+
+class PveNode(NamedTuple):
+    """An examined node. Proxmox VE gives it its host name in the nodelist."""
+
+    name: str
+    facts: Facts
+
+    @property
+    def folder(self) -> FolderState | None:
+        return FolderState.of(self.facts.get(ClusterFiles))
+
+    @property
+    def pmxcfs(self) -> Pmxcfs:
+        files = self.facts.get(ClusterFiles)
+        return (isinstance(files, ClusterFiles) and files.pmxcfs) or Pmxcfs()
+
+    @property
+    def conf(self) -> CorosyncFile | None:
+        """Returns the copy of corosync.conf that corosync reads."""
+        conf = self.facts.get(CorosyncFile)
+        return None if isinstance(conf, Unknown) else conf
+
+    @property
+    def version(self) -> int:
+        """Returns the higher config_version of its two copies."""
+        return max(self.pmxcfs.version, self.pmxcfs.local_version or 0)
+
+    @property
+    def has_one_conf(self) -> bool:
+        """Returns whether its two copies of corosync.conf are known to agree."""
+        is_read = self.folder in (FolderState.WRITABLE, FolderState.READ_ONLY)
+        return is_read and self.pmxcfs.local_version is not None and not self.pmxcfs.differs
+
+    @property
+    def quorate(self) -> bool:
+        quorum = self.facts.get(QuorumState)
+        return isinstance(quorum, QuorumState) and quorum.quorate
+
+    @property
+    def is_down(self) -> bool:
+        """Returns whether corosync is certainly not running."""
+        stack = self.facts.get(Stack)
+        return isinstance(stack, Stack) and stack.corosync is None
+
+    @property
+    def member_ids(self) -> frozenset[int]:
+        running = self.facts.get(RunningMap)
+        return running.member_ids if isinstance(running, RunningMap) else frozenset()
+
+    @property
+    def nodelist(self) -> dict[str, NodelistNode]:
+        nodes = self.conf.nodes if isinstance(self.conf, Corosync) else ()
+        return {node.label: node for node in nodes}
+
+    @property
+    def address(self) -> str:
+        """Returns where the others reach it. They often cannot resolve its name."""
+        own = self.nodelist.get(self.name)
+        texts = [entry.text for entry in own.addresses.values()] if own else []
+        return next((text for text in texts if isinstance(parse(text), IpLiteral)), self.name)
+
+    def is_with(self, other: PveNode) -> bool:
+        """Returns whether both are in one partition."""
+        is_same_ring = len(self.member_ids) > 1 and self.member_ids == other.member_ids
+        return is_same_ring or self.name == other.name
+
+    def has_other_conf(self, source: PveNode) -> bool:
+        if self.conf is None or source.conf is None:
+            return source.conf is not None
+        return len(group_by_conf({0: self.conf, 1: source.conf})) > 1
+
+    def has_other_key(self, source: PveNode) -> bool:
+        own, right = self.facts.get(Authkey), source.facts.get(Authkey)
+        if isinstance(right, Unknown):
+            return False
+        if isinstance(own, Unknown):
+            return own.kind is Missing.NO_FILE
+        return len(group_by_key({0: own.file, 1: right.file})) > 1
+
+
+def reference_node(nodes: Sequence[PveNode]) -> PveNode | None:
+    """Returns the node whose files are most likely those of the cluster. Its two copies agree."""
+    return max(
+        (node for node in nodes if node.has_one_conf and node.nodelist),
+        key=lambda node: (len(node.nodelist) > 1, node.quorate, len(node.member_ids), node.version),
+        default=None,
+    )
+
+
+def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
+    """Returns why the /etc/pve of a node may be newer than the cluster's; empty if nothing says so.
+
+    At a join, the newest database of pmxcfs replaces all others."""
+    if outsider.folder is FolderState.SEPARATE:
+        return "it has an /etc/pve of its own"
+    if not _has_conf_of(outsider, member):
+        return "it does not have the corosync.conf of this cluster"
+    if outsider.quorate:
+        return "it has a quorum of its own"
+    if outsider.folder is not FolderState.READ_ONLY:
+        return "its /etc/pve cannot be read"
+    if outsider.version > member.version:
+        return f"its config_version is higher than that of {member.name}"
+    return ""
+
+
+def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:
+    """The name of the cluster is not enough: a node that was installed anew may have created its own."""
+    if not (outsider.conf and member.conf):
+        return False
+    names = {conf.text("totem.cluster_name") for conf in (outsider.conf, member.conf)}
+    own, right = outsider.nodelist, member.nodelist
+    common = {name for name in own.keys() & right.keys() if own[name].nodeid == right[name].nodeid}
+    return len(names) == 1 and outsider.name in common and len(common) > 1
+
+
+def ha_status_of(nodes: Sequence[PveNode]) -> HaStatus | Unknown:
+    """Returns the status of the HA manager, by the node that knows best. Without quorum, it is old."""
+    ranked = sorted(nodes, key=lambda node: node.folder is not FolderState.WRITABLE)
+    answers = [node.facts.get(HaStatus) for node in ranked]
+    return next((item for item in answers if isinstance(item, HaStatus)), answers[0])
+
+
+def has_watchdog(nodes: Sequence[PveNode]) -> bool:
+    """Returns whether the HA manager is active, or that is not known."""
+    return may_use_ha(ha_status_of(nodes))

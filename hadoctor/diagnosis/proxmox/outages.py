@@ -1,0 +1,307 @@
+"""Chooses the way out for each cause of an outage of Proxmox VE.
+
+The advice of a rule does not know that there are two copies of corosync.conf, of which only one can be
+written at a time."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from itertools import chain
+from typing import NamedTuple
+
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
+from hadoctor.diagnosis.proxmox import steps
+from hadoctor.diagnosis.proxmox.nodes import PveNode, reference_node
+from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.edit import apply
+from hadoctor.engine import Cause
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.absent_nodes import Alive
+from hadoctor.facts.node.config_drift import differences
+from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.membership import Membership
+from hadoctor.facts.node.outdated_key import nodes_with_old_key
+from hadoctor.facts.node.packet_paths import PacketPaths
+from hadoctor.facts.node.pings import Pings
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.finding import Reported, Severity, guided
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.reload import Requires, find_changes
+from hadoctor.phrase import listed
+from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse
+from hadoctor.thing import daemon
+
+_FILES_DIFFER = Condition.CONF_DIFFERS | Condition.BAD_AUTHKEY | Condition.PACKETS_REJECTED
+_OLD_SETTINGS = Condition.STALE_SETTINGS | Condition.LINK_ADDRESS_DEAD
+_NO_ANSWER = (ConnectionFailure.OFF, ConnectionFailure.NO_NAME, ConnectionFailure.OTHER)
+
+
+class _Outage(NamedTuple):
+    root: Reported
+    nodes: Sequence[PveNode]
+    """The examined nodes."""
+    unreachable: Sequence[Unreachable]
+
+    @property
+    def affected(self) -> list[PveNode]:
+        return [node for node in self.nodes if node.name in self.root.on or not self.root.on]
+
+    @property
+    def everywhere(self) -> str:
+        names = [node.name for node in self.nodes]
+        is_complete = all({*node.nodelist} <= {*names} for node in self.nodes)
+        return listed(names, len(names)) if is_complete and names[1:] else "all nodes"
+
+
+class _Way(NamedTuple):
+    title: str
+    """The fix in a few words; empty if that of the rule says it."""
+    lines: Iterator[str]
+
+
+def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
+    """Returns the causes with the steps that end them."""
+    nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
+    causes = [cause for cause in causes if not _is_seen_there(cause.finding, nodes)]
+    return [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
+
+
+def _is_seen_there(root: Reported, nodes: Sequence[PveNode]) -> bool:
+    """Returns whether a finding only says that other nodes lack /etc/pve, and those say why themselves."""
+    faults = (FolderState.DOWN, FolderState.FROZEN, FolderState.SEPARATE)
+    faulty = {node.name for node in nodes if node.folder in faults or node.pmxcfs.is_cut_off}
+    data = root.finding.data
+    return isinstance(data, Pmxcfs) and faulty.issuperset(data.silent_peers)
+
+
+def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
+    """Takes a lost quorum from the advice about quorum, which needs all nodes, to why a node is missing."""
+    advice = next((item for item in causes if _is_advice_about_quorum(item.finding)), None)
+    absent = (
+        cause
+        for cause in causes
+        if any(causal_role(item).shows & Condition.NODE_ABSENT for item in cause.findings)
+    )
+    cause = next(absent, None)
+    if not (advice and advice.consequences and cause) or cause is advice:
+        return list(causes)
+    moved = (item._replace(follows_from=cause.finding.code) for item in advice.consequences)
+    first = cause._replace(
+        consequences=(*cause.consequences, *moved), incident=cause.incident or advice.incident
+    )
+    others = (item for item in causes if item is not cause and item is not advice)
+    return [first, *others, Cause(advice.finding)]
+
+
+def _is_advice_about_quorum(root: Reported) -> bool:
+    costs_quorum = bool(causal_role(root).causes & Condition.NO_QUORUM)
+    return costs_quorum and root.severity < Severity.ERROR and not is_current_problem([root])
+
+
+def _with_steps(cause: Cause, nodes: Sequence[PveNode], snapshots: Snapshots) -> Cause:
+    root = cause.finding
+    outage = _Outage(root, nodes, snapshots.unreachable)
+    ways = (choice(outage) for choice in _IN_ORDER)
+    # A report shows the differences between two files as one, with the fix of any of them.
+    is_due = is_current_problem(cause.findings) or compares_nodes(root.code)
+    way = next(filter(None, ways), None) if is_due else None
+    if way is None:
+        return cause
+    if way.title:
+        root = root._replace(finding=root.finding._replace(fix=guided(way.title)))
+    return cause._replace(finding=root, steps=tuple(way.lines))
+
+
+def _separate_node(outage: _Outage) -> _Way | None:
+    """Returns the way back for a node that has an /etc/pve of its own."""
+    node = next((node for node in outage.affected if node.folder is FolderState.SEPARATE), None)
+    if node is None:
+        return None
+    member = reference_node(outage.nodes)
+    if node.conf is None and not node.pmxcfs.version:
+        return _Way(f"add {node.name} to the cluster", steps.add_anew(node.name, member))
+    if daemon("pmxcfs") not in outage.root.finding.about:
+        return None
+    lines = steps.with_own_database_saved(node, member, "it is separate")
+    return _Way("", steps.with_ha_paused(lines, [node], outage.nodes))
+
+
+def _outsider(outage: _Outage) -> _Way | None:
+    """Returns the way back for a node whose files or running key are not those of the members."""
+    root, member = outage.root, reference_node(outage.nodes)
+    is_about_files = bool(conditions_of(root) & _FILES_DIFFER)
+    if member is None or not (is_about_files or _is_in_conf(root)):
+        return None
+    with_old_key = nodes_with_old_key({node.name: node.facts for node in outage.nodes})
+    for node in outage.nodes if is_about_files else outage.affected:
+        differing = {
+            "key": node.has_other_key(member),
+            "corosync.conf": node.has_other_conf(member),
+        }
+        files = [name for name, differs in differing.items() if differs]
+        has_old_key = is_about_files and node.name in with_old_key
+        if node.is_with(member) or not (files or has_old_key):
+            continue
+        if node.name not in member.nodelist:
+            lines = steps.keep_out(node)
+            title = f"keep {node.name} out, as the cluster has removed it"
+        elif node.pmxcfs.differs and not is_about_files:
+            return None
+        else:
+            lines = steps.rejoin(node, member)
+            title = f"restart corosync on {node.name}"
+            if files:
+                title = f"give {node.name} the {listed(files)} of {member.name}, and let it join"
+            if 0 < node.version < member.version:
+                title = f"{node.name} has missed an edit; {title}"
+        return _Way(
+            title, lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes)
+        )
+    return None
+
+
+def _is_in_conf(root: Reported) -> bool:
+    is_error = root.severity is Severity.ERROR and not compares_nodes(root.code)
+    return is_error and root.finding.at.source.name.endswith(LOCAL_CONF)
+
+
+def _wrong_conf(outage: _Outage) -> _Way | None:
+    """Returns the correction of a mistake that all nodes have in corosync.conf."""
+    finding, node = outage.root.finding, next(iter(outage.affected), None)
+    if not (_is_in_conf(outage.root) and finding.fix and node and node.conf):
+        return None
+    if not (finding.fix.edits or finding.blocks):
+        return None
+    is_unshared = all(other.has_other_conf(node) for other in outage.nodes if other is not node)
+    if node.pmxcfs.differs and is_unshared and node.pmxcfs.local_version is not None:
+        return _Way(f"restore {LOCAL_CONF} on {node.name}", steps.restore_local_copy(node))
+    old, version = finding.at.source.data, max(other.version for other in outage.nodes) + 1
+    edit: tuple[bytes, bytes] | str = f"{finding.fix.title}, and set config_version to {version}"
+    needs_stop = False
+    if finding.fix.edits:
+        new = apply(old, list(finding.fix.edits))
+        new = re.sub(rb"(config_version\s*:\s*)\d+", rb"\g<1>%d" % version, new)
+        edit, needs_stop = (old, new), _needs_restart(node, new)
+    writers = (other for other in outage.nodes if other.folder is FolderState.WRITABLE)
+    writer = next((other for other in writers if other.has_one_conf), None)
+    if writer and writer.conf and writer.conf.source.data != old:
+        return None
+    outside = [other for other in outage.nodes if not (writer and other.is_with(writer))]
+    needs_stop = needs_stop or not all(other.is_down for other in outside)
+    lines = _edit(outage, edit, writer, outside, needs_stop=needs_stop)
+    return _Way(
+        "", steps.with_ha_paused(lines, outage.nodes, outage.nodes) if needs_stop else lines
+    )
+
+
+def _edit(
+    outage: _Outage,
+    edit: tuple[bytes, bytes] | str,
+    writer: PveNode | None,
+    outside: Sequence[PveNode],
+    *,
+    needs_stop: bool,
+) -> Iterator[str]:
+    where = listed([node.name for node in outside], len(outside)) if writer else outage.everywhere
+    if writer:
+        yield from steps.edit_shared_copy(writer, edit)
+    elif not outage.nodes[1:] or where == "all nodes":
+        yield "Continue only if this prints the same on all nodes:"
+        yield f"  sha256sum {LOCAL_CONF}"
+    if outside:
+        yield from steps.edit_local_copies(where, edit)
+    if needs_stop:
+        yield from steps.restart_all(outage.everywhere)
+    elif outside:
+        yield from steps.start(where)
+    if not writer:
+        yield from steps.install_local_copy(outage.nodes[0])
+
+
+def _needs_restart(node: PveNode, text: bytes) -> bool:
+    old = node.conf
+    if node.is_down or not isinstance(old, Corosync):
+        return False
+    new = Corosync(parse(Source(LOCAL_CONF, text), old.target), old.target)
+    return any(edit.required_action > Requires.DEVICE_RESTART for edit in find_changes(old, new))
+
+
+def _old_settings(outage: _Outage) -> _Way | None:
+    """Returns the restart of all nodes, if they have one file that no reload can apply."""
+    member = reference_node(outage.nodes)
+    if member is None or not conditions_of(outage.root) & _OLD_SETTINGS:
+        return None
+    running = member.facts.get(RunningMap)
+    if isinstance(running, Unknown) or not isinstance(member.conf, Corosync):
+        return None
+    needs = (item.required_action for item in differences(member.conf, running))
+    if max(needs, default=Requires.NOTHING) <= Requires.DEVICE_RESTART:
+        return None
+    if any(node.has_other_conf(member) for node in outage.nodes):
+        return None
+    lines = steps.with_ha_paused(steps.restart_all(outage.everywhere), outage.nodes, outage.nodes)
+    return _Way("if the file is right, restart corosync on all nodes at once", lines)
+
+
+def _missing_nodes(outage: _Outage) -> _Way | None:
+    """Returns how to do without the missing nodes, or to add one that has a new host key."""
+    if causal_role(outage.root).shows != Condition.NODE_ABSENT:
+        return None
+    survivor = max(outage.nodes, key=lambda node: (node.quorate, len(node.member_ids)))
+    membership = survivor.facts.get(Membership)
+    missing = [] if isinstance(membership, Unknown) else [node.name for node in membership.absent]
+    for host in outage.unreachable:
+        if host.kind is ConnectionFailure.CHANGED_HOST_KEY and host.name in missing:
+            title = f"{host.name} has a new ssh host key; if it was installed anew, add it again"
+            return _Way(title, steps.add_anew(host.name, survivor))
+    if not missing or any(_shows_life(name, outage) for name in missing):
+        return None
+    them = "them" if missing[1:] else "it"
+    title = f"start {listed(missing)}, or continue without {them}"
+    return _Way(title, steps.without_nodes(missing, survivor))
+
+
+def _shows_life(name: str, outage: _Outage) -> bool:
+    data = outage.root.finding.data
+    answering = chain(
+        (node.name for node in outage.nodes),
+        (host.name for host in outage.unreachable if host.kind not in _NO_ANSWER),
+        data.names if isinstance(data, Alive) else (),
+        *map(_answering_peers, outage.nodes),
+    )
+    return name in answering
+
+
+def _answering_peers(node: PveNode) -> Iterator[str]:
+    """Yields the nodes from which this one has lately had any packet."""
+    membership, running = node.facts.get(Membership), node.facts.get(RunningMap)
+    routes, paths, pings = (node.facts.get(kind) for kind in (Routes, PacketPaths, Pings))
+    if isinstance(membership, Membership):
+        yield from (peer.name for peer in membership.absent if peer.connected or peer.one_way)
+    if isinstance(routes, Routes) and isinstance(running, RunningMap):
+        for route in routes.routes:
+            owner = running.owner(route.peer_in_nodelist)
+            if owner and not route.gateway and route.neighbour_state == "REACHABLE":
+                yield owner.name
+    if isinstance(paths, PacketPaths):
+        for path in paths.trails:
+            if path.arrived or path.misdirected or path.unlisted_source or paths.foreign_flows:
+                yield path.name
+    if isinstance(pings, Pings):
+        yield from (ping.node for ping in pings.pings if ping.answered or ping.answering_macs)
+
+
+_IN_ORDER: tuple[Callable[[_Outage], _Way | None], ...] = (
+    _separate_node,
+    _outsider,
+    _wrong_conf,
+    _old_settings,
+    _missing_nodes,
+)

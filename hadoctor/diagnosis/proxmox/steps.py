@@ -1,0 +1,199 @@
+"""Writes the ways out of the outages of Proxmox VE, as lines for a person.
+
+A line is a sentence, or an indented command for the nodes that the sentence above it names. Each command
+depends on the ones before it, so none has the `$` of a command without a condition."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.command import Command, joined, sh
+from hadoctor.diagnosis.proxmox.nodes import PveNode, has_watchdog, why_not_to_join
+from hadoctor.engine.sed import sed
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF, FolderState
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.phrase import FIX_COMMAND, either, listed
+
+Steps = Iterator[str]
+_DATABASE = "/var/lib/pve-cluster/config.db"
+_NEW_CONF = f"{PROXMOX_CONF}.new"
+_INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF}"
+_PAUSE = sh("sleep 5")
+_SAVE = "  cp -r --backup=numbered /etc/pve /root/"
+_NEVER_AGAIN = "must never start again as it is"
+
+
+def _on(nodes: Iterable[PveNode]) -> str:
+    names = [node.name for node in nodes]
+    return listed(names, len(names))
+
+
+def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[PveNode]) -> Steps:
+    """Pauses HA for steps that take the quorum from some nodes. That is only possible while they have it."""
+    if not has_watchdog(nodes):
+        yield from steps
+        return
+    able = [
+        node for node in stopping if node.folder in (FolderState.WRITABLE, FolderState.SEPARATE)
+    ]
+    where = _on(able)
+    if len(stopping) == len(nodes) < len(nodes[0].nodelist):
+        where = "each node that has quorum"
+    if not where:
+        yield "HA cannot be paused without quorum, so its watchdog may reset a node meanwhile."
+        yield from steps
+        return
+    yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
+    yield "  systemctl stop pve-ha-lrm"
+    yield f"When that has ended everywhere, on {where}:"
+    yield "  systemctl stop pve-ha-crm"
+    yield from steps
+    yield f"When the quorum is back, resume HA on {where}:"
+    yield "  systemctl start pve-ha-crm pve-ha-lrm"
+
+
+def without_nodes(missing: Sequence[str], survivor: PveNode) -> Steps:
+    """Yields how to continue without nodes that show no sign of life."""
+    quorum, names = survivor.facts.get(QuorumState), listed(missing, len(missing))
+    yield f"If {either(missing)} is on, check its cable, and run this there:"
+    yield f"  {FIX_COMMAND}"
+    expect: list[Command] = []
+    if isinstance(quorum, QuorumState) and not quorum.quorate:
+        are = "are" if missing[1:] else "is"
+        yield (
+            f"Only if somebody has checked at the machine that {names} {are} off, as guests can"
+            f" otherwise run twice; on {survivor.name}:"
+        )
+        if quorum.total >= quorum.quorum and "WaitForAll" in quorum.flags:
+            yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+        else:
+            # Corosync refuses fewer votes than are present.
+            expect.append(sh("pvecm expected {}", quorum.total))
+            yield f"  {expect[0]}"
+    yield (
+        f"Only for a node that is gone for good, or was installed anew; it {_NEVER_AGAIN}."
+        f" With quorum, on {survivor.name}:"
+    )
+    for number, name in enumerate(missing):
+        # Each removal reloads corosync, which undoes `pvecm expected`. /etc/pve follows a moment later.
+        first = [_PAUSE, *expect, _PAUSE] if number else [_PAUSE]
+        yield sh(
+            "  {}", joined(" && ", [*(first if expect else ()), sh("pvecm delnode -- {}", name)])
+        )
+    yield "A node that was installed anew joins after that. There:"
+    yield sh("  pvecm add -- {}", survivor.address)
+
+
+def add_anew(name: str, member: PveNode | None) -> Steps:
+    """Yields how a node without the cluster's files joins it."""
+    yield f"Its /etc/pve will be replaced, so save that. On {name}:"
+    yield _SAVE
+    if member and not member.quorate:
+        yield f"{member.name} needs quorum to remove it. So switch {name} off, and run this on {member.name}:"
+        yield f"  {FIX_COMMAND}"
+        return
+    where = member.name if member else "a node of the cluster that has quorum"
+    if member is None or name in member.nodelist:
+        yield f"If it was installed anew, remove the old {name}, which {_NEVER_AGAIN}. On {where}:"
+        yield sh("  pvecm delnode -- {}", name)
+    yield f"Then, if it has no guests, on {name}:"
+    yield sh("  pvecm add -- {}", member.address if member else "ADDRESS_OF_A_MEMBER")
+
+
+def keep_out(outsider: PveNode) -> Steps:
+    """Yields what to do with a node that the cluster has removed."""
+    yield f"{outsider.name} must not run with its old configuration. Save that, and stop corosync there:"
+    yield _SAVE
+    yield "  systemctl disable --now corosync"
+    yield "To let it join again, first install it anew."
+
+
+def rejoin(outsider: PveNode, member: PveNode) -> Steps:
+    """Yields how a node gets the files of a member, and joins it."""
+    if why := why_not_to_join(outsider, member):
+        yield from with_own_database_saved(outsider, member, why)
+        return
+    yield f"On {outsider.name}, whose /etc/pve then follows automatically:"
+    yield from _copies(outsider, member)
+    yield _start_or_restart(outsider)
+
+
+def _start_or_restart(node: PveNode) -> str:
+    return "  systemctl start corosync" if node.is_down else "  systemctl restart corosync"
+
+
+def _copies(outsider: PveNode, member: PveNode) -> Steps:
+    address = f"[{member.address}]" if ":" in member.address else member.address
+    if outsider.has_other_key(member):
+        yield sh("  scp -p {} {}", f"root@{address}:{AUTHKEY}", AUTHKEY)
+    if outsider.has_other_conf(member):
+        yield sh("  scp {} {}", f"root@{address}:{LOCAL_CONF}", LOCAL_CONF)
+
+
+def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> Steps:
+    """Yields how a node joins whose database may be newer than the cluster's.
+
+    pmxcfs creates an empty one if it has none, so that of the cluster wins."""
+    name = node.name
+    yield f"At a join, the /etc/pve of {name} could replace the cluster's, as {why}."
+    if node.folder not in (FolderState.DOWN, FolderState.FROZEN):
+        yield f"Save it in /root/pve. On {name}:"
+        yield _SAVE
+    condition = "Then" if member else "Only if another node has the cluster's /etc/pve,"
+    yield f"{condition} set its database aside, and start with an empty one. On {name}:"
+    is_outside = member is not None and not node.is_with(member)
+    yield "  systemctl stop pve-cluster corosync" if is_outside else "  systemctl stop pve-cluster"
+    if node.pmxcfs.is_separate and node.pmxcfs.version:
+        yield "  killall --wait pmxcfs"
+    yield f"  mv --backup=numbered {_DATABASE}* /root/"
+    if member:
+        yield from _copies(node, member)
+    yield "  systemctl start pve-cluster corosync"
+    yield f"Copy back from /root/pve what was changed only on {name}."
+
+
+def restore_local_copy(node: PveNode) -> Steps:
+    yield f"The copy in /etc/pve is another one. On {node.name}:"
+    yield f"  cp {PROXMOX_CONF} {LOCAL_CONF}"
+    if not node.quorate:
+        yield _start_or_restart(node)
+
+
+def edit_shared_copy(writer: PveNode, edit: tuple[bytes, bytes] | str) -> Steps:
+    """Yields the change of the file in /etc/pve. `edit` has the old and the new text, or says what to do."""
+    if isinstance(edit, str):
+        yield f"On {writer.name}, which has quorum, make a copy:"
+        yield f"  cp {PROXMOX_CONF} {_NEW_CONF}"
+        yield f"In that copy, {edit}. Then:"
+        yield f"  {_INSTALL_NEW_CONF}"
+        return
+    yield f"On {writer.name}, which has quorum, change {PROXMOX_CONF} and raise its config_version:"
+    yield f"  {sed(*edit, PROXMOX_CONF)} > {_NEW_CONF}"
+    yield f"  {_INSTALL_NEW_CONF}"
+
+
+def edit_local_copies(where: str, edit: tuple[bytes, bytes] | str) -> Steps:
+    if isinstance(edit, str):
+        yield f"On {where}, /etc/pve is read-only. So in {LOCAL_CONF}, {edit}."
+        return
+    yield f"On {where}, change {LOCAL_CONF} instead of the file in /etc/pve, and raise its config_version:"
+    yield f"  {sed(*edit, LOCAL_CONF, in_place=True)}"
+
+
+def restart_all(where: str) -> Steps:
+    """Restarts in turn would block /etc/pve for over a minute."""
+    yield f"Stop corosync on {where}. The guests keep running:"
+    yield "  systemctl stop corosync"
+    yield f"When it has stopped everywhere, start it on {where}:"
+    yield "  systemctl start corosync"
+
+
+def start(where: str) -> Steps:
+    yield f"Then, on {where}:"
+    yield "  systemctl start corosync"
+
+
+def install_local_copy(node: PveNode) -> Steps:
+    yield f"{PROXMOX_CONF} still has the mistake. When /etc/pve is writable again, on {node.name}:"
+    yield f"  {INSTALL_LOCAL_CONF}"

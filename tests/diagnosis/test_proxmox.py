@@ -1,0 +1,218 @@
+"""Each outage of Proxmox VE ends with steps that work on the node that they name."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
+from hadoctor.diagnosis.run import explain_report
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.report.services import describe_services
+from tests.cli.here import hadoctor
+from tests.proxmox_facts import GUEST, OUTAGES, both, conf, diagnosed, fact, pmxcfs, replaced, saved
+from tests.repair.tables import table
+
+SHARED, LOCAL = "/etc/pve/corosync.conf", "/etc/corosync/corosync.conf"
+HA, NO_ANSWER = fact("HaStatus", **GUEST), replaced("HaStatus", {"unknown": "timed out"})
+
+
+def assert_in_order(text, parts):
+    text = " ".join(text.split())
+    for part in parts:
+        assert part in text
+        text = text.partition(part)[2]
+
+
+def steps(diagnosis):
+    return "\n".join(diagnosis.report.causes[0].steps)
+
+
+@table("name, parts, absent", {
+    "one of two is off": ("one-of-two-off", [
+        "/etc/pve is read-only on n1, where no guest can be started or changed", "cause: error RUN029",
+        "next, by hand: start n2", "Only if somebody has checked", "pvecm expected 1",
+    ], ["qdevice setup"]),
+    "two of four were never removed": ("never-removed", [
+        "read-only on n1 and n2", "n3 and n4 are off", "pvecm expected 2", "never start again",
+        "pvecm delnode n3", "pvecm delnode n4",
+    ], ["expected 1"]),
+    "a new address": ("new-address", [
+        "NET031", f"On n1, which has quorum, change {SHARED}", "10.10.0.33", "config_version: 5",
+        f"On n3, change {LOCAL}", "Stop corosync on n1, n2 and n3", "systemctl start corosync",
+    ], ["pve-ha-lrm", "watchdog"]),
+    "a missed edit": ("old-version", [
+        "CLU001", "On n3", f"scp root@10.10.0.1:{LOCAL} {LOCAL}", "systemctl start corosync",
+    ], ["to all nodes"]),
+    "a broken edit": ("broken-edit", [
+        "COR001", f"On n1 and n2, change {LOCAL}", "config_version: 9", "systemctl start corosync",
+        f"cp {LOCAL} {SHARED}.new",
+    ], ["has quorum"]),
+    "an old key": ("key-copied", ["n3 still runs with the old key", "On n3", "restart corosync"], ["cable"]),
+    "a name on loopback": ("name-on-loopback", [
+        "down on n2", "/etc/hosts maps n2 to 127.0.1.1", "10.10.0.2", "systemctl start pve-cluster",
+    ], []),
+    "HA without quorum":
+        ("ha-without-quorum", ["services: n3 has the HA guest vm:103, so its watchdog", "FW001"], []),
+    "a sound cluster": ("sound", ["writable on n1, n2 and n3", "SEC003", "pvecm add writes", "1 error"], []),
+    "one with HA": ("sound-with-ha", ["HA guests: vm:101 on n1, vm:102 on n2"], ["watchdog"]),
+})  # fmt: skip
+def test_the_screen(name, parts, absent, tmp_path):
+    screen = hadoctor("diagnose", OUTAGES / name, cwd=tmp_path).stdout
+    assert_in_order(screen, parts)
+    assert not [text for text in absent if text in " ".join(screen.split())]
+    summary = hadoctor("diagnose", OUTAGES / name, "--format", "json-summary", cwd=tmp_path)
+    assert json.loads(summary.stdout)["works"] is name.startswith("sound")
+    assert "pvecm" not in json.loads(summary.stdout)["next"]["command"]
+
+
+def test_a_sound_cluster_is_healthy(tmp_path):
+    assert (
+        hadoctor("diagnose", OUTAGES / "sound", "--ignore", "SEC003", cwd=tmp_path).returncode == 0
+    )
+
+
+@table("changes, words", {
+    "down": ({"n2": pmxcfs(down=True)}, "down on n2"),
+    "frozen": ({"n2": pmxcfs(is_frozen=True)}, "frozen on n2"),
+    "separate": ({"n2": pmxcfs(is_separate=True)}, "separate from the cluster's on n2"),
+    "on a node that was not examined":
+        ({"n1": pmxcfs(silent_peers=["n2"]), "n2": None}, "down or separate on n2"),
+})  # fmt: skip
+def test_a_fault_of_etc_pve_is_an_outage(changes, words, tmp_path):
+    diagnosis = diagnosed(tmp_path, "sound", **changes)
+    overview = service_overview(diagnosis.snapshots)
+    assert words in describe_services(overview)
+    assert judge_operation(diagnosis.report, overview) is Operation.OUTAGE
+    assert judge_health(diagnosis.report).status is HealthStatus.NOT_HEALTHY
+    assert diagnosis.report.causes[0].finding.code == "RUN130"
+
+
+def test_a_peer_does_not_repeat_what_a_node_says_itself(tmp_path):
+    changes = {"n1": pmxcfs(silent_peers=["n2"]), "n2": pmxcfs(down=True)}
+    causes = diagnosed(tmp_path, "sound", **changes).report.causes
+    assert [cause.finding.on for cause in causes if cause.finding.code == "RUN130"] == [("n2",)]
+
+
+def neighbour(node):
+    node["facts"]["Routes"]["routes"][0]["neighbour"] = "REACHABLE"
+
+
+def packets(node):
+    flow = {"source": "10.10.0.2", "source_port": 5405, "target": "10.10.0.1", "port": 5405}
+    node["facts"]["Traffic"]["capture"]["flows"].append({**flow, "packets": 1, "outgoing": False})
+
+
+def new_address(node):
+    packets(node)
+    node["facts"]["Traffic"]["capture"]["flows"][0]["source"] = "10.10.0.22"
+    node["facts"]["Traffic"]["capture"]["passed"] = [
+        {"source": "10.10.0.22", "port": 5405, "packets": 1}
+    ]
+
+
+@table("name, changes", {
+    "it answers ARP": ("one-of-two-off", {"n1": neighbour}),
+    "a packet of it arrives": ("one-of-two-off", {"n1": packets}),
+    "one from another address": ("one-of-two-off", {"n1": new_address}),
+    "one of two answers": ("never-removed", {"n1": lambda node: [
+        route.update(neighbour="REACHABLE") for route in node["facts"]["Routes"]["routes"][-1:]
+    ]}),
+})  # fmt: skip
+def test_the_votes_are_not_lowered_for_a_node_that_lives(name, changes, tmp_path):
+    screen = hadoctor("diagnose", saved(tmp_path, name, **changes), cwd=tmp_path).stdout
+    assert "read-only" in screen
+    assert "pvecm expected" not in screen
+    assert "pvecm delnode" not in screen
+
+
+@table("failure, parts, absent", {
+    "no answer": (ConnectionFailure.OFF, ["pvecm expected 1"], "Save"),
+    "it denies the login": (ConnectionFailure.LOGIN, [], "pvecm"),
+    "it has a new host key":
+        (ConnectionFailure.CHANGED_HOST_KEY, ["/etc/pve /root/", "switch n2 off"], "pvecm"),
+})  # fmt: skip
+def test_what_ssh_shows_of_a_missing_node(failure, parts, absent, tmp_path):
+    report, snapshots, *_ = diagnosed(tmp_path, "one-of-two-off")
+    snapshots = snapshots._replace(
+        unreachable=(Unreachable("n2", failure, "ssh has failed"),), absent=()
+    )
+    findings = tuple(item._replace(follows_from="") for item in report.findings)
+    text = "\n".join(explain_report(report._replace(findings=findings), snapshots).causes[0].steps)
+    assert_in_order(text, parts)
+    assert absent not in text
+
+
+@table(
+    "change, is_paused",
+    {"in use": (HA, True), "unknown": (NO_ANSWER, True), "unused": (both(), False)},
+)
+def test_ha_is_paused_around_a_stop_of_corosync(change, is_paused, tmp_path):
+    text = steps(diagnosed(tmp_path, "new-address", n1=change, n2=change, n3=change))
+    parts = [
+        "watchdog",
+        "On n1 and n2",
+        "stop pve-ha-lrm",
+        "stop pve-ha-crm",
+        SHARED,
+        "stop corosync",
+    ]
+    if is_paused:
+        assert_in_order(text, [*parts, "start corosync", "start pve-ha-crm pve-ha-lrm"])
+    assert ("pve-ha" in text) is is_paused
+
+
+def test_a_node_alone_checks_that_all_have_its_file(tmp_path):
+    text = steps(diagnosed(tmp_path, "new-address", n1=None, n2=None))
+    assert_in_order(
+        text, ["sha256sum", f"On all nodes, change {LOCAL}", "stop corosync", f"{SHARED}.new"]
+    )
+
+
+def own_lrm(state, guests=True):
+    managers = [{"kind": "lrm", "node": "n3", "state": state}]
+    return fact("HaStatus", managers=managers, **({} if guests else {"services": []}))
+
+
+@table("name, change, may_reset", {
+    "its manager is active": ("ha-without-quorum", own_lrm("active"), True),
+    "it has lost its lock": ("ha-without-quorum", own_lrm("lost_agent_lock"), True),
+    "its status is old": ("ha-without-quorum", own_lrm("old timestamp - dead?"), True),
+    "and it has no guest": ("ha-without-quorum", own_lrm("old timestamp - dead?", guests=False), False),
+    "its manager is idle": ("ha-without-quorum", own_lrm("idle"), False),
+    "it has been alone since its start": ("key-copied", both(), False),
+    "it has quorum": ("sound-with-ha", both(), False),
+})  # fmt: skip
+def test_a_node_is_told_that_it_may_reset(name, change, may_reset, tmp_path):
+    line = describe_services(service_overview(diagnosed(tmp_path, name, n3=change).snapshots))
+    assert line.startswith("n3 has") is ("watchdog" in line) is may_reset
+
+
+@pytest.mark.parametrize(
+    ("name", "change"),
+    [
+        ("sound", pmxcfs(is_separate=True)),
+        ("old-version", pmxcfs(version=9)),
+        ("old-version", conf("cluster_name: ", "cluster_name: other")),
+    ],
+)
+def test_a_database_that_may_be_newer_is_saved_and_set_aside(name, change, tmp_path):
+    text = steps(diagnosed(tmp_path, name, n3=change))
+    assert_in_order(
+        text, ["On n3", "/etc/pve /root/", "stop pve-cluster", "config.db", "start pve-cluster"]
+    )
+
+
+def test_the_last_database_is_not_set_aside_unasked(tmp_path):
+    separate = pmxcfs(is_separate=True)
+    text = steps(diagnosed(tmp_path, "sound", n1=separate, n2=separate, n3=separate))
+    assert_in_order(text, ["Only if another node has the cluster's /etc/pve", "config.db"])
+
+
+def test_a_removed_node_is_kept_out(tmp_path):
+    removed = conf("name: n3", "name: n4")
+    text = steps(diagnosed(tmp_path, "old-version", n1=removed, n2=removed))
+    assert "disable --now corosync" in text
+    assert "start corosync" not in text
