@@ -16,6 +16,7 @@ from typing import NamedTuple
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.repair.choose.proxmox import conf_of_member, is_sound_member, only_to_outsider
 from hadoctor.repair.choose.transfer import (
     Excluded,
     Transfer,
@@ -137,7 +138,7 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
         return None
     is_proxmox = any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts)
     # The key is an ordinary file there, which a node gets only once, when it joins.
-    if is_proxmox and file is _CONF_FILE:
+    if is_proxmox and file is _CONF_FILE and not may_propose:
         why = f"Proxmox VE manages this file; its original is {PROXMOX_CONF}"
         return Proposal(file.name, file.code, versions, missing, NoChoice(why))
     compared = {*missing, *(name for version in versions for name in version.nodes)}
@@ -153,6 +154,10 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
             versions, choice = checked, by_addresses
     if isinstance(choice, NoChoice) and may_propose and not unknown_count:
         choice = file.prefer(versions, hosts) or choice
+    if is_proxmox and file is _CONF_FILE:
+        choice = conf_of_member(versions, hosts)
+        if isinstance(choice, NoChoice):
+            return Proposal(file.name, file.code, versions, missing, choice)
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}
     if isinstance(choice, NoChoice):
@@ -165,6 +170,8 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
         else copy
         for copy in _transfers(file, choice.version, known)
     ]
+    if is_proxmox:
+        copies = [only_to_outsider(copy, hosts) for copy in copies]
     return proposal._replace(
         transfers=tuple(copy for copy in copies if isinstance(copy, Transfer)),
         excluded=tuple(copy for copy in copies if isinstance(copy, Excluded)),
@@ -178,10 +185,10 @@ def _transfers(
     return (file.transfer(source, host) for name, host in hosts.items() if name not in best.nodes)
 
 
-def _source_rank(host: LiveHost) -> tuple[bool, bool, bool]:
+def _source_rank(host: LiveHost) -> tuple[bool, ...]:
     """Ranks a host as a source. The best one has a nodelist, and runs with exactly its file."""
     listed = isinstance(host.conf, Corosync) and len(host.conf.nodes) > 1
-    return listed, host.quorate, host.drift(host.conf) == ()
+    return listed, is_sound_member(host), host.quorate, host.drift(host.conf) == ()
 
 
 def _why_secret(transfer: Transfer) -> str:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.files.proxmox import ha_status
+from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.collect.probe.world import is_absent
 from hadoctor.command import sh
@@ -211,12 +211,32 @@ def waiting_nodes(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
 
 
 def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+    """Objects to a change that can cost the quorum, while the HA watchdog would then reset nodes."""
     for name in status.nodes:
         manager = ha_status(access.world(name))
         if isinstance(manager, Unknown):
             yield f"cannot check the HA manager of Proxmox VE on {name}: {manager.why}"
-        elif manager.services or any(part.state == "active" for part in manager.managers):
+        elif manager.is_in_use:
             yield f"the HA manager of Proxmox VE is in use; do this by hand, and first {PAUSE_HA}"
+
+
+def proxmox_stop_objections(
+    access: NodeAccess, status: ClusterStatus, nodes: Sequence[str]
+) -> Iterator[str]:
+    """Objects to a stop of corosync on Proxmox VE, unless the nodes are known to have no quorum."""
+    running = {name: status.nodes[name] for name in status.running(COROSYNC) if name in nodes}
+    members = [
+        name for name, node in running.items() if isinstance(node.quorum, Unknown) or node.quorate
+    ]
+    if members and any(is_installed(access.world(name)) for name in status.nodes):
+        yield from proxmox_objections(access, status)
+        yield f"on Proxmox VE, hadoctor stops corosync only without quorum, and {listed(members)} may have it"
+
+
+def proxmox_join_objections(access: NodeAccess, nodes: Sequence[str]) -> Iterator[str]:
+    for name in nodes:
+        if (state := pmxcfs(access.world(name))) and state.is_separate:
+            yield f"{name} has an /etc/pve of its own, which could replace that of the cluster"
 
 
 def _transient_attribute_objections(

@@ -26,7 +26,9 @@ from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.handover import starts_without_others
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
+    proxmox_join_objections,
     proxmox_objections,
+    proxmox_stop_objections,
     stop_objections,
     waiting_nodes,
 )
@@ -197,6 +199,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     conf = occasion.access.world(occasion.nodes[0]).read(CONF)
     if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
         yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
+    yield from _each(proxmox_join_objections(occasion.access, occasion.nodes), _FIND_CAUSE)
     if occasion.starts_pacemaker:
         yield from _startup_fencing(occasion)
     joining = set(status.running(PACEMAKER))
@@ -529,7 +532,7 @@ def _stop(occasion: Occasion) -> Iterator[Unmet]:
     assert isinstance(step, WhileStopped)
     objections: list[str] = []
     if COROSYNC in step.units:
-        objections += proxmox_objections(access, status)
+        objections += proxmox_stop_objections(access, status, step.nodes)
     objections += stop_objections(status, step, maintenance=occasion.in_maintenance)
     plan = sh("  hadoctor plan --stop {}", step.nodes[0])
     is_silent = status.running(PACEMAKER) and status.pacemaker(step.nodes) is None

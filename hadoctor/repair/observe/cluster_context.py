@@ -43,6 +43,8 @@ class ClusterContext(NamedTuple):
     needs_running_corosync: bool = False
     """Whether sbd or one of COROSYNC_AGENTS runs: services must then stop when corosync restarts."""
     proxmox: bool = False
+    may_rejoin: frozenset[str] = frozenset()
+    """On Proxmox VE, the only nodes on which a person may let hadoctor start or restart corosync."""
     shell: Shell = Shell.CRM  # crmsh, pcs or neither, for printed commands
     maintenance: bool = False
     """Whether the cluster is in maintenance mode. A procedure then leaves it on."""

@@ -13,13 +13,14 @@ from hadoctor.command import joined
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.outdated_key import nodes_with_old_key, reload_reads_key
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA, may_use_ha_on
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
 from hadoctor.repair.choose.copies import Certainty, Proposal, proposals, why_unverified
 from hadoctor.repair.choose.correction import is_drift
+from hadoctor.repair.choose.proxmox import nodes_that_may_rejoin
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import conf_versions, key_versions
 from hadoctor.repair.choose.wanted import Wanted, choose
@@ -95,7 +96,11 @@ def cluster_procedures(
     ):
         planned += _reach(observe(hosts, wanted.conf), wanted, problems)
     if settled := settled_cluster(transfers, hosts):
-        planned += _Activation(*settled, transfers, problems, selected).procedures()
+        observed, conf = settled
+        if observed.cluster.proxmox and lowest is Certainty.PROPOSED:
+            cluster = observed.cluster._replace(may_rejoin=nodes_that_may_rejoin(hosts))
+            observed = observed._replace(cluster=cluster)
+        planned += _Activation(observed, conf, transfers, problems, selected).procedures()
     planned += (*plan_upgrade(causes, hosts), *plan_watchdogs(causes, hosts))
     return [procedure for procedure in planned if procedure.rollouts]
 
@@ -285,7 +290,7 @@ class _Activation(NamedTuple):
     ) -> Procedure:
         actions = converge(self.observed, needs, start=start)
         return rollout_procedure(title, cures, self.observed.cluster, *actions)._replace(
-            is_proposed=is_proposed
+            is_proposed=is_proposed or self.observed.cluster.proxmox
         )
 
     def _needs(self, hosts: Iterable[LiveHost]) -> Needs:
@@ -328,7 +333,7 @@ def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> It
     receivers = dict.fromkeys(copy.node for copy in transfers)
     for host in (host for name in receivers for host in hosts if host.name == name):
         text, action = _step_by_hand(*settled, host)
-        if settled[0].cluster.proxmox and isinstance(action, (Reload, WhileStopped)):
+        if isinstance(action, (Reload, WhileStopped)) and may_use_ha_on(host.facts):
             text = f"before you begin, {PAUSE_HA}. Then {text}"
         writer = ShellWriter(
             settled[0].cluster._replace(local=host.name, peers=(), all_are_members=False)

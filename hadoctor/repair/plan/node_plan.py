@@ -14,7 +14,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.engine import Report
 from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, Proxmox
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA, may_use_ha_on
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
@@ -109,7 +109,7 @@ def plan_node(
         except Exception as error:  # one broken function must not stop the others
             broken.append(f"{'/'.join(planner.codes)}: {describe_exception(error)}")
     procedures = [_with_unchecked_units(procedure, dependents) for procedure in procedures]
-    if facts.get(Proxmox) == Proxmox(present=True):
+    if may_use_ha_on(facts):
         procedures = [with_ha_paused(procedure) for procedure in procedures]
     intents = {
         (reported.code, reported.finding.about): intent_of_finding(reported, facts)

@@ -66,14 +66,21 @@ def while_stopped(cluster: ClusterContext, *commands: Argv) -> Script:
 
 
 def make_rollout(cluster: ClusterContext, *actions: Action) -> Rollout | None:
-    """Returns the rollout for actions, or None if a node is unknown or a word of a command needs quoting. It
-    is also None on Proxmox VE, which has its own watchdog and copies corosync.conf itself."""
+    """Returns the rollout for actions, or None if a node is unknown or a word of a command needs quoting. On
+    Proxmox VE, which has its own watchdog and copies corosync.conf itself, only an outsider may rejoin."""
     named = {node for step in flatten(actions) for node in nodes_of(step)}
     words = [word for step in flatten(actions) if isinstance(step, Execute) for word in step.do]
     unusual = not all(is_plain(word.lstrip("-")) for word in words)
-    if cluster.proxmox or unusual or not cluster.nodes or not named <= {*cluster.nodes}:
+    if unusual or not cluster.nodes or not named <= {*cluster.nodes}:
+        return None
+    if cluster.proxmox and not all(_only_rejoins(cluster, step) for step in flatten(actions)):
         return None
     return Rollout(cluster.nodes, actions, max(_disruption(cluster, step) for step in actions))
+
+
+def _only_rejoins(cluster: ClusterContext, action: Action) -> bool:
+    is_start = isinstance(action, Start | WhileStopped) and cluster.may_rejoin >= {*action.nodes}
+    return is_start or (isinstance(action, Require) and bool(cluster.may_rejoin))
 
 
 def rollout_procedure(

@@ -9,11 +9,13 @@ from hypothesis import strategies as st
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.repair.choose.copies import Certainty, proposals, why_unverified
+from hadoctor.repair.choose.transfer import key_transfer
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion, NoChoice, choose_version
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.work.step import Disruption
 from hadoctor.source import Source
+from tests import proxmox_facts
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 
@@ -145,10 +147,11 @@ PROXMOX = [ClusterFiles((FileState("/etc/pve/corosync.conf", "file", 0o640, "roo
 
 @pytest.mark.parametrize("is_reviewed", [False, True])
 @pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
-def test_on_proxmox_only_the_key_is_copied_and_only_after_a_question(scope, is_reviewed):
-    hosts = [host(1, also=PROXMOX), host(2), host(3, SLOW, key=None)]
+def test_on_proxmox_a_file_is_only_copied_after_a_question(scope, is_reviewed, tmp_path):
+    outsider = proxmox_facts.key("0123456789abcdef")
+    hosts = proxmox_facts.hosts_of(proxmox_facts.diagnosed(tmp_path, "old-version", n3=outsider))
     key, file = proposals(hosts, permission_for(scope, is_reviewed=is_reviewed).lowest)
-    assert (file.transfers, file.manual, file.alternatives) == ((), (), ())
+    assert (len(file.transfers), file.manual, file.alternatives) == (is_reviewed, (), ())
     assert (len(key.transfers), len(key.manual)) == ((1, 0) if is_reviewed else (0, 1))
 
 
@@ -156,7 +159,7 @@ def test_on_proxmox_only_the_key_is_copied_and_only_after_a_question(scope, is_r
 def test_the_ha_manager_is_paused_before_a_node_uses_its_new_key(also):
     hosts = [host(number, runs=GOOD, also=also) for number in (1, 2)]
     hosts.append(host(3, key=OTHER_KEY, runs=conf(cluster_name="x"), also=also))
-    (step,) = manual_steps(proposals(hosts, Certainty.PROPOSED)[0].transfers, hosts)
+    (step,) = manual_steps([key_transfer(hosts[0], hosts[2])], hosts)
     assert "must be restarted" in step.text
     assert ("pve-ha-lrm" in step.text) is bool(also)
 

@@ -223,6 +223,8 @@ def test_what_sbd_and_dlm_do_at_a_stop(cluster, actions, expected):
         (proxmox(None), [RELOAD], "cannot check the HA manager of Proxmox VE on n3"),
     "a restart with an active HA manager":
         (proxmox("lrm n1 (active, now)"), [restart_corosync("1")], HA_IN_USE),
+    "a restart of a member of Proxmox without HA":
+        (proxmox("lrm n1 (idle, now)"), [restart_corosync("1")], "stops corosync only without quorum"),
     "the device's restart with an active HA manager":
         (proxmox("lrm n1 (active, now)"), [restart("1", units=(DEVICE,))], ""),
     "a transient standby would end":

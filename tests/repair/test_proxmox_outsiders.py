@@ -1,0 +1,69 @@
+"""On Proxmox VE, a person may let hadoctor bring back a node without quorum, and nothing else."""
+
+from __future__ import annotations
+
+import pytest
+
+from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.plan.cluster import cluster_procedures
+from hadoctor.repair.work.actions import Require, flatten
+from tests.proxmox_facts import both, conf, diagnosed, fact, hosts_of, key, pmxcfs
+
+from .tables import table
+
+OTHER_KEY = key("0123456789abcdef")
+ALONE = both(conf("name: n1", "name: a"), conf("name: n2", "name: b"))
+
+
+def work(diagnosis, lowest=Certainty.PROPOSED):
+    hosts, findings = hosts_of(diagnosis), diagnosis.report.findings
+    copies = [copy for file in proposals(hosts, lowest) for copy in file.transfers]
+    planned = cluster_procedures(copies, hosts, findings, {item.code for item in findings}, lowest)
+    assert all(procedure.is_proposed for procedure in planned)
+    actions = (action for item in planned for action in flatten(item.rollouts[0].actions))
+    return [
+        *(f"{'key' if copy.is_key else 'file'} to {copy.node}" for copy in copies),
+        *(
+            f"{type(item).__name__} {' '.join(item.nodes)}"
+            for item in actions
+            if type(item) is not Require
+        ),
+    ]
+
+
+OUTSIDERS = {
+    "a missed edit": ("old-version", {}, ["file to n3", "Start n3"]),
+    "a wrong key": ("key-copied", {"n3": OTHER_KEY}, ["key to n3", "WhileStopped n3"]),
+    "an old key": ("key-copied", {}, ["WhileStopped n3"]),
+    "both": ("old-version", {"n3": OTHER_KEY}, ["key to n3", "file to n3", "Start n3"]),
+}
+
+
+@table("name, changes, expected", OUTSIDERS | {
+    "its /etc/pve has a higher version": ("old-version", {"n3": pmxcfs(version=5)}, []),
+    "the same one": ("old-version", {"n3": pmxcfs(version=4)}, ["file to n3", "Start n3"]),
+    "its own file has a higher one": ("old-version", {"n3": pmxcfs(local_version=5)}, []),
+    "its /etc/pve is separate": ("old-version", {"n3": pmxcfs(is_separate=True)}, []),
+    "and its key is wrong": ("key-copied", {"n3": both(OTHER_KEY, pmxcfs(is_separate=True))}, []),
+    "its /etc/pve is down": ("key-copied", {"n3": pmxcfs(down=True)}, []),
+    "another cluster's name": ("old-version", {"n3": conf("cluster_name: ", "cluster_name: x")}, []),
+    "another cluster's nodes": ("old-version", {"n3": ALONE}, []),
+    "it has a quorum of its own": ("key-copied", {"n3": fact("QuorumState", quorate=True)}, []),
+    "the members' copies differ": ("old-version", dict.fromkeys(("n1", "n2"), pmxcfs(differs=True)), []),
+    "a new address needs all nodes": ("new-address", {}, []),
+    "so does a broken edit": ("broken-edit", {}, []),
+})  # fmt: skip
+def test_who_is_brought_back(name, changes, expected, tmp_path):
+    assert work(diagnosed(tmp_path, name, **changes)) == expected
+
+
+def test_the_source_has_two_copies_that_agree(tmp_path):
+    hosts = hosts_of(diagnosed(tmp_path, "old-version", n1=pmxcfs(differs=True)))
+    (file,) = proposals(hosts, Certainty.PROPOSED)
+    assert [copy.order.origin.node for copy in file.transfers] == ["n2"]
+
+
+@pytest.mark.parametrize("lowest", [Certainty.PROVEN, Certainty.FITS_HOSTS])
+@pytest.mark.parametrize("case", OUTSIDERS.values(), ids=OUTSIDERS)
+def test_a_script_changes_nothing(case, lowest, tmp_path):
+    assert work(diagnosed(tmp_path, case[0], **case[1]), lowest) == []
