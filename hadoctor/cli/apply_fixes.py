@@ -66,11 +66,15 @@ class FixDialogue:
             say(failure)
         if self.fixer.changed_kinds and not self._is_preview:
             summary = self._summary()
-            if CONF in self.fixer.changed_kinds:
+            if self.fixer.changed_kinds.count(CONF) > len(self.fixer.changed_on_proxmox):
                 summary += "; copy the new corosync.conf to every node"
                 if self.fixer.targets.distribution:
                     summary += " during the upgrade"
             print_text(summary, sys.stderr)
+            for path in self.fixer.changed_on_proxmox:
+                from hadoctor.report.proxmox import after_edit
+
+                print_text("\n".join(map(printable, after_edit(path))), sys.stderr)
 
     def _summary(self) -> str:
         """Returns a line with the number of changed files. It does not count fixes: one fix can reveal

@@ -22,6 +22,7 @@ from hadoctor.collect.inputs.restore_lines import count_log_lines
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -34,6 +35,10 @@ if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
     from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.route import SshRoute
+
+NO_PACEMAKER = Unknown(
+    "this needs Pacemaker, which Proxmox VE does not use; see 'hadoctor diagnose' and 'ha-manager status'"
+)
 
 
 class ClusterInput(NamedTuple):
@@ -123,7 +128,7 @@ def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
 def cluster_of(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknown:
     model, file = facts.get(Pacemaker), facts.get(PacemakerFile)
     if isinstance(file, Unknown):
-        return file
+        return NO_PACEMAKER if facts.get(Proxmox) == Proxmox(present=True) else file
     return (
         model
         if isinstance(model, Unknown)

@@ -15,6 +15,7 @@ from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE
 from hadoctor.command import sh
 from hadoctor.diagnosis.examined_nodes import examined_nodes
 from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
+from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
@@ -61,6 +62,9 @@ def answer_stop(
         else cluster_of(reduce(Facts.merged, (subject.facts for subject in configurations)))
     )
     hint = "" if against or on is not None else "; use --all, --on NODE or --against FILE"
+    members = diagnosis.snapshots.members if diagnosis and isinstance(cluster, Unknown) else ()
+    if diagnosis and has_proxmox(member.facts for member in members):
+        return _answer_for_proxmox(names, diagnosis.snapshots, on)
     if isinstance(cluster, Unknown):
         fail(f"cannot read the cluster's configuration: {cluster.why}{hint}", Exit.INPUT)
     reported_state = cluster.facts.get(ClusterState)
@@ -119,6 +123,21 @@ def answer_stop(
             words.append("--probe-fencing")
         return plan._replace(next_command=StopCommand(sh("hadoctor plan {} --all", words)))
     return plan
+
+
+def _answer_for_proxmox(
+    names: Sequence[str], snapshots: Snapshots, on: Sequence[str] | None
+) -> StopPlan:
+    from hadoctor.diagnosis.proxmox.nodes import PveNode
+    from hadoctor.diagnosis.stop.proxmox import cluster_state, plan_proxmox_stop
+
+    nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
+    state = cluster_state(nodes)
+    if not state.nodes:
+        fail("cannot read the cluster's nodes from corosync.conf", Exit.INPUT)
+    aliases = _aliases(snapshots, state, on)
+    leaving = dict.fromkeys(node for name in names for node in _resolve_node(name, state, aliases))
+    return plan_proxmox_stop(nodes, list(leaving), live=snapshots.live)
 
 
 def is_safe(part: ForecastPart) -> bool:

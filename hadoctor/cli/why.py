@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 
 import typer
 
-from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.cli.cluster_input import NO_PACEMAKER, ClusterInput, read_cluster
 from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.login_scope import opens_logins_with
@@ -404,7 +404,7 @@ def _give_up(
         if query.not_on:
             _fail_unknown_name(query.name, resources, "resource")
         _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")
-    if history and query.inputs and isinstance(cluster, Unknown):
+    if history and query.inputs and isinstance(cluster, Unknown) and cluster != NO_PACEMAKER:
         if not history.complete:
             fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
         named = (name for incident in history.incidents for name in incident.resources)

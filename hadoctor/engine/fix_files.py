@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
@@ -20,6 +21,7 @@ from hadoctor.engine.fix import (
 from hadoctor.engine.registry import RuleSelection, has_trait
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.node.proxmox_ve import PMXCFS, Proxmox
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability, Reported, Severity, guided
@@ -70,6 +72,8 @@ class Fixer:
         self.options = options
         self.changed_kinds: list[str] = []
         """The kind of each text that was changed, or would be in a preview."""
+        self.changed_on_proxmox: list[str] = []
+        """The paths of the changed files that are a corosync.conf of Proxmox VE."""
         self.failures: list[str] = []
         """A message for each file whose fixes could not be written."""
         self.log: list[str | Preview] = []
@@ -141,6 +145,8 @@ class Fixer:
         if not write(path, data, fixed.data, "template" if is_template(path) else kind):
             return subject
         self.log += _describe_fixes(path, fixed)
+        if kind == CONF and _is_of_proxmox(subject, path):
+            self.changed_on_proxmox.append(path)
         after = from_bytes(
             path, fixed.data, self.targets, subject.companion_folder, kind, subject.search_root
         )
@@ -211,6 +217,11 @@ class Fixer:
         self.stdin_text = after
         self.changed_kinds.append(kind)
         return True
+
+
+def _is_of_proxmox(subject: Subject, path: str) -> bool:
+    is_on_a_node = is_local_conf(path) and os.path.exists(PMXCFS)
+    return is_on_a_node or subject.facts.get(Proxmox) == Proxmox(present=True)
 
 
 def _describe_fixes(path: str, fixed: Fixed) -> Iterator[str]:

@@ -8,6 +8,7 @@
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints.
+* `proxmox` answers `plan --stop` for Proxmox VE, which has no scheduler to ask.
 * `standby_commands` and `request_commands` have those that programs get in place of a drill."""
 
 from __future__ import annotations
@@ -123,6 +124,7 @@ class StopPlan(NamedTuple):
     """The services that are meant to run, but are down or have no primary before the stop."""
     plugs: tuple[FenceVerdict, ...] = ()
     """The results of --probe-fencing."""
+    is_proxmox: bool = False
 
     @property
     def answer(self) -> StopAnswer:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from hadoctor.facts.node.config_drift import RUNNING_SOURCE
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
 from hadoctor.phrase import PLAN_FIRST, listed
@@ -15,7 +16,7 @@ from hadoctor.scheduler.plan.corosync import (
     CorosyncAction,
     CorosyncNote,
     CorosyncPlan,
-    CorosyncStep,
+    StepQuorum,
 )
 from hadoctor.syntax.derived import original_span
 
@@ -52,6 +53,28 @@ STEPS = {
     CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
     CorosyncAction.START_DEVICE: "Start corosync-qdevice on {}.",
 }
+PROXMOX_STEPS = {
+    **STEPS,
+    CorosyncAction.COPY: f"On one node, copy the new file to {PROXMOX_CONF}.new, and move that to"
+    f" {PROXMOX_CONF}. Proxmox VE passes it on to the members.",
+    CorosyncAction.STOP: "Stop corosync on {}. The guests keep running.",
+    CorosyncAction.RELOAD: "Proxmox VE then reloads corosync on {}.",
+    CorosyncAction.RESTART: "Restart corosync on {}. Wait for each to rejoin before the next.",
+    CorosyncAction.START: "Start corosync on {}.",
+}
+PROXMOX_STEPS_WITHOUT_QUORUM = {
+    **PROXMOX_STEPS,
+    CorosyncAction.COPY: f"/etc/pve is read-only, so copy the new file to {LOCAL_CONF} on {{}}.",
+    CorosyncAction.RELOAD: STEPS[CorosyncAction.RELOAD],
+}
+_PAUSE_HA = (
+    "Stop pve-ha-lrm on all nodes, and then pve-ha-crm. Otherwise the HA watchdog resets the nodes."
+)
+_RESUME_HA = "When all nodes have quorum, start pve-ha-crm and pve-ha-lrm on them."
+_SHARE_FILE = (
+    f"When /etc/pve is writable again, copy the file to {PROXMOX_CONF}.new, and move that to"
+    f" {PROXMOX_CONF}."
+)
 RELOAD_FAILS = "corosync rejects a reload with this edit, and then applies none of the others"
 MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edit needs nothing"
 
@@ -68,14 +91,9 @@ def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
             yield [("", " " * (width + 6)), HANG, ("note", why)]
     if plan.steps:
         yield []
-    for number, step in enumerate(plan.steps, 1):
-        style = "error" if step.quorum and not step.quorum.holds else "dim"
-        yield [
-            ("", f"  {number}. "),
-            HANG,
-            ("", _format_step(step, _for_terminal)),
-            (style, _format_votes(step)),
-        ]
+    for number, (text, quorum) in enumerate(_steps(plan, _for_terminal), 1):
+        style = "error" if quorum and not quorum.holds else "dim"
+        yield [("", f"  {number}. "), HANG, ("", text), (style, _format_votes(quorum))]
     if plan.notes:
         yield []
     for note in plan.notes:
@@ -103,8 +121,8 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
             for edit in plan.edits
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
-    for number, step in enumerate(plan.steps, 1):
-        yield f"{number}. {_format_step(step, _for_markdown)}{_format_votes(step)}"
+    for number, (text, quorum) in enumerate(_steps(plan, _for_markdown), 1):
+        yield f"{number}. {text}{_format_votes(quorum)}"
     if plan.steps:
         yield ""
     for note in plan.notes:
@@ -199,8 +217,25 @@ def _reasons(edit: CorosyncChange) -> list[str]:
     return reasons
 
 
-def _format_step(step: CorosyncStep, quote: Quote) -> str:
-    return STEPS[step.action].format(_format_nodes(step.nodes, quote) or "all nodes")
+def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum | None]]:
+    """Yields the text of each step, with the votes during it."""
+    is_read_only = plan.proxmox and not plan.proxmox.is_writable
+    texts = (
+        PROXMOX_STEPS_WITHOUT_QUORUM if is_read_only else PROXMOX_STEPS if plan.proxmox else STEPS
+    )
+    # The managers only stop while they have quorum.
+    pauses_ha = plan.must_pause_ha and not is_read_only
+    if pauses_ha:
+        yield _PAUSE_HA, None
+    for step in plan.steps:
+        yield (
+            texts[step.action].format(_format_nodes(step.nodes, quote) or "all nodes"),
+            step.quorum,
+        )
+    if is_read_only and plan.steps:
+        yield _SHARE_FILE, None
+    if pauses_ha:
+        yield _RESUME_HA, None
 
 
 def _format_note(note: CorosyncNote, quote: Quote) -> str:
@@ -211,10 +246,10 @@ def _format_nodes(names: Sequence[str], quote: Quote) -> str:
     return listed(map(quote, names), len(names))
 
 
-def _format_votes(step: CorosyncStep) -> str:
-    if step.quorum is None:
+def _format_votes(quorum: StepQuorum | None) -> str:
+    if quorum is None:
         return ""
-    votes, needed, holds = step.quorum
+    votes, needed, holds = quorum
     state = "No quorum" if not holds else "Quorum holds"
     tie = " through the tie breaker" if holds and votes < needed else ""
     return f" {state}{tie}: {plural(votes, 'vote')}, {needed} needed."
@@ -223,14 +258,18 @@ def _format_votes(step: CorosyncStep) -> str:
 def _summary(plan: CorosyncPlan, quote: Quote) -> Iterator[str]:
     if plan.rejected:
         yield f"Corosync would not start with this file: {quote(plan.rejected)}"
+    elif plan.proxmox and plan.required_action is Requires.ROLLING_RESTART:
+        yield "Corosync must be restarted on each node in turn."
     elif plan.edits:
         yield NEEDS[plan.required_action][2]
     elif not plan.unknown:
         yield "No setting of corosync changes."
     if plan.loses_quorum:
         yield "The cluster is without quorum in between."
-    elif plan.required_action < Requires.FULL_STOP and any(
-        step.action is CorosyncAction.STOP for step in plan.steps
+    elif (
+        not plan.proxmox
+        and plan.required_action < Requires.FULL_STOP
+        and any(step.action is CorosyncAction.STOP for step in plan.steps)
     ):
         yield "Services on the removed nodes move or stop."
     yield from (f"Not predicted: {quote(why)}" for why in plan.unknown)

@@ -115,7 +115,9 @@ def document(plan: StopPlan) -> dict[str, object]:
             "stop": _command_objects(plan.unattended_stop_commands),
             "return": _command_objects(plan.return_commands),
         },
-        "before_return": _RETURN_CONDITION if plan.return_commands else None,
+        "before_return": _RETURN_CONDITION
+        if plan.return_commands and not plan.is_proxmox
+        else None,
         "if_refused": _command_objects(plan.retreat_commands),
         "drill": _command_objects(plan.unattended_drills),
     }
@@ -143,10 +145,12 @@ def _headline(plan: StopPlan) -> str:
     if plan.answer is StopAnswer.UNKNOWN:
         return f"cannot tell whether {nodes} may be stopped"
     moves = "with these moves" if plan.answer is StopAnswer.MOVES else "without any move"
+    if plan.is_proxmox:
+        moves = "once its HA guests have moved" if plan.changes else "and has no HA guests"
     text = f"{nodes} may be stopped, {moves}"
     text += "" if plan.live else ", as far as the input shows"
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
-    if unseen:
+    if unseen and not plan.is_proxmox:
         text += f" ({listed(sorted(unseen))} not examined)"
     text += f"; {_what_was_tried(plan)}"
     if plan.down_now:
@@ -177,7 +181,7 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
             quoted(plan.down_now, len(plan.down_now) if verbose else MAX_LISTED),
         )
     # Without a prediction, there is no sentence about fencing either.
-    if not plan.fencing:
+    if not (plan.fencing or plan.is_proxmox):
         return
     if plan.quorum is None:
         yield "quorum", _STYLES[None], "is unknown; the other rows assume that it holds"
@@ -188,8 +192,12 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
             yield "quorum", _STYLES[None], f"is not needed, as no-quorum-policy is ignore: {votes}"
         else:
             yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
-    yield from _fencing_rows(plan)
-    yield from _resource_rows(plan.changes, len(plan.changes) if verbose else MAX_LISTED)
+    most = len(plan.changes) if verbose else MAX_LISTED
+    if not plan.is_proxmox:
+        yield from _fencing_rows(plan)
+        yield from _resource_rows(plan.changes, most)
+    elif guests := [change.resource for change in plan.changes]:
+        yield "HA guests", "warning", f"{listed(guests, most)} must move first"
     for reboot in plan.reboots:
         yield from _reboot_rows(reboot)
     if plan.answer is not StopAnswer.UNSAFE:
@@ -267,7 +275,7 @@ def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
     if plan.stop_commands:
         condition = " (stop if a command fails)" if plan.stop_commands[1:] else ""
         yield f"before the work{condition}:", plan.stop_commands
-        yield _RETURN_TITLE, plan.return_commands
+        yield "after the work:" if plan.is_proxmox else _RETURN_TITLE, plan.return_commands
     elif plan.next_command:
         yield "next:", [plan.next_command]
 

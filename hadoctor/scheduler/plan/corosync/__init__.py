@@ -9,9 +9,17 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.model.reload import CorosyncChange, Requires
+from hadoctor.model.reload import (
+    AUTHKEY_OPTIONS,
+    CIPHER_OPTIONS,
+    NODE_PATH,
+    CorosyncChange,
+    Requires,
+)
 from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.source import Source
+
+_RING_OPTIONS = ("quorum.", *AUTHKEY_OPTIONS, *CIPHER_OPTIONS)
 
 
 class CorosyncAction(Enum):
@@ -59,6 +67,15 @@ class CorosyncNote(NamedTuple):
     """Whether the note alone makes the change disruptive."""
 
 
+class ProxmoxState(NamedTuple):
+    """What the steps depend on, in a cluster of Proxmox VE."""
+
+    is_writable: bool
+    """Whether /etc/pve can be written, so that it passes the new file on."""
+    has_watchdog: bool
+    """Whether the HA manager is active, or that is not known."""
+
+
 class CorosyncPlan(NamedTuple):
     """The edits of a new corosync.conf, and the steps that put them into effect."""
 
@@ -77,6 +94,17 @@ class CorosyncPlan(NamedTuple):
     """What could not be predicted."""
     text: Source | None = None
     """The new file, which pcs commands may have made."""
+    proxmox: ProxmoxState | None = None
+
+    @property
+    def must_pause_ha(self) -> bool:
+        """Returns whether the steps can cost a node its quorum, while a watchdog would then reset it."""
+        risky = (CorosyncAction.STOP, CorosyncAction.RESTART, CorosyncAction.STOP_DEVICE)
+        changes_ring = any(edit.key.startswith((NODE_PATH, *_RING_OPTIONS)) for edit in self.edits)
+        may_cost_quorum = any(step.action in risky for step in self.steps) or changes_ring
+        return bool(self.proxmox and self.proxmox.has_watchdog) and (
+            may_cost_quorum or self.loses_quorum
+        )
 
     @property
     def loses_quorum(self) -> bool:

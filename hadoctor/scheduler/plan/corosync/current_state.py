@@ -5,12 +5,14 @@ With only the old file, it assumes that all nodes run with that file, and that t
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.config_drift import running_configuration
+from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.proxmox_ve import Proxmox
+from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.votequorum import QuorumState
@@ -18,6 +20,7 @@ from hadoctor.facts.subject import COROSYNC
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.scheduler.plan import CurrentConfiguration
+from hadoctor.scheduler.plan.corosync import ProxmoxState
 
 
 class CorosyncState(NamedTuple):
@@ -31,8 +34,7 @@ class CorosyncState(NamedTuple):
     """The cluster as seen by the node with the most members."""
     running: bool = False
     """Whether `configurations` come from running daemons, and not from files."""
-    proxmox: bool = False
-    """Whether any node runs Proxmox VE."""
+    proxmox: ProxmoxState | None = None
 
 
 def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
@@ -51,7 +53,7 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
     ]
     if not files:
         return None
-    proxmox = any(node.get(Proxmox) == Proxmox(present=True) for node in nodes)
+    proxmox = _proxmox_state(all_facts)
     daemons = [
         (
             running_configuration(file, running, facts.get(Sockets), facts.get(QuorumState)),
@@ -84,6 +86,18 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
     before = ClusterBeforeChange(file, members, device_votes=device_votes)
     return CorosyncState(
         files[0][0], tuple(daemon[0] for daemon in daemons), before, running=True, proxmox=proxmox
+    )
+
+
+def _proxmox_state(nodes: Sequence[Facts]) -> ProxmoxState | None:
+    """With only a file, the cluster is assumed to have quorum, and may use HA."""
+    if not any(facts.get(Proxmox) == Proxmox(present=True) for facts in nodes):
+        return None
+    folders = {FolderState.of(facts.get(ClusterFiles)) for facts in nodes} - {None}
+    known = [status for facts in nodes if isinstance(status := facts.get(HaStatus), HaStatus)]
+    return ProxmoxState(
+        is_writable=not folders or FolderState.WRITABLE in folders,
+        has_watchdog=not known or any(status.is_in_use for status in known),
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import NODE_PATH, Requires, match_nodes
 from hadoctor.scheduler.plan.corosync import CorosyncNote, CorosyncPlan
@@ -13,9 +14,12 @@ CONFIG_VERSION = "totem.config_version"
 
 
 def plan_notes(
-    before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan, *, proxmox: bool
+    before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan
 ) -> Iterator[CorosyncNote]:
-    yield from _config_version_notes(before.file, new, plan, proxmox)
+    if plan.proxmox:
+        yield from _proxmox_notes(before, new, plan)
+        return
+    yield from _config_version_notes(before.file, new, plan)
     new_by_old = match_nodes(before.file, new)
     added = [node.label for node in new.nodes if node not in new_by_old.values()]
     if added and new_by_old:
@@ -60,16 +64,13 @@ def plan_notes(
 
 
 def _config_version_notes(
-    old: Corosync, new: Corosync, plan: CorosyncPlan, proxmox: bool
+    old: Corosync, new: Corosync, plan: CorosyncPlan
 ) -> Iterator[CorosyncNote]:
     """Yields a note if the old file has a `config_version` that the new one should have raised."""
     before, after = old.number(CONFIG_VERSION) or 0, new.number(CONFIG_VERSION) or 0
     if after > before or not before:
         return
-    if proxmox:
-        text = f"Proxmox VE applies the file only if config_version is above {before}."
-        yield CorosyncNote("config-version", text)
-    elif 0 < after < before:
+    if 0 < after < before:
         text = (
             f"config_version goes down from {before} to {after}: a node that starts with the new"
             " file exits while another one runs with the old number."
@@ -78,3 +79,35 @@ def _config_version_notes(
     elif plan.required_action:
         text = f"Raise config_version above {before}, so that a node with the old file cannot join."
         yield CorosyncNote("config-version", text)
+
+
+def _proxmox_notes(
+    before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan
+) -> Iterator[CorosyncNote]:
+    old_version, version = (file.number(CONFIG_VERSION) or 0 for file in (before.file, new))
+    raise_it = f"Raise config_version above {old_version}"
+    if version < old_version:
+        text = f"{raise_it}. Proxmox VE passes no file with a lower one on to corosync."
+        yield CorosyncNote("config-version", text)
+    elif version == old_version and plan.proxmox and plan.proxmox.is_writable:
+        text = (
+            f"Proxmox VE also applies a file with the same config_version. {raise_it} all the same,"
+            " so that a node that is off cannot join with the old file."
+        )
+        yield CorosyncNote("config-version", text)
+    elif version == old_version:
+        yield CorosyncNote("config-version", f"{raise_it}, or Proxmox VE restores the old file.")
+    if plan.must_pause_ha:
+        text = "The HA watchdog resets a node within a minute of its loss of quorum, unless HA is paused."
+        yield CorosyncNote("ha-watchdog", text)
+    new_by_old = match_nodes(before.file, new)
+    if added := [node.label for node in new.nodes if node not in new_by_old.values()]:
+        text = "Do not add {} by an edit. Run 'pvecm add' there, which also replaces its /etc/pve."
+        yield CorosyncNote("new-node", text, tuple(added))
+    if removed := [node.label for node in before.file.nodes if node not in new_by_old]:
+        text = "'pvecm delnode' makes this edit. {} must never start again as it is."
+        yield CorosyncNote("removed-node", text, tuple(removed))
+    absent = [after.label for node, after in new_by_old.items() if node not in before.members]
+    if absent and not before.stopped:
+        text = f"Not in the cluster now: {{}}. Copy the file to {LOCAL_CONF} there, before corosync starts."
+        yield CorosyncNote("absent", text, tuple(absent))

@@ -18,7 +18,7 @@ from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.current_state import read_corosync_state
 from hadoctor.scheduler.plan.corosync.notes import plan_notes
 from hadoctor.scheduler.plan.corosync.pcs_commands import apply_script, pcs_script
-from hadoctor.scheduler.plan.corosync.steps import combined_action, plan_steps
+from hadoctor.scheduler.plan.corosync.steps import combined_action, plan_steps, with_copy_first
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import original_span
 from hadoctor.target import Target
@@ -36,7 +36,7 @@ def predict(
             unknown=(f"{current.name} has no readable corosync.conf to compare with",)
         )
     target = state.before.file.target
-    plan = CorosyncPlan(target.words, state.running)
+    plan = CorosyncPlan(target.words, state.running, proxmox=state.proxmox)
     source = new.source
     if script := pcs_script(new):
         source, unknown = apply_script(script, state.file)
@@ -77,6 +77,6 @@ def predict(
         required_action=combined_action(ordered),
         steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
-    return plan._replace(
-        notes=tuple(plan_notes(state.before, new_file, plan, proxmox=state.proxmox))
-    )
+    if state.proxmox:
+        plan = plan._replace(steps=with_copy_first(plan.steps))
+    return plan._replace(notes=tuple(plan_notes(state.before, new_file, plan)))

@@ -111,6 +111,18 @@ def plan_steps(
         yield CorosyncStep(CorosyncAction.RESTART, _node_names(staying_new), worst)
 
 
+def with_copy_first(steps: tuple[CorosyncStep, ...]) -> tuple[CorosyncStep, ...]:
+    """Returns the steps for Proxmox VE, whose /etc/pve is read-only once all nodes are stopped."""
+    actions = [step.action for step in steps[-3:]]
+    if (
+        actions != [CorosyncAction.STOP, CorosyncAction.COPY, CorosyncAction.START]
+        or steps[-3].quorum
+    ):
+        return steps
+    *first, stop, copy, start = steps
+    return *first, copy, stop, start
+
+
 def _node_names(nodes: Iterable[NodelistNode]) -> tuple[str, ...]:
     return tuple(node.label for node in sorted(nodes, key=lambda node: node.position))
 

@@ -1,0 +1,139 @@
+"""Answers `plan --stop` for Proxmox VE, from the votes and the HA manager."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.command import sh
+from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
+from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.phrase import listed
+from hadoctor.scheduler.objection import Objection, Risk
+from hadoctor.scheduler.remaining_quorum import RemainingQuorum, quorum_after_stop
+
+_UNCHECKED = (
+    "the guests without HA, which stop with their node",
+    "Ceph and other storage that the node provides",
+)
+_MOVE_SECONDS = 1800
+_WAIT_FOR_GUESTS = "while ha-manager status | grep -qw -e {} -e {} -e {}; do sleep 5; done"
+
+
+def cluster_state(nodes: Sequence[PveNode]) -> ClusterState:
+    """Returns the nodes of the cluster, as the one with the most members sees them."""
+    best = _best(nodes)
+    states = (
+        NodeState(name, online=node.nodeid in best.member_ids, id=str(node.nodeid))
+        for name, node in best.nodelist.items()
+    )
+    return ClusterState("", quorate=best.quorate, nodes=tuple(states))
+
+
+def _best(nodes: Sequence[PveNode]) -> PveNode:
+    return max(nodes, key=lambda node: (node.quorate, len(node.member_ids), len(node.nodelist)))
+
+
+def plan_proxmox_stop(nodes: Sequence[PveNode], leaving: Sequence[str], *, live: bool) -> StopPlan:
+    """Returns whether these nodes may be stopped together."""
+    state, facts, status = cluster_state(nodes), _best(nodes).facts, ha_status_of(nodes)
+    staying = tuple(node.name for node in state.nodes if node.online and node.name not in leaving)
+    votes = facts.get(QuorumState)
+    quorum = votes if isinstance(votes, Unknown) else quorum_after_stop(facts, state, leaving)
+    guests = [] if isinstance(status, Unknown) else [*(map(status.guests_on, leaving))]
+    changes = tuple(
+        ResourceChange(guest, "move", staying, unknown=(_room_for(guest),))
+        for own in guests
+        for guest in own
+    )
+    plan = StopPlan(
+        tuple(leaving),
+        live,
+        objections=tuple(_objections(nodes, staying, quorum, status)),
+        unknown=tuple(_doubts(quorum, status, changes)),
+        quorum=None if isinstance(quorum, Unknown) else quorum,
+        changes=changes,
+        unchecked=(*([_room_for("the HA guests")] if changes else ()), *_UNCHECKED),
+        is_proxmox=True,
+    )
+    if plan.answer > StopAnswer.MOVES:
+        return plan
+    return _with_commands(plan, status)
+
+
+def _room_for(guest: str) -> str:
+    return f"whether {guest} can run on the other nodes: memory, storage, devices and HA groups"
+
+
+def _objections(
+    nodes: Sequence[PveNode],
+    staying: Sequence[str],
+    quorum: RemainingQuorum | Unknown,
+    status: HaStatus | Unknown,
+) -> Iterator[Objection]:
+    if not staying:
+        yield Objection(Risk.NOT_READY, "", "no other node is a member")
+    elif isinstance(quorum, RemainingQuorum) and not quorum.quorate:
+        why = f"{listed(staying)} would have no quorum ({quorum.votes}), so /etc/pve is read-only"
+        if may_use_ha(status):
+            why += ", and the HA watchdog resets each node that has HA guests"
+        yield Objection(Risk.QUORUM, "", why)
+    faults = (FolderState.SEPARATE, FolderState.FROZEN, FolderState.DOWN)
+    broken = {node.name for node in nodes if node.folder in faults or node.pmxcfs.is_cut_off}
+    broken.update(name for node in nodes for name in node.pmxcfs.silent_peers)
+    if names := sorted(broken.intersection(staying)):
+        yield Objection(Risk.NOT_READY, "", f"/etc/pve does not work on {listed(names)}")
+
+
+def _doubts(
+    quorum: RemainingQuorum | Unknown, status: HaStatus | Unknown, changes: Sequence[ResourceChange]
+) -> Iterator[str]:
+    if isinstance(quorum, Unknown):
+        yield f"whether quorum holds: {quorum.why}"
+    if isinstance(status, Unknown):
+        yield f"whether the HA manager has guests there, and a watchdog: {status.why}"
+        return
+    settled = (service for service in status.services if service.state == "started")
+    started = {service.id for service in settled}
+    if others := [change.resource for change in changes if change.resource not in started]:
+        yield f"whether the HA manager moves {listed(others)}, which it does not show as started"
+    masters = (part for part in status.managers if part.kind == "master")
+    if changes and (status.fencing.startswith("disarm") or all(part.is_dead for part in masters)):
+        yield "whether the HA guests move: the HA manager is disarmed, or has no master"
+
+
+def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
+    """The guests leave first. The managers of a node then release its watchdog, while it has quorum."""
+    stops: list[StopCommand] = []
+    returns = [StopCommand(sh("systemctl start corosync"), name) for name in plan.nodes]
+    emptied = [
+        name for name in plan.nodes if isinstance(status, HaStatus) and status.guests_on(name)
+    ]
+    maintenance = sh("ha-manager crm-command node-maintenance")
+    # All of them refuse guests before any is awaited.
+    stops += (StopCommand(sh("{} enable -- {}", maintenance, name), name) for name in emptied)
+    for name in emptied:
+        wait = sh(_WAIT_FOR_GUESTS, f"{name},.started", f"{name},.migrate", f"{name},.relocate")
+        stops.append(StopCommand(sh("timeout {} sh -c {}", _MOVE_SECONDS, str(wait)), name))
+    notes: tuple[str, ...] = ()
+    if may_use_ha(status):
+        notes = ("stop the HA manager before corosync, or its watchdog resets the node",)
+        for unit in ("pve-ha-lrm", "pve-ha-crm"):
+            stops += (StopCommand(sh("systemctl stop {}", unit), name) for name in plan.nodes)
+        resume = sh("systemctl start pve-ha-crm pve-ha-lrm")
+        returns += (StopCommand(resume, name) for name in plan.nodes)
+    stops += (StopCommand(sh("systemctl stop corosync"), name) for name in plan.nodes)
+    ends = [sh("{} disable -- {}", maintenance, name) for name in emptied]
+    # A node that has just started cannot write /etc/pve yet.
+    peer = next(iter(plan.changes[0].nodes)) if plan.changes else ""
+    retreat = tuple(StopCommand(command, peer) for command in ends)
+    return plan._replace(
+        notes=notes,
+        stop_commands=tuple(stops),
+        unattended_stop_commands=tuple(stops),
+        retreat_commands=retreat,
+        return_commands=(*returns, *retreat),
+    )

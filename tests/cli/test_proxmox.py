@@ -1,0 +1,113 @@
+"""`plan`, `plan --stop`, `why` and `check --fix` on Proxmox VE."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hadoctor.report.proxmox import after_edit
+from tests.diagnosis.test_proxmox import NO_ANSWER, assert_in_order
+from tests.proxmox_facts import OUTAGES, fact, pmxcfs, saved
+from tests.repair.tables import table
+
+NEW_ADDRESS, SAME_VERSION = OUTAGES / "new-address.conf", OUTAGES / "same-version.conf"
+WITH_HA = OUTAGES / "sound-with-ha"
+
+
+def on_all(change):
+    return dict.fromkeys(("n1", "n2", "n3"), change)
+
+
+@table("name, changes, is_paused", {
+    "HA is in use": ("sound-with-ha", {}, True),
+    "that is unknown": ("sound", on_all(NO_ANSWER), True),
+    "it is unused": ("sound", {}, False),
+})  # fmt: skip
+def test_a_new_address(name, changes, is_paused, cli, tmp_path):
+    out = cli(f"plan {NEW_ADDRESS} --against {saved(tmp_path, name, **changes)}").out
+    parts = ["/etc/pve/corosync.conf.new", "Stop corosync on n1, n2 and n3", "Start corosync"]
+    if is_paused:
+        parts = ["Stop pve-ha-lrm on all nodes, and then pve-ha-crm", *parts, "start pve-ha-crm"]
+    assert_in_order(out, parts)
+    assert ("watchdog" in out) is is_paused
+    assert "Pacemaker" not in out
+
+
+def test_a_file_alone_may_belong_to_a_cluster_with_ha(cli):
+    assert "watchdog" in cli(f"plan {NEW_ADDRESS} --against {SAME_VERSION}").out
+
+
+def test_the_same_version_is_applied(cli):
+    done = cli(f"plan {SAME_VERSION} --against {WITH_HA}")
+    assert_in_order(
+        done.out, ["Proxmox VE then reloads", "also applies a file with the same config_version"]
+    )
+    assert (done.code, "pve-ha" in done.out) == (0, False)
+
+
+def test_without_quorum_the_local_file_comes_first(cli):
+    text = json.loads((OUTAGES / "one-of-two-off/n1.json").read_text())["texts"]["corosync.conf"]
+    Path("new.conf").write_text(text["text"].replace("secauth: on", "secauth: on\n  token: 5000"))
+    out = cli(f"plan new.conf --against {OUTAGES / 'one-of-two-off'}").out
+    assert_in_order(out, ["/etc/pve is read-only", "writable again", "restores the old file"])
+
+
+def in_error(node):
+    node["facts"]["HaStatus"]["services"][0]["state"] = "error"
+
+
+@table("nodes, name, changes, answer", {
+    "no HA": ("n1", "sound", {}, "yes"),
+    "an HA guest": ("n1", "sound-with-ha", {}, "moves"),
+    "one that has failed": ("n1", "sound-with-ha", on_all(in_error), "unknown"),
+    "HA is disarmed": ("n1", "sound-with-ha", on_all(fact("HaStatus", fencing="disarmed")), "unknown"),
+    "HA is unknown": ("n1", "sound", on_all(NO_ANSWER), "unknown"),
+    "two of three": ("n1 --stop n2", "sound", {}, "unsafe"),
+    "another one is missing": ("n1", "old-version", {}, "unsafe"),
+    "the one that is missing": ("n3", "old-version", {}, "yes"),
+    "there is no quorum": ("n1", "never-removed", {}, "unsafe"),
+    "/etc/pve is down on another": ("n1", "sound", {"n2": pmxcfs(down=True)}, "unsafe"),
+    "it is down on that one": ("n2", "sound", {"n2": pmxcfs(down=True)}, "yes"),
+})  # fmt: skip
+def test_the_answer_for_a_stop(nodes, name, changes, answer, cli, tmp_path):
+    out = cli(f"plan --stop {nodes} --against {saved(tmp_path, name, **changes)} --format json").out
+    stop = json.loads(out)["stop"]
+    assert stop["answer"] == answer
+    assert any("Ceph" in text for text in stop["not_checked"])
+    assert bool(stop["commands"]["stop"]) is (answer in ("yes", "moves"))
+
+
+def test_the_guests_move_and_ha_is_paused_before_corosync_stops(cli):
+    parts = ["2 of 3 votes", "vm:101", "watchdog", "maintenance enable n1", "stop pve-ha-lrm"]
+    parts += [
+        "stop pve-ha-crm",
+        "stop corosync",
+        "start corosync",
+        "start pve-ha-crm",
+        "disable n1",
+    ]
+    assert_in_order(cli(f"plan --stop n1 --against {WITH_HA}").out, parts)
+    assert "pve-ha" not in cli(f"plan --stop n1 --against {OUTAGES / 'sound'}").out
+
+
+def test_why_needs_pacemaker(cli):
+    done = cli(f"why vm:101 {WITH_HA}")
+    assert (done.code, "needs Pacemaker" in done.err) == (3, True)
+
+
+def test_a_fix_says_what_must_follow(cli):
+    Path("corosync.conf").write_text(SAME_VERSION.read_text().replace("token:", "tokn:"))
+    err = cli("check --fix --unsafe-fixes corosync.conf").err
+    assert "token:" in Path("corosync.conf").read_text()
+    assert_in_order(err, ["changed 1 file", "Raise config_version", "hadoctor plan corosync.conf"])
+    assert "every node" not in err
+
+
+@pytest.mark.parametrize(
+    ("path", "words"),
+    [("/etc/pve/corosync.conf", "the cluster's copy"), ("/etc/corosync/corosync.conf", "undoes")],
+)
+def test_a_fix_says_which_copy_it_has_changed(path, words):
+    assert_in_order(" ".join(after_edit(path)), [words, "Raise its config_version"])
