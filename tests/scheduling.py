@@ -45,6 +45,7 @@ READ_THE_SOURCE = """
 CLUSTER_FOR_EACH_CASE = """
     lab/test_no_harm lab/test_dormant_differences lab/test_unpredicted_joins lab/test_chaos
     lab/test_guards lab/test_second_address lab/test_services_data lab/test_situations
+    lab/test_proxmox_site lab/test_proxmox_outages
     """.split()
 """The cases of these files share nothing, or only the cluster that their worker has started. So any
 worker can take each of them."""

@@ -26,8 +26,6 @@ TOTEM = "totem {\n    config_version: 5\n    interface {\n        linknumber: 0\
 FILES = {CONF: corosync_conf(Plan(nodes=3)).replace("totem {", TOTEM)}
 REJECTED = "s/ version: 2/ version: 1/"
 MEMBERS = "/etc/pve/.members"
-# pmxcfs shows the members in one file, and counts their changes in the other.
-MEMBERSHIP = (f"file {MEMBERS}", "file /etc/pve/.version")
 ALL_ONLINE = f"until grep -c '\"online\": 1' {MEMBERS} | grep -qx 3; do sleep 1; done"
 
 
@@ -47,7 +45,6 @@ CASES = {
     "read-only": shared("/provider/a expected_votes: 9"),
     "rejected-everywhere": shared(REJECTED),
     "rejected-here": local("true", "sha256sum"),
-    "down-here": local("systemctl restart corosync", "diff")._replace(peers=MEMBERSHIP),
 }
 
 

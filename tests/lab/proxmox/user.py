@@ -1,0 +1,61 @@
+"""A user of Proxmox VE who only types what the last line of `diagnose --fix` says."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+
+from ..cluster import Cluster
+from ..node import Node
+from ..obedient import last_line, run_line, steps_in
+from ..polling import until
+from ..terminal import Policy, Session, always_yes
+
+FIX = "hadoctor diagnose --fix"
+MOST_SCREENS = 4
+_CONDITION = re.compile(r"If |Only |A node that was installed anew")
+
+
+def obey(
+    cluster: Cluster,
+    node: Node,
+    works: Callable[[], object],
+    true: str = "(?!)",
+    policy: Policy = always_yes,
+) -> list[Session]:
+    """Returns the screens that led to a working cluster. `true` matches the conditions that hold."""
+    screens = []
+    for _ in range(MOST_SCREENS):
+        screens.append(run_line(node, FIX, policy))
+        for place, command in commands(cluster, node, screens[-1], true):
+            if command.startswith("hadoctor"):
+                node = place
+            else:
+                type_in(place, command)
+        if until(works, bool, 20):
+            return screens
+    raise AssertionError(f"the cluster does not work after {MOST_SCREENS} runs")
+
+
+def commands(
+    cluster: Cluster, node: Node, screen: Session, true: str
+) -> Iterator[tuple[Node, str]]:
+    """Yields the commands of the last line whose condition holds, each for its nodes."""
+    words, applies = "", True
+    for step in steps_in(last_line(screen.rows), cluster, node.name):
+        if not step.command:
+            words += f" {step.words.strip()}"
+            continue
+        if words:
+            applies = not _CONDITION.search(words) or bool(re.search(true, words))
+        words = ""
+        yield from ((cluster[name], step.command) for name in step.nodes if applies)
+
+
+def type_in(node: Node, command: str) -> None:
+    """Types a command, and accepts the fingerprint that scp asks about."""
+    if command.startswith("cp /etc/corosync"):
+        # That step begins with "when /etc/pve is writable again".
+        until(lambda: node.sh("stat -c %a /etc/pve/corosync.conf").out.strip() == "640", bool, 20)
+    typed = command.replace("scp ", "scp -o StrictHostKeyChecking=accept-new ")
+    assert run_line(node, typed).code == 0
