@@ -319,15 +319,16 @@ def _classify_by_content(
         return Unread(file, _COPY_REASON)
     if kind == notations.CIB and embedded.is_script(Source(name, head)):
         return Unread(file, "a script with XML in it; give it by name to check that")
+    # A long file may instead exceed a limit, which the user has to be told.
+    is_short = len(head) < _HEAD_SIZE
     if name.endswith(TEMPLATE_SUFFIXES) or (
         container in ("", "script") and has_template_tags(name, kind, head)
     ):
-        return ChosenFile(file, TEMPLATE_FILES)
+        return ChosenFile(file, TEMPLATE_FILES, may_only_quote=container == "script" and is_short)
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
         sure = re.search(_CONFIGURES, head) is not None
-        # A long file may instead exceed a limit, which the user has to be told.
-        quotes = category in (DOCUMENTS, SCRIPTS) and len(head) < _HEAD_SIZE
+        quotes = category in (DOCUMENTS, SCRIPTS) and is_short
         return ChosenFile(
             file, category or CONFIGURATIONS, is_certainly_configuration=sure, may_only_quote=quotes
         )
