@@ -10,7 +10,7 @@ from itertools import accumulate
 from hadoctor.engine.registry import has_trait
 from hadoctor.engine.repeated_variables import about_repeated_line, about_repeated_variable
 from hadoctor.engine.results import Skipped
-from hadoctor.facts.pacemaker_file import MisspeltWord
+from hadoctor.facts.pacemaker_file import MisspeltWord, RejectedWords
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
 from hadoctor.rule import Trait
@@ -54,6 +54,7 @@ class Agreement:
         self._dependent_statements = _Ranges(template.dependent_ranges)
         self._unknown_structure = _Ranges({*template.dependent_ranges} - {*template.setting_ranges})
         self._variable_names = _Ranges(template.name_ranges)
+        self._open_words = _Ranges(template.open_ranges)
         self._branches_by_reading = [_Ranges(reading.included) for reading in template.readings]
 
     def findings(self, per_reading: Sequence[Sequence[Reported]]) -> list[Reported]:
@@ -141,13 +142,28 @@ class Agreement:
 
     def _independent_finding(self, reported: Reported, reading: Reading) -> Finding | None:
         """Returns the finding if it holds for any values of the placeholders."""
-        if self._is_independent(reported, reading):
+        if self._is_independent(reported, reading) or self._is_rejected_anyway(reported, reading):
             return reported.finding
         if self._is_in_every_round(reported, reading):
             return about_repeated_line(reported.finding)
         if has_trait(reported, Trait.REPEATED_VALUE):
             return about_repeated_variable(reported.finding, reading)
         return None
+
+    def _is_rejected_anyway(self, reported: Reported, reading: Reading) -> bool:
+        """Returns whether a command is rejected for words that no value of a placeholder can make valid."""
+        finding = reported.finding
+        if not isinstance(finding.data, RejectedWords):
+            return False
+        at, words = reading.place(finding.at), reading.place(finding.data.at)
+        if at is None or words is None or self._open_words.overlaps(words.start, words.end):
+            return False
+        is_about_whole_command = any(note.at == finding.at for note in finding.notes)
+        return is_about_whole_command or self._is_literal(at)
+
+    def _is_literal(self, at: Span) -> bool:
+        variables = (self._placeholders, self._variable_names)
+        return not any(part.overlaps(at.start, at.end) for part in variables)
 
     def _is_in_every_round(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a finding is about a value that one line of a loop gives to all nodes."""
@@ -188,8 +204,7 @@ class Agreement:
                 for part in (self._placeholders, self._variable_names)
             )
         if isinstance(reported.finding.data, MisspeltWord):
-            variables = (self._placeholders, self._variable_names)
-            return not any(part.overlaps(at.start, at.end) for part in variables)
+            return self._is_literal(at)
         conditions = self._conditions_at(at)
         for note, place in zip(reported.finding.notes, notes, strict=True):
             # The finding is dropped if a note is under other conditions, which may exclude those of the

@@ -32,6 +32,12 @@ class MisspeltWord(NamedTuple):
     meant: str
 
 
+class RejectedWords(NamedTuple):
+    """The words for which a command is rejected, whatever its other words are: a value for `Finding.data`."""
+
+    at: Span
+
+
 class PacemakerFile(NamedTuple):
     """The text of crm commands or a CIB, with every reason why the crm shell or the schema rejects
     it."""
@@ -125,11 +131,13 @@ class PacemakerFile(NamedTuple):
         return overlaps
 
 
-def _data_of(refusal: ConfigRefusal) -> ForOlderRelease | UndefinedName | MisspeltWord | None:
+def _data_of(
+    refusal: ConfigRefusal,
+) -> ForOlderRelease | UndefinedName | MisspeltWord | RejectedWords | None:
     if refusal.is_valid_in_pacemaker_1:
         return ForOlderRelease("pacemaker")
     if refusal.is_undefined_name:
         return UndefinedName(refusal.at.text, is_misspelt=not refusal.may_exist_in_cluster)
     if refusal.stage is RefusalStage.SYNTAX and refusal.suggestion and not refusal.notes:
         return MisspeltWord(refusal.suggestion)
-    return None
+    return RejectedWords(refusal.deciding_words) if refusal.deciding_words else None

@@ -84,3 +84,5 @@ class Template(NamedTuple):
     """Those `dependent_ranges` that are one option, of which only the value is unknown."""
     repeated_ranges: Ranges = []  # noqa: RUF012 never changed
     """The text that a loop prints in each of its rounds."""
+    open_ranges: Ranges = []  # noqa: RUF012 never changed
+    """The words with placeholders that may be a keyword, an option or any number of words."""

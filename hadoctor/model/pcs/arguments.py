@@ -26,11 +26,24 @@ class InvalidCommandError(NotUnderstoodError):
     """Whether early releases of pcs 0.9 ignore the word at `at`, and run the command."""
     may_be_name = False
     """Whether the word at `at` would be a valid name if the next word were another one."""
+    deciding_words: Span | None = None
+    """The words for which pcs rejects the command, whatever its other words are; None if all count."""
 
     def __init__(self, why: str, at: Span, suggestion: str = "", expected: str = "") -> None:
         super().__init__(why, at)
         self.suggestion = suggestion
         self.expected = expected
+
+    def in_any_command(self) -> InvalidCommandError:
+        """Returns the error, marked as one that no other word of the command can cure."""
+        self.deciding_words = self.at
+        return self
+
+
+def foreign_option(name: Word, allowed: Iterable[str]) -> InvalidCommandError:
+    """Returns the error for an option that only other commands of pcs have."""
+    why = f"this pcs command has no option {name.text}"
+    return InvalidCommandError(why, name.at, expected=f"one of {' '.join(allowed)}")
 
 
 def parse_pairs(words: Iterable[Word]) -> list[PcsPair]:

@@ -14,9 +14,15 @@ from pkgutil import iter_modules
 from typing import NamedTuple
 
 from hadoctor.model.pcs import commands
-from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
+from hadoctor.model.pcs.arguments import (
+    InvalidCommandError,
+    NotUnderstoodError,
+    foreign_option,
+    span_of_words,
+)
 from hadoctor.model.pcs.cib import Cib
 from hadoctor.model.pcs.form_automaton import parse_form
+from hadoctor.source import Span
 from hadoctor.spelling import suggest
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import Invocation, Word
@@ -26,6 +32,7 @@ from hadoctor.util.secret_names import mentions_secret
 
 CommandName = tuple[str, ...]
 _MAX_NAME_WORDS = 5
+_MAX_DECIDING_WORDS = 8
 _MAX_FORM_LENGTH = 60
 """The length of the longest form that a message shows in full."""
 _IGNORED_COMMANDS = {
@@ -155,7 +162,7 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
         error.expected = f"pcs {' '.join(meant or (*name, '|'.join(sorted(known))))} ..."
         if not meant and len(known) > _MAX_LISTED_COMMANDS:
             error.expected = f"one that '{' '.join(('pcs', *name))} --help' lists"
-        raise error
+        raise error.in_any_command()
     return None
 
 
@@ -219,6 +226,11 @@ class _Usage(NamedTuple):
     early: list[str]
     """The forms with stray words that only early releases of pcs 0.9 accept."""
 
+    def tolerated_by(self, pcs: Target) -> list[str]:
+        """Returns those `tolerated` forms that the target release may accept."""
+        is_open = pcs.origin != "chosen"
+        return [form for until, form in self.tolerated if is_open or pcs.series <= release(until)]
+
 
 @cache
 def _usages() -> dict[CommandName, _Usage]:
@@ -254,11 +266,8 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
             error = unexpected_word(command.words[index], [near], "")
             error.may_be_name = index < fitting and form.fits_with_other_word(words, fitting)
             raise error
-    for until, tolerated in usage.tolerated:
-        if (pcs.origin != "chosen" or pcs.series <= release(until)) and parse_form(
-            tolerated
-        ).accepts(words):
-            raise NotUnderstoodError("pcs may ignore some of its words", command.at)
+    if any(parse_form(text).accepts(words) for text in usage.tolerated_by(pcs)):
+        raise NotUnderstoodError("pcs may ignore some of its words", command.at)
     expected = _next_words(usage.forms[0], words[:fitting])
     if fitting == len(words):
         raise InvalidCommandError("the pcs command is incomplete", command.at, expected=expected)
@@ -269,6 +278,7 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
     subcommands = () if fitting else sorted(_command_tree()[name])
     error = unexpected_word(word, subcommands, f"unexpected {label} in a pcs command")
     error.expected = expected
+    error.deciding_words = _impossible_ending(command.words[: fitting + 1], name, pcs)
     if "=" in words[fitting : fitting + 2]:
         error.expected = "NAME=VALUE without blanks around '='"
     elif "pcs" in words[max(0, fitting - 1) : fitting + 1]:
@@ -276,6 +286,24 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
     if pcs.origin != "chosen" or pcs.before("0.10"):
         error.is_valid_in_early_pcs = any(parse_form(text).accepts(words) for text in usage.early)
     raise error
+
+
+def _impossible_ending(words: Sequence[Word], name: CommandName, pcs: Target) -> Span | None:
+    """Returns some last words that no valid command has in a row, such as `op monitor 30s`."""
+    # A variable may have the rest of a longer name, such as `add` after `constraint location`.
+    usages = (usage for other, usage in _usages().items() if other[: len(name)] == name)
+    forms = [
+        parse_form(text) for usage in usages for text in (*usage.forms, *usage.tolerated_by(pcs))
+    ]
+    has_agent = name[1:] == ("create",) and len(words) > 2 and ":" in words[1].text
+    words = words[1:] if has_agent else words
+    # One word is never enough, as it may be the value of an option in a variable.
+    for length in range(2, min(len(words), _MAX_DECIDING_WORDS) + 1):
+        ending = words[-length:]
+        if not any(form.may_contain([word.text for word in ending]) for form in forms):
+            return span_of_words(ending[0], ending)
+    # The words after an agent are in their places, even if a variable before it has several.
+    return span_of_words(words[0], words) if has_agent else None
 
 
 def _next_words(text: str, words: Sequence[str]) -> str:
@@ -291,15 +319,19 @@ def _next_words(text: str, words: Sequence[str]) -> str:
 def _check_options(command: Invocation, usage: _Usage | None, pcs: Target) -> None:
     """Raises an error for an option that pcs does not know, or does not allow for this command."""
     if "--before" in command.options and "--after" in command.options:
-        raise InvalidCommandError("both --before and --after", command.at, expected="one of them")
+        error = InvalidCommandError("both --before and --after", command.at, expected="one of them")
+        error.deciding_words = command.options["--after"].name.at
+        raise error
     for name, option in command.options.items():
         if not name.startswith("--"):
             continue
         if name not in _LONG_OPTIONS:
             if any(known.startswith(name) for known in _LONG_OPTIONS):
                 raise NotUnderstoodError("an option is abbreviated", option.at)
-            raise unexpected_word(option.name, _LONG_OPTIONS, f"unknown option {name} of pcs")
+            why = f"unknown option {name} of pcs"
+            raise unexpected_word(option.name, _LONG_OPTIONS, why).in_any_command()
         if usage and name not in usage.options and pcs.origin == "chosen" and pcs.since("0.10"):
-            allowed = " ".join(usage.options)
-            why = f"this pcs command has no option {name}"
-            raise InvalidCommandError(why, option.name.at, expected=f"one of {allowed}")
+            error = foreign_option(option.name, usage.options)
+            # A variable may have the rest of a longer name, with other options.
+            has_longer_names = _command_tree()[_name_of(command)]
+            raise error if has_longer_names else error.in_any_command()

@@ -48,9 +48,10 @@ class FormAutomaton:
             last = after | last if token == "[" else after
         return ends | last
 
-    def trace(self, words: Sequence[str]) -> Iterator[set[int]]:
-        """Yields the possible states before the first word and after each word, as long as the words fit."""
-        states = {_START}
+    def trace(self, words: Sequence[str], *, anywhere: bool = False) -> Iterator[set[int]]:
+        """Yields the possible states before the first word and after each word, as long as the words fit.
+        With `anywhere`, they may follow any other words."""
+        states = set(range(len(self.symbols))) if anywhere else {_START}
         yield states
         for word in words:
             states = {state for state in self.after(states) if _fits(self.symbols[state], word)}
@@ -64,6 +65,10 @@ class FormAutomaton:
     def accepts(self, words: Sequence[str]) -> bool:
         steps = list(self.trace(words))
         return len(steps) > len(words) and not self.final.isdisjoint(steps[-1])
+
+    def may_contain(self, words: Sequence[str]) -> bool:
+        """Returns whether some valid command has these words in a row."""
+        return len(list(self.trace(words, anywhere=True))) > len(words)
 
     def fits_with_other_word(self, words: Sequence[str], index: int) -> bool:
         """Returns whether the words would begin a valid command if the one at `index` were replaced."""

@@ -106,16 +106,7 @@ def _run_commands(
             elif command.at not in left_out:
                 run_command(cib, command)
         except InvalidCommandError as error:
-            # Unless a word is misspelt, the error depends on the whole command. The note says so, and keeps
-            # it from being reported if the command has a placeholder.
-            is_early = error.is_valid_in_early_pcs
-            effect = "later releases reject this" if is_early else "this command has no effect"
-            is_misspelt = error.suggestion and not error.may_be_name
-            notes = () if is_misspelt else (Note(command.at, effect),)
-            refusal = ConfigRefusal(RefusalStage.SYNTAX, error.why, error.at, error.expected, notes)
-            unreadable.append(
-                refusal._replace(suggestion=error.suggestion, is_valid_in_early_pcs=is_early)
-            )
+            unreadable.append(_refusal_of(error, command))
             meant = [
                 error.suggestion if word.at == error.at else word.text for word in command.words
             ]
@@ -154,6 +145,22 @@ def _run_commands(
         overwritten_commands=tuple(overwritten),
         unread_commands=tuple(unread),
         repeats=tuple(islice(find_repeats(cib, invocations), MAX_REFUSALS)),
+    )
+
+
+def _refusal_of(error: InvalidCommandError, command: Invocation) -> ConfigRefusal:
+    is_early = error.is_valid_in_early_pcs
+    effect = "later releases reject this" if is_early else "this command has no effect"
+    is_misspelt = error.suggestion and not error.may_be_name
+    return ConfigRefusal(
+        RefusalStage.SYNTAX,
+        error.why,
+        error.at,
+        error.expected,
+        () if is_misspelt else (Note(command.at, effect),),
+        suggestion=error.suggestion,
+        is_valid_in_early_pcs=is_early,
+        deciding_words=error.deciding_words or command.at,
     )
 
 

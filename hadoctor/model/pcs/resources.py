@@ -73,7 +73,7 @@ def parse_agent(word: Word) -> Attributes:
     if match is None:
         raise InvalidCommandError(
             "invalid name of an agent", word.at, expected="CLASS:PROVIDER:TYPE or CLASS:TYPE"
-        )
+        ).in_any_command()
     start, is_verbatim = word.value.start, word.value.end - word.value.start == len(word.text)
 
     def part(number: int) -> Word | None:

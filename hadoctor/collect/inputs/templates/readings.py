@@ -167,6 +167,9 @@ def _template_subject(
             word.enclosing_range for word in text.placeholder_words if word.role is Role.VALUE
         ],
         repeated_ranges=list(ranges_of_every_round(source.text, text.tags, blocks)),
+        open_ranges=[
+            (word.start, word.end) for word in text.placeholder_words if not text.is_one_word(word)
+        ],
         incomplete=bool(doubts),
         doubts=doubts,
         is_only_loaded_rendered=not text.is_ready_to_load

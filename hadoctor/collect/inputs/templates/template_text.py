@@ -267,6 +267,14 @@ class TemplateText:
             has_literal_part and re.search(_REFERRING_KEYWORD, statement)
         )
 
+    def is_one_word(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word is a name or a value, and has quotes that keep a shell from splitting it."""
+        text = self.source.text
+        before, after = text[word.start - 1 : word.start], text[word.end : word.end + 1]
+        is_quoted = before == after and before in ("'", '"')
+        is_list = re.search(r"""\$\{?@|\[@\]|["']\s""", self.written(word))
+        return is_quoted and not is_list and (word.role is Role.VALUE or self.is_name(word))
+
     @cached_property
     def _ids(self) -> set[str]:
         return {

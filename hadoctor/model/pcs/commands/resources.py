@@ -49,7 +49,7 @@ def create_device(cib: Cib, invocation: Invocation) -> None:
         why = "the name of a fence agent cannot contain ':'"
         raise InvalidCommandError(
             why, invocation.words[1].at, expected="only its type, such as fence_ipmilan"
-        )
+        ).in_any_command()
     _create_primitive(
         cib,
         invocation,
