@@ -46,6 +46,8 @@ class XmlProblem(NamedTuple):
     at: Span
     fatal: bool = True
     rejects_file: bool = True
+    is_early_end: bool = False
+    """Whether the text only lacks end tags."""
 
 
 class XmlDocument(NamedTuple):
@@ -181,7 +183,7 @@ class _ElementBuilder:
             code, self.data, at, innermost.tag if innermost else "", self.root is not None
         )
         if explanation.unclosed and innermost is not None:
-            self.problems.append(XmlProblem(explanation.message, innermost.span))
+            self.problems.append(XmlProblem(explanation.message, innermost.span, is_early_end=True))
         else:
             self.problem(explanation.message, explanation.start, explanation.end)
 

@@ -7,6 +7,8 @@ The CIB is not valid XML, or contains no configuration.
 Pacemaker 2.1 guesses what a broken file means and drops the rest; Pacemaker 3 rejects it. A node that finds
 such a file as its own CIB starts with an older copy, or with an empty configuration.
 
+A template that only lacks end tags may be the first part of a file, so it is listed as not checked.
+
 ## When to ignore it
 
 Never.
@@ -40,7 +42,8 @@ def cib_invalid_xml(file: PacemakerFile) -> Findings:
     # The file is a template, or copying has damaged it, e.g. with line numbers or as UTF-16.
     if file.copy_or_template_finding:
         yield file.copy_or_template_finding
-    broken = False
+    yield from file.not_understood
+    broken = bool(file.not_understood)
     for finding in file.findings(RefusalTopic.SYNTAX):
         broken = True
         # Whether Pacemaker rejects the file depends on the release and the fault, so the finding does not

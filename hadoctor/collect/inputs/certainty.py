@@ -22,9 +22,17 @@ import os
 import re
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.classify import COPY_NAME, has_template_tags
+from hadoctor.collect.inputs.classify import COPY_NAME
 from hadoctor.collect.inputs.local_files import is_local_file
-from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS, notation_by_name
+from hadoctor.collect.inputs.notations import (
+    CIB,
+    CONF,
+    CRM,
+    NOTATIONS,
+    PCS,
+    has_template_tags,
+    notation_by_name,
+)
 from hadoctor.collect.inputs.unknown_text import LOGICAL_LINE, begins_like_crm, has_annotation
 from hadoctor.facts.subject import Certainty
 from hadoctor.source import Source, decode_for_display

@@ -21,7 +21,7 @@ from hadoctor.collect.inputs.counting import (
 )
 from hadoctor.collect.inputs.file_content import head_of, os_error_text
 from hadoctor.collect.inputs.local_files import is_local_conf
-from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES
+from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES, has_template_tags
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.source import Source
 
@@ -392,20 +392,3 @@ def _unread_corosync_steps(file: str, head: bytes) -> Unread | None:
             why = describe_corosync_steps(Source(file, head))
             return Unread(file, why) if why else None
     return None
-
-
-def has_template_tags(file: str, kind: str, head: bytes) -> bool:
-    """Returns whether a file has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these
-    files, so they do not count. In crm text and XML, braces can also be part of a value, such as a
-    password."""
-    if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
-        return False
-
-    def has(pattern: bytes) -> bool:
-        # Comments match first and leave group 1 empty, which skips them.
-        return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
-
-    if kind == CONF or file.endswith(TEMPLATE_SUFFIXES):
-        return has(rb"(\{\{|\{%|<%)")
-    value = rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)"
-    return has(rb"^[ \t]*(\{%|<%)") or has(value)

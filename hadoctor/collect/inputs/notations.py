@@ -279,6 +279,23 @@ def is_template(path: str) -> bool:
     return bool(named or {"template", "templates"}.intersection(folders))
 
 
+def has_template_tags(file: str, kind: str, head: bytes) -> bool:
+    """Returns whether a file has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these
+    files, so they do not count. In crm text and XML, braces can also be part of a value, such as a
+    password."""
+    if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
+        return False
+
+    def has(pattern: bytes) -> bool:
+        # Comments match first and leave group 1 empty, which skips them.
+        return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
+
+    if kind == CONF or file.endswith(TEMPLATE_SUFFIXES):
+        return has(rb"(\{\{|\{%|<%)")
+    value = rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)"
+    return has(rb"^[ \t]*(\{%|<%)") or has(value)
+
+
 DESCRIBED_ADDRESS = (
     r"(?<=addr:)[ \t]*(?P<described>"
     r"(?i:\w{0,80}ip_addr\w{0,80}|your_\w+|\w{1,80}_address|\w{0,80}(?:private|public)_ip)"

@@ -7,14 +7,23 @@ import re
 from collections.abc import Iterable, Iterator
 from itertools import islice
 
-from hadoctor.collect.inputs.embedded import container_kind, is_script
-from hadoctor.collect.inputs.notations import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.embedded import container_kind, has_markup, is_script
+from hadoctor.collect.inputs.notations import (
+    CIB,
+    CRM,
+    NOTATIONS,
+    PCS,
+    PCS_CONFIG,
+    has_template_tags,
+    is_template,
+)
 from hadoctor.collect.inputs.partial_configs import as_fragment
 from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.repeated_commands import refusals_of
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, allow_no_edit
+from hadoctor.finding import Unchecked
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
 from hadoctor.model.pacemaker.completeness import has_properties, is_numbered_step
@@ -23,7 +32,7 @@ from hadoctor.model.pacemaker.release_detection import targets_for_cib, targets_
 from hadoctor.model.pcs.load import LoadedPcs
 from hadoctor.model.pcs.load import load as load_pcs_commands
 from hadoctor.model.pcs.output.paste import load as load_pcs_output
-from hadoctor.model.refusal import MAX_REFUSALS
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal
 from hadoctor.source import Source, TooLargeError
 from hadoctor.syntax.derived import changes_only_words
 from hadoctor.syntax.element import Element
@@ -152,6 +161,8 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
     file = PacemakerFile(
         source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
     )
+    if loaded.early_end and _is_xml_template(source.file):
+        file = _as_first_part(file, loaded.early_end)
     if loaded.fragment and loaded.configuration is not None:
         file = as_fragment(file, loaded.configuration)
     suppression_comments = (
@@ -171,6 +182,20 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
         and is_translated_schema(loaded.cib.get("validate-with")),
     )
     return file, pacemaker, suppression_comments
+
+
+def _is_xml_template(file: Source) -> bool:
+    if has_markup(file) or is_script(file):
+        return False
+    return is_template(file.name) or has_template_tags(file.name, CIB, file.data)
+
+
+def _as_first_part(file: PacemakerFile, early_end: ConfigRefusal) -> PacemakerFile:
+    """Returns a template with its missing end as not checked, as another template may have that."""
+    return file._replace(
+        refusals=tuple(refusal for refusal in file.refusals if refusal != early_end),
+        not_understood=(Unchecked(f"{early_end.message}; another file may have it", early_end.at),),
+    )
 
 
 MAX_SUPPRESSED_LINES = 5000

@@ -44,6 +44,8 @@ class LoadedCib(NamedTuple):
     """A description of the text if it is not a CIB; otherwise empty."""
     fragment: bool = False
     """Whether the text is only one section or object."""
+    early_end: ConfigRefusal | None = None
+    """The one of `refusals` which says that the text only lacks end tags."""
 
     @property
     def accepted(self) -> bool:
@@ -74,6 +76,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCib:
     cib = root if root.tag == "cib" else None
     if configuration is not None and document.complete:
         refusals += _schema_refusals(cib, configuration, targets)
+    early_ends = (problem for problem in document.problems if problem.is_early_end)
     return LoadedCib(
         root,
         cib,
@@ -81,6 +84,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCib:
         tuple(refusals),
         document.complete,
         fragment=root is not document.root,
+        early_end=next(map(_refusal_of_xml_problem, early_ends), None),
     )
 
 
