@@ -13,6 +13,7 @@ from hadoctor.collect.inputs.embedded import EmbeddedPart, is_script
 from hadoctor.collect.inputs.embedded.script_faults import (
     continuation_faults,
     faults,
+    unclosed_quotes,
     with_fault_findings,
 )
 from hadoctor.collect.inputs.embedded.script_parts import PartCollector, TaskContext
@@ -32,6 +33,8 @@ def parts(
     for step in steps:
         collector.add(step)
     found = list(collector.parts())
+    if tasks:
+        return with_fault_findings(found, list(unclosed_quotes(source, flow, steps, blocks)))
     return found if blocks else with_fault_findings(found, faults(source, flow, steps))
 
 

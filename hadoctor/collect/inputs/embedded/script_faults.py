@@ -4,6 +4,7 @@ not."""
 from __future__ import annotations
 
 import re
+import shlex
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -122,6 +123,38 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
         # Jinja writes LF, whatever the line ends of the template are.
         found = [fault for fault in found if fault.cause != ToleratedErrorKind.CR.value]
     return sorted(found, key=lambda fault: fault.at.start)
+
+
+def unclosed_quotes(
+    text: Source,
+    flow: ShellFlow,
+    steps: Sequence[Call | OtherLine],
+    tasks: Sequence[tuple[int, int]],
+) -> Iterator[Fault]:
+    """Yields the open quotes in the pcs commands of a playbook. `tasks` has the range of each task."""
+    quotes = {start for kind, start, _ in flow.tolerated_errors if kind is ToleratedErrorKind.QUOTE}
+    if not quotes:
+        return
+    calls = (step for step in steps if isinstance(step, Call) and step.program.name == PCS)
+    for call in calls:
+        starts = (piece.start for word in call.program.arguments for piece in word.written)
+        for start in sorted(quotes.intersection(starts))[:1]:
+            at = original_span(flow.source.span(start, start + 1))
+            task = text.text[slice(*tasks[call.block_number])]
+            # The faults in the other files of a role are reported when those are checked.
+            if at.source.name == text.name and _always_has_open_quote(task):
+                yield Fault(ToleratedErrorKind.QUOTE.value, at, None, [call])
+
+
+def _always_has_open_quote(task: str) -> bool:
+    """Returns whether a quote is still open after Jinja has filled in a task."""
+    if "{%" in task:
+        return False  # Each branch may have a quote of its own.
+    try:
+        shlex.split(re.sub(r"(?s)\{\{.{0,2000}?\}\}|\{#.{0,2000}?#\}", "x", task), comments=True)
+    except ValueError:
+        return True
+    return False
 
 
 def _early_ends(
