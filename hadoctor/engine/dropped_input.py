@@ -62,8 +62,7 @@ def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Drop
         if subject.scope == PACEMAKER and subject.certainty is not Certainty.EXAMPLE
     ]
     gaps = [gap for script in scripts for gap in _never_understood(script)]
-    plain = [subject for subject in subjects if subject.scope == PACEMAKER and not subject.commands]
-    gaps += _commands_left_out((*scripts, *plain))
+    gaps += _commands_left_out((*scripts, *filter(_is_not_prose, subjects)))
     gaps += _undefined_names(report, {script.input.path for script in scripts}, subjects)
     has_run = report.checked or (report.uncounted and report.uncounted.checked)
     inputs = (*report.inputs, *(report.uncounted.inputs if report.uncounted else ()))
@@ -71,6 +70,17 @@ def notable_gaps(report: Report, items: Iterable[Subject | Input]) -> tuple[Drop
     if has_input and not (has_run or report.findings or report.cut_off):
         gaps.append(Dropped("", NO_RULE_RAN))
     return merge_dropped(gaps)
+
+
+def _is_not_prose(subject: Subject) -> bool:
+    """Returns whether a text is a plain configuration, or in another language, such as a Makefile."""
+    if subject.scope != PACEMAKER:
+        return False
+    if not subject.commands:
+        return True
+    from hadoctor.collect.inputs.other_languages import has_language_name
+
+    return has_language_name(basename(subject.input.path))
 
 
 def _never_understood(script: Subject) -> Iterator[Dropped]:

@@ -14,11 +14,14 @@ from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
 from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES, without_comments
 from hadoctor.source import Source
 
-_SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[()}\"', \t\\]"
-_GAP = r"(?:[\"']?,\s{0,80}[\"']|[\"']?(?:[ \t]|\\\r?\n){1,80}[\"']?)"
+_SIGN = r"cibadmin|crm_[ar]|(?:pcs|PCS|crm|CRM)(?! status)\w{0,21}[()}\"', \t\\\xc2]"
+_GAP = r"(?:[\"']?,\s{0,80}[\"']|[\"']?(?:[ \t]|\xc2\xa0|\\\r?\n){1,80}[\"']?)"
 """What separates two words, in a shell or in a list such as `["pcs", "resource"]`."""
 _CALL = r"\(\s{0,80}(?:[\w.]{1,40},\s{0,80}){0,2}(?:\[\s{0,80})?[fr]?[\"'`]"
 """What follows the name of a helper function, as in `pcs("resource", …)` or `run_pcs(node, "resource …")`."""
+_NO_BREAK_SPACE = "\xc2\xa0"
+_BARE_NO_BREAK_SPACE = rf"""(?:\\\r?\n|"[^"\n]*"|'[^'\n]*'|[^"'#\n]){{0,2000}}?{_NO_BREAK_SPACE}"""
+"""A command up to a no-break space outside quotes, at which a shell does not split it."""
 _OPTIONS = r"(?:(?:-[fc]~[^\s,]{1,200}|-[\w=-]{1,40}|\$\S{1,40})~){0,5}"
 _PCS_CHANGE = (
     r"(?:resource|stonith)~(?:create|update|clone|promotable|master|meta|(?:group|level|op)~add"
@@ -29,7 +32,7 @@ _PCS_CHANGE = (
 )
 _CRM_CHANGE = (
     r"configure(?:~(?:primitive|group|clone|ms|master|location|colocation|order|property|load"
-    r"|rsc_\w+|op_defaults|fencing_topology)\b|[ \t]*<)|cluster~(?:init|join)\b"
+    r"|rsc_\w+|op_defaults|fencing_topology)(?a:\b)|[ \t]*<)|cluster~(?:init|join)(?a:\b)"
 )
 _COMMAND = (
     rf"(?:(?P<pcs>pcs|PCS)(?:_\w{{1,20}})?(?:[)}}]?~|{_CALL}){_OPTIONS}(?:{_PCS_CHANGE})"
@@ -100,14 +103,26 @@ def unread_commands(source: Source, read_lines: Container[int] = ()) -> Iterator
     """Yields the commands of a file that configure a cluster, except those in `read_lines`."""
     # Most files end here, which saves compiling the long patterns.
     lines = (source.line_number(sign.start()) for sign in re.finditer(_SIGN, source.text))
-    if all(line in read_lines for line in lines) or re.search(_PROSE_NAME, source.name):
+    may_be_misread = _may_hide_no_break_spaces(source)
+    is_read = not may_be_misread and all(line in read_lines for line in lines)
+    if is_read or re.search(_PROSE_NAME, source.name):
         return
     code = _code_of(source) if re.search(_COMMAND, source.text) else ""
     for command in re.finditer(_COMMAND, code):
         start = command.start()
         before = _line_before(code, start)
-        if not _is_mentioned(before) and source.line_number(start) not in read_lines:
+        if _is_mentioned(before):
+            continue
+        line = source.line_number(start)
+        if may_be_misread and re.compile(_BARE_NO_BREAK_SPACE).match(code, start):
+            yield UnreadCommand(line, "a no-break space in a command; a shell needs a plain space")
+        elif line not in read_lines:
             yield _unread_command(source, command, before)
+
+
+def _may_hide_no_break_spaces(source: Source) -> bool:
+    """Returns whether a file has no-break spaces for which, unlike in a script, no reader has a finding."""
+    return _NO_BREAK_SPACE in source.text and not is_script(source)
 
 
 def describe_commands(source: Source) -> str:
