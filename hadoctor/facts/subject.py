@@ -100,7 +100,7 @@ class Subject(NamedTuple):
     """The other configurations in the same file."""
     alternatives: Alternatives | None = None
     ignored_rules: tuple[str, ...] = ()
-    """The rules that would only object to the defaults of the program that generates it."""
+    """The rules that would only object to the defaults or choices of the program that generates it."""
     example_key: str = ""
     """If the input is part of an example in a document or a folder of templates: a key for that example. The
     input is never paired with inputs from outside its example."""

@@ -158,9 +158,10 @@ def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
     from hadoctor.engine.registry import select_rules
 
     with tempfile.TemporaryDirectory(prefix="hadoctor-") as folder:
-        for name, data in files.items():
+        # The pcs script is derived from cluster.crm, and would only repeat its findings.
+        for name in files.keys() - {"cluster.pcs.sh"}:
             with open(os.path.join(folder, name), "wb") as stream:
-                stream.write(data)
+                stream.write(files[name])
         report = run(subjects_at_paths([folder], targets), select_rules((), ()), targets)
     unread = tuple(f"{unreadable.path}: {unreadable.error}" for unreadable in report.unreadable)
     broken = tuple(f"{failure.code}: {failure.error}" for failure in report.broken)

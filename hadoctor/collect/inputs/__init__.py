@@ -13,7 +13,8 @@
   reports the damage.
 * `certainty` says how far a file can be taken at face value, with `unknown_text` and `local_files`.
 * `embedded/` extracts configurations from scripts, documents and playbooks. With `read_once`, the
-  task files of a role share what they read of each other.
+  task files of a role share what they read of each other. `generated_script` recognises the pcs script
+  of `generate`.
 * `host_setup/` reads the steps that open corosync's ports or set the mode of its key.
 * `quotations` chooses what a report shows of such a file, from its `passages`.
 * `templates/` reads a text with placeholders.

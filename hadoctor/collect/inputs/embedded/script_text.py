@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.inputs.embedded import WITH_COMMENTS, is_script
 from hadoctor.collect.inputs.embedded.shell_flow import ShellFlow
+from hadoctor.collect.inputs.generated_script import is_generated_script
 from hadoctor.collect.inputs.look_alikes import plain_pieces
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
 from hadoctor.collect.inputs.restore import BOM
@@ -56,6 +57,9 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
         _with_tags_joined(source), blocks, is_run_by_shell=is_run_by_shell
     )
     flow = ShellFlow(text, re.compile(_FOREIGN_LINE_IN_SCRIPT, re.MULTILINE))
+    if is_generated_script(source):
+        # Its `"$@"` is at most `-f FILE`. In any other script, it may have `--force`.
+        flow.scope = flow.scope._replace(parameters=())
     script = whole_file and is_script(source)
     has_hash_comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
     for number, (start, end) in enumerate(blocks):
