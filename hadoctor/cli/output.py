@@ -19,6 +19,7 @@ from hadoctor.report import JSON_SUMMARY
 if TYPE_CHECKING:
     from hadoctor.cli.options import Options
     from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.report.baseline_steps import HookCall
     from hadoctor.report.json_lines import JsonLinesWriter
 
 LISTS_OF_FINDINGS = ("brief", "sarif", "github", "gitlab", "junit")
@@ -87,6 +88,7 @@ def write_report(
             stops_commit=failing_severity(options)
             if options.pre_commit and not options.diff
             else None,
+            hook_call=_hook_call(options) if options.pre_commit else None,
         )
     elif options.format == "html":
         write_page(report, diagnosis, stream)
@@ -123,6 +125,32 @@ def write_report(
             lines, stream, color=use_color(options.color), pipe_width=terminal.page_width()
         )
     stream.flush()
+
+
+def _hook_call(options: Options) -> HookCall:
+    """Returns the arguments that another run must repeat to get the same findings."""
+    from hadoctor.report.baseline_steps import HookCall
+
+    values = {
+        "--select": options.select,
+        "--ignore": options.ignore,
+        "--target": options.target,
+        "--count": options.counted,
+        "--platform": [options.platform],
+        "--profile": [options.profile],
+        "--config": [options.config],
+    }
+    switches = {
+        "--no-config": options.no_config,
+        "--pedantic": options.pedantic,
+        "--verdict": options.verdict,
+    }
+    arguments = [name for name, is_set in switches.items() if is_set]
+    for name, given in values.items():
+        arguments += (word for value in given if value for word in (name, value))
+    paths = () if options.paths == (".",) else options.paths
+    settings_file = "" if options.no_config else options.config or "hadoctor.toml"
+    return HookCall((*arguments, *paths), settings_file)
 
 
 def _write_json(document: object, stream: TextIO) -> None:

@@ -4,8 +4,8 @@
 * `diagnosis` shows a `short_report` as a `board`, a `cluster_board` or for `pasted` text, with its
   `services`, `causes`, `hints` and `next_step`, in some `detail`. `layer_status` rates each layer, and
   `grid` draws the table of nodes.
-* `bundles`, `comparison`, `old_advice`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the
-  sections of these names, and `summary` ends the report.
+* `baseline_steps`, `bundles`, `comparison`, `old_advice`, `planned_work`, `uncounted`, `upgrade` and
+  `verdict` add the sections of these names, and `summary` ends the report.
 * `change` and `ending` are the form of a repair, an undo and a drill. `job_change`, `job_steps`, `predicted`
   and `job_result` fill it for a job, with `repairs`, `rollout` and `distribution`. `jobs` has its JSON, and
   `saved_change` its lines in a saved plan. `undo`, `drill_change` and `drill` fill it for those commands.

@@ -14,6 +14,7 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
+from hadoctor.report.baseline_steps import HookCall, baseline_steps
 from hadoctor.report.entry import (
     full_entry_lines,
     has_lines,
@@ -57,6 +58,7 @@ class DisplayOptions(NamedTuple):
     """The width of the output; 0 for no limit."""
     stops_commit: Severity | None = None
     """In a hook: the lowest severity that fails it."""
+    hook_call: HookCall | None = None
 
 
 def render(
@@ -68,9 +70,10 @@ def render(
     infos: bool = False,
     full: bool = False,
     stops_commit: Severity | None = None,
+    hook_call: HookCall | None = None,
 ) -> None:
     """Writes the report. `DisplayOptions` explains the options."""
-    options = DisplayOptions(infos, verbose, full, columns_of(stream), stops_commit)
+    options = DisplayOptions(infos, verbose, full, columns_of(stream), stops_commit, hook_call)
     write_terminal(document(report, options), stream, color=color)
 
 
@@ -172,6 +175,8 @@ def _report_lines(
         yield from verdict_lines(report.verdicts, options.verbose, displayed)
     mistakes, advice, _ = _by_effect_on_commit(current_entries + shown, options.stops_commit)
     if mistakes or advice:
+        if options.stops_commit and options.hook_call:
+            yield from baseline_steps(report, options.stops_commit, options.hook_call)
         yield [HANG, ("error", commit_line(len(mistakes), len(advice)))]
 
 

@@ -1,0 +1,47 @@
+"""Shows the way out if the hook only stops a commit for findings in other files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.engine import Report
+from hadoctor.engine.partial_texts import paths_of
+from hadoctor.finding import Severity
+from hadoctor.report.command_rows import command_row
+from hadoctor.report.text import HANG, Piece, printable
+
+_NEW_BASELINE = "hadoctor-baseline.json"
+
+
+class HookCall(NamedTuple):
+    """How the hook was started."""
+
+    arguments: tuple[str, ...] = ()
+    """The further arguments that decide which findings it has."""
+    settings_file: str = ""
+    """The file in which a baseline can be named; empty if it reads no settings."""
+
+
+def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> Iterator[list[Piece]]:
+    """Yields the steps that record the findings, if none that stops the commit is in its files."""
+    stopping = (item.finding for item in report.findings if item.severity >= stops_commit)
+    are_old = all(paths_of(finding) <= report.untouched_paths for finding in stopping)
+    # No baseline is written unless everything could be checked.
+    if not are_old or report.unreadable or report.broken:
+        return
+    path = report.baseline.path if report.baseline else _NEW_BASELINE
+    command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, call.arguments)
+    yield [HANG, ("plain", "only files outside this commit stop it; to fix them later, run:")]
+    yield command_row(command.rstrip(), has_condition=True)
+    yield [HANG, ("plain", printable(_last_step(report, call)))]
+
+
+def _last_step(report: Report, call: HookCall) -> str:
+    if report.baseline:
+        return "then add that file to the commit"
+    if not call.settings_file:
+        return f"then commit that file, and add --baseline {_NEW_BASELINE} to the hook's arguments"
+    setting = f'baseline = "{_NEW_BASELINE}"'
+    return f"then put {setting} at the top of {call.settings_file}, and commit both files"

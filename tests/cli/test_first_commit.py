@@ -1,0 +1,93 @@
+"""A hook that only stops for findings outside the commit shows how to record them in a baseline."""
+
+import re
+import subprocess
+
+import pytest
+
+from hadoctor.collect.inputs import folder_search
+from hadoctor.diagnosis import check
+
+MISTAKE = "#!/bin/sh\npcs resource creat a ocf:heartbeat:Dummy\n"
+ADVICE = "#!/bin/sh\npcs property set stonith-enabled=false\n"
+WRITE = "hadoctor check --write-baseline hadoctor-baseline.json --pre-commit"
+SETTING = 'baseline = "hadoctor-baseline.json"'
+
+
+@pytest.fixture
+def _new_files_are_staged(monkeypatch):
+    def untouched(paths):
+        return frozenset(path for path in paths if "new" not in path)
+
+    monkeypatch.setattr(folder_search, "tracked_files", folder_search.walk)
+    monkeypatch.setattr(check, "untouched_by_commit", untouched)
+
+
+def printed_command(out):
+    (command,) = re.findall(r"(?m)^ +(hadoctor check --write-baseline .*)$", out)
+    return command
+
+
+@pytest.mark.usefixtures("_new_files_are_staged")
+class TestWithoutGit:
+    @pytest.mark.parametrize(
+        ("options", "repeated"),
+        [
+            ("", ""),
+            ("-v", ""),
+            ("--count all --target pcs=0.11", " --target pcs=0.11 --count all"),
+            ("site", " site"),
+        ],
+    )
+    def test_the_printed_steps_let_the_commit_pass(self, cli, write, options, repeated):
+        write({"site/old.sh": MISTAKE, "site/off.sh": ADVICE})
+        done = cli(f"check --pre-commit {options}")
+        assert done.code == 1
+        assert printed_command(done.out) == WRITE + repeated
+        assert SETTING in done.out
+        assert done.out.endswith(" the commit\n")
+        assert cli(printed_command(done.out).removeprefix("hadoctor ")).code == 0
+        write({"hadoctor.toml": f"{SETTING}\n"})
+        assert cli(f"check --pre-commit {options}").code == 0
+
+    def test_advice_in_the_commit_does_not_hide_the_steps(self, cli, write):
+        write({"a/old.sh": MISTAKE, "b/new.sh": ADVICE})
+        assert printed_command(cli("check --pre-commit").out) == WRITE
+
+    @pytest.mark.parametrize(
+        "files", [{"new.sh": MISTAKE}, {"new.sh": MISTAKE, "old.sh": MISTAKE}, {"old.sh": ADVICE}]
+    )
+    def test_a_new_mistake_or_a_commit_that_passes_gets_no_steps(self, cli, write, files):
+        write(files)
+        assert "baseline" not in cli("check --pre-commit").out
+
+    def test_an_existing_baseline_is_written_again(self, cli, write):
+        write({"off.sh": ADVICE})
+        cli("check --pre-commit --write-baseline known.json")
+        write({"old.sh": MISTAKE, "hadoctor.toml": 'baseline = "known.json"\n'})
+        out = cli("check --pre-commit").out
+        assert printed_command(out).endswith("known.json --pre-commit")
+        assert "hadoctor.toml" not in out
+
+    def test_a_hook_without_settings_needs_the_option(self, cli, write):
+        write({"old.sh": MISTAKE})
+        out = cli("check --pre-commit --no-config").out
+        assert printed_command(out) == f"{WRITE} --no-config"
+        assert "--baseline hadoctor-baseline.json" in out
+
+
+@pytest.mark.real
+def test_the_commit_that_adds_the_hook(cli, write):
+    def git(arguments):
+        identity = "-c user.name=x -c user.email=x@example.org"
+        subprocess.run(f"git {identity} {arguments}".split(), check=True, capture_output=True)
+
+    write({"old.sh": MISTAKE})
+    for arguments in ("init", "add .", "commit -m old"):
+        git(arguments)
+    write({".pre-commit-config.yaml": "repos: []\n"})
+    git("add .")
+    cli(printed_command(cli("check --pre-commit").out).removeprefix("hadoctor "))
+    write({"hadoctor.toml": f"{SETTING}\n"})
+    git("add .")
+    assert cli("check --pre-commit").code == 0
