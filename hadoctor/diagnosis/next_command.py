@@ -26,6 +26,7 @@ from hadoctor.diagnosis.cures import (
 from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
+from hadoctor.diagnosis.proxmox import is_local_pmxcfs_fault, is_standalone
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy, source_arguments
 from hadoctor.diagnosis.services import ServiceState, service_overview
@@ -48,6 +49,9 @@ _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacema
 """The unit whose log says why each condition has come about."""
 _AFTER_CORRECTION = "after the correction"
 _FOR_PLANNED_WORK = "if the standby is for planned work"
+_ASK_A_MEMBER = Cure(
+    f"if this node was installed anew, run this on a member of its cluster: {FIX_COMMAND}"
+)
 _OUTPUTS_TO_PASTE = (
     sh("crm_mon -1 -r"),
     sh("corosync-quorumtool -s"),
@@ -111,7 +115,7 @@ def step_for_a_person(
 ) -> NextCommand | Cure | None:
     """Returns what `next_command` does, unless the first cause has a fix that must come before it."""
     if not diagnosis.report.causes:
-        return None
+        return _ASK_A_MEMBER if is_standalone(diagnosis.facts) else None
     root = diagnosis.report.causes[0].finding
     suspects = likely_suspects(diagnosis)
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
@@ -126,6 +130,8 @@ def step_for_a_person(
         then = step.command if step.is_repair else ""
         if then and needs_no_cleanup(root):
             then = _diagnose_again(diagnosis)
+        elif cure and FIX_COMMAND in cure.advice:
+            then = ""
         return cure._replace(then=then) if cure else step
     if step and step.node not in _nodes_that_may_be_off(diagnosis):
         return step
@@ -434,6 +440,8 @@ def _may_find_more_remedies(current: Sequence[Cause], diagnosis: Diagnosis) -> b
     """Returns whether `--fix` sees more than this diagnosis. It also plans for deliberate states, and asks
     the other nodes about a fault of the cluster."""
     roots = [cause.finding for cause in current]
+    if is_local_pmxcfs_fault(current[0]):
+        return False
     if not diagnosis.has_looked_for_remedies or all(map(may_be_deliberate, roots)):
         return True
     return diagnosis.snapshots.is_local_only and not all(map(is_resource_trouble, roots))

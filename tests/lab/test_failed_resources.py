@@ -165,7 +165,7 @@ def test_a_file_beside_corosync_conf_that_corosync_rejects(lab: Lab) -> None:
             assert attempts() == first_attempts
             everywhere(cluster, f"sed -i '/ gid:/d' {path}")
 
-        advice = InWords(f"(?:fix|next): [^:]*{path}", correct)
+        advice = InWords(f"(?:fix|next[^:]*): [^:]*{path}", correct)
         cause = Cause(path, lambda: " gid:" in cluster["n2"].read(path))
         screens = obey(
             cluster,

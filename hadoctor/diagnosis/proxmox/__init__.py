@@ -11,11 +11,27 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from hadoctor.engine import Cause
 from hadoctor.facts import Facts
 from hadoctor.facts.node.files import ClusterFiles
+from hadoctor.facts.node.gaps import is_clustered
+from hadoctor.facts.node.proxmox_ve import FolderState
+from hadoctor.thing import daemon
 
 
 def has_proxmox(nodes: Iterable[Facts]) -> bool:
     """Returns whether Proxmox VE is installed on any of these nodes."""
     files = (facts.get(ClusterFiles) for facts in nodes)
     return any(isinstance(item, ClusterFiles) and item.pmxcfs for item in files)
+
+
+def is_standalone(facts: Facts) -> bool:
+    """Returns whether a node has Proxmox VE, and belongs to no cluster."""
+    return FolderState.of(facts.get(ClusterFiles)) is FolderState.SEPARATE and not is_clustered(
+        facts
+    )
+
+
+def is_local_pmxcfs_fault(cause: Cause) -> bool:
+    """Returns whether a cause is a pmxcfs that is down or stuck. No other node shows more about that."""
+    return daemon("pmxcfs") in cause.finding.finding.about and not cause.steps
