@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.engine import Cause
@@ -32,6 +33,9 @@ _SSH_WRONG_HOST_FAILURES = (
     ConnectionFailure.LOGIN,
 )
 """How ssh fails if another host answers at the node's address."""
+_FROZEN_FOLDER = (
+    "its /etc/pve may be frozen, where root's keys are; on its console: hadoctor diagnose"
+)
 
 
 def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
@@ -56,6 +60,8 @@ def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
                 # The screen may not show the cause, so its code would say nothing.
                 hint = f"first fix what may keep ssh out too: {cause.finding.finding.message}"
                 return host._replace(why=why, hint=hint)
+        if host.kind is ConnectionFailure.HANGS and has_proxmox([snapshots.members[0].facts]):
+            return host._replace(hint=_FROZEN_FOLDER)
         return host
 
     return snapshots._replace(unreachable=tuple(map(with_hint, snapshots.unreachable)))

@@ -10,6 +10,7 @@ from enum import Enum, auto
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, causal_role
+from hadoctor.diagnosis.proxmox import is_local_pmxcfs_fault
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of, may_be_deliberate, when_of
 from hadoctor.engine import Cause, Report
@@ -119,6 +120,8 @@ def _shared_procedures(plan: RepairPlan) -> list[Procedure]:
 
 def _may_concern_other_nodes(cause: Cause) -> bool:
     root = cause.finding
+    if is_local_pmxcfs_fault(cause):
+        return False
     if is_current_problem(cause.findings):
         # A fault of the host, such as a full disk, is this node's own unless the cluster suffers from it.
         return layer_of(root) != "host" or _affects_cluster(cause)

@@ -13,6 +13,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.time_sync import ClockStep
 from hadoctor.model.time_services import CHRONY, TIME_SERVICES
 
+_BACKUP_JOBS = "vzdump"
+"""On Proxmox VE, this file of cron is a link into /etc/pve, where a read can hang."""
 CRONTABS = ("/etc/crontab", "/etc/anacrontab")
 CRON_FOLDERS = (
     *(f"/etc/cron.{name}" for name in ("d", "hourly", "daily", "weekly")),
@@ -67,7 +69,7 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
 def _files_in(world: World, folders: Sequence[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
-            matching = [name for name in names if name[0] != "."]
+            matching = [name for name in names if name[0] != "." and name != _BACKUP_JOBS]
             yield from (f"{folder}/{name}" for name in matching[:FILES_MAX])
 
 
