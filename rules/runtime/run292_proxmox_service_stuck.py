@@ -71,4 +71,5 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 fix=guided("if it stays so, read on the master: journalctl -u pve-ha-crm -n 50"),
                 about=about,
                 shows=Condition.RESOURCE_STOPPED,
+                data=service,
             )

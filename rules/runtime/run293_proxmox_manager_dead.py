@@ -30,10 +30,12 @@ While a node is down on purpose, or if no guest uses HA.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.proxmox_ve import HaStatus
+from hadoctor.facts.node.files import ClusterFiles
+from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus
 from hadoctor.facts.node.votequorum import Quorate
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
@@ -45,13 +47,20 @@ from hadoctor.thing import node
     when=When.NOW,
     may_cause=Condition.RESOURCE_STOPPED,
 )
-def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findings:
+def proxmox_manager_dead(
+    status: HaStatus,
+    quorate: Quorate | Unknown,
+    files: ClusterFiles | Unknown,
+    corosync: Corosync | Unknown,
+) -> Findings:
     # Without quorum, /etc/pve is read-only, so the timestamps of all managers get old.
-    if isinstance(quorate, Quorate) and not quorate.value:
+    is_read_only = FolderState.of(files) is FolderState.READ_ONLY
+    if is_read_only or (isinstance(quorate, Quorate) and not quorate.value):
         return
-    for name, dead in {
-        manager.node: manager for manager in status.managers if manager.is_dead
-    }.items():
+    # The manager lists a node for an hour after its removal.
+    listed = [] if isinstance(corosync, Unknown) else [entry.label for entry in corosync.nodes]
+    current = (manager for manager in status.managers if manager.node in listed or not listed)
+    for name, dead in {manager.node: manager for manager in current if manager.is_dead}.items():
         waiting = any(
             service.node == name and service.state in ("fence", "recovery")
             for service in status.services
@@ -64,4 +73,5 @@ def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findin
             fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", unit_name)),
             severity=Severity.ERROR if waiting else None,
             about=(node(name),),
+            data=dead,
         )

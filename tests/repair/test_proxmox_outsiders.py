@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.plan.cluster import cluster_procedures
+from hadoctor.repair.verify.verification import added_errors
 from hadoctor.repair.work.actions import Require, flatten
 from tests.proxmox_facts import both, conf, diagnosed, fact, hosts_of, key, pmxcfs
 
@@ -67,3 +68,12 @@ def test_the_source_has_two_copies_that_agree(tmp_path):
 @pytest.mark.parametrize("case", OUTSIDERS.values(), ids=OUTSIDERS)
 def test_a_script_changes_nothing(case, lowest, tmp_path):
     assert work(diagnosed(tmp_path, case[0], **case[1]), lowest) == []
+
+
+def test_a_join_is_not_blamed_for_what_the_ha_manager_has_begun(tmp_path):
+    before = diagnosed(tmp_path, "sound-with-ha").report
+    for state, is_worse in (("fence", False), ("error", True)):
+        waiting = fact("HaStatus", services=[{"id": "vm:103", "node": "n3", "state": state}])
+        after = diagnosed(tmp_path, "sound-with-ha", n3=waiting).report
+        assert "RUN292" in [item.code for item in after.findings]
+        assert any(added_errors(before, after)) is is_worse

@@ -10,6 +10,7 @@ from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.proxmox_ve import HaManager, HaService
 from hadoctor.facts.node.requests import RequestResult, Requests
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Severity
@@ -266,7 +267,11 @@ def why_unresolved(
 
 def added_errors(before: Report, after: Report) -> Iterable[str]:
     codes = new_errors(before, after)
-    return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
+    # The HA manager of Proxmox VE goes on with a node that it has lost, and an outsider did not see that.
+    own = (
+        item for item in after.findings if not isinstance(item.finding.data, HaService | HaManager)
+    )
+    return (f"new error: {finding}" for finding in own if finding.code in codes)
 
 
 def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
