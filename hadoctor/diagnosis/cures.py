@@ -13,6 +13,8 @@ from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn, timed_out
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.proxmox_ve import HaManager
 from hadoctor.finding import Reported, cure_and_cleanup, guided
 from hadoctor.phrase import LIVE_CIB, listed
 from hadoctor.thing import Thing, ThingKind
@@ -71,6 +73,8 @@ def _is_fault_of_its_node(root: Reported) -> bool:
     A node also reports what it sees of the others, and the settings that all of them share."""
     role = causal_role(root)
     if role.is_peer_symptom or compares_nodes(root.code) or prevents_fencing(root, role):
+        return False
+    if isinstance(root.finding.data, Pmxcfs | HaManager):
         return False
     return not (may_be_deliberate(root) or root.finding.at.source.name.endswith(LIVE_CIB))
 

@@ -350,6 +350,12 @@ def _follow_diagnosis(end: _End) -> WayOn | None:
     return WayOn(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
 
 
+def _follow_hint(end: _End) -> WayOn | None:
+    """Returns what a plain `diagnose` advises although it has found nothing."""
+    step = None if end.diagnosis.report.causes else step_for_a_person(end.diagnosis)
+    return WayOn((NextStep(step.label, step.advice),)) if isinstance(step, Cure) else None
+
+
 def _look_after_failure(end: _End) -> WayOn | None:
     """Returns a new diagnosis, if a change has failed and no cause is known."""
     return WayOn((_new_diagnosis(end),)) if end.outcome.failed else None
@@ -378,6 +384,7 @@ _IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
     _follow_diagnosis,
     # No cause is left.
     _look_after_failure,
+    _follow_hint,
 )
 
 

@@ -8,7 +8,12 @@ from typing import NamedTuple
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.repair.next_steps import NextStep
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.report.command_rows import command_row, instruction_lines, with_command_rows
+from hadoctor.report.command_rows import (
+    command_row,
+    instruction_lines,
+    split_at_commands,
+    with_command_rows,
+)
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 
 
@@ -59,7 +64,12 @@ def _step_lines(step: NextStep) -> Lines:
         yield _wrapped(Advice(f"{step.label}: {first}"))
         yield from instruction_lines(rest, indent=0)
         return
-    colon = ":" if step.commands or step.instructions else ""
+    ends_with_command = step.instructions and not split_at_commands(step.advice)[-1]
+    colon = (
+        ":"
+        if (step.commands or step.instructions) and not (step.advice and ends_with_command)
+        else ""
+    )
     yield _wrapped(
         Advice(f"{step.label}: {step.advice}{colon}" if step.advice else f"{step.label}:")
     )

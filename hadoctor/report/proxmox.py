@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from hadoctor.command import sh
 from hadoctor.diagnosis.proxmox.services import PveServices
-from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF, FolderState
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF, RELOAD_LOCAL_CONF, FolderState
 from hadoctor.phrase import listed
 
 _MAX_NAMES = 6
@@ -23,9 +23,23 @@ _FOLDER_PHRASES = {
 
 def service_clauses(services: PveServices) -> Iterator[str]:
     """Yields the parts of the line `services`, the most urgent first."""
-    for node, guests in services.may_reset.items():
-        reason = f"has the HA {_guests(guests)}" if guests else "has an active HA manager"
-        yield f"{node} {reason}, so its watchdog may reset it within a minute of its loss of quorum"
+    if services.may_reset:
+        yield _reset_clause(services.may_reset)
+    yield folder_clause(services)
+    if services.guests:
+        yield _guest_clause(services)
+
+
+def _reset_clause(nodes: Mapping[str, tuple[str, ...]]) -> str:
+    when = "within a minute of the loss of quorum"
+    if len(nodes) > 1:
+        return f"the HA watchdog may reset {listed(nodes, _MAX_NAMES)} {when}"
+    ((node, guests),) = nodes.items()
+    reason = f"has the HA {_guests(guests)}" if guests else "has an active HA manager"
+    return f"{node} {reason}, so its watchdog may reset it {when}"
+
+
+def folder_clause(services: PveServices) -> str:
     phrases = [
         _FOLDER_PHRASES[state].format(listed(nodes, _MAX_NAMES))
         for state, nodes in services.folders.items()
@@ -34,9 +48,7 @@ def service_clauses(services: PveServices) -> Iterator[str]:
         phrases.insert(0, f"down or separate on {listed(services.unshared, _MAX_NAMES)}")
     if services.unread:
         phrases.append(f"not checked on {listed(services.unread, _MAX_NAMES)}")
-    yield f"/etc/pve is {', and '.join(phrases)}"
-    if services.guests:
-        yield _guest_clause(services)
+    return f"/etc/pve is {', and '.join(phrases)}"
 
 
 def _guests(names: tuple[str, ...]) -> str:
@@ -72,7 +84,7 @@ def after_edit(path: str) -> Iterator[str]:
             f"{path} is only this node's copy, and a restart of pve-cluster undoes the change."
             " Raise its config_version. Then, while /etc/pve is writable:"
         )
-        yield f"  {INSTALL_LOCAL_CONF}"
+        yield f"  {RELOAD_LOCAL_CONF}"
     else:
         yield f"Proxmox VE reads {PROXMOX_CONF}. Raise config_version; then, for the steps, on a node:"
         yield sh("  hadoctor plan -- {}", path)

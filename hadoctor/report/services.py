@@ -114,9 +114,11 @@ def state_sentences(
     operation = judge_operation(diagnosis.report, overview)
     if overview.is_stack_down:
         return [("error", "Pacemaker runs on no node, so all services are down.")]
-    if overview.proxmox:
+    if overview.proxmox and not overview.why_unknown:
+        from hadoctor.report.proxmox import folder_clause
+
         style = "error" if overview.has_outage else "good" if earlier.has_outage else "plain"
-        sentences.append((style, f"{describe_services(overview)}."))
+        sentences.append((style, f"{folder_clause(overview.proxmox)}."))
     if operation is Operation.OUTAGE:
         for group in _groups(overview.outages):
             is_still_down = group[0].state is ServiceState.DOWN and group[0].name in was_down

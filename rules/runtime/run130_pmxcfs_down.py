@@ -79,9 +79,9 @@ def pmxcfs_down(
             if state.is_frozen
             else "pmxcfs keeps /etc/pve read-only, although corosync has quorum",
             at,
-            why=_WHY,
+            why=f"{_WHY}; if it has HA guests, its watchdog resets it within a minute",
             about=_ABOUT,
-            fix=guided("restart it; the guests keep running: systemctl restart pve-cluster"),
+            fix=guided("restart pmxcfs; the guests keep running: systemctl restart pve-cluster"),
         )
     elif state.is_separate:
         yield Finding(
@@ -100,7 +100,7 @@ def pmxcfs_down(
             at,
             why="pmxcfs is down or in local mode there, and the login with an ssh key may fail",
             about=tuple(map(node, state.silent_peers)),
-            fix=guided(f"on the console of {peers}: hadoctor diagnose"),
+            fix=guided(f"on {peers}, at the console: hadoctor diagnose"),
             data=state,
         )
 
@@ -134,7 +134,7 @@ def _on_loopback(
     return finding._replace(
         message=f"pmxcfs cannot start, as /etc/hosts maps {name} to {line.literal}",
         notes=(Note(line.name, "a loopback address"),),
-        fix=guided(f"{edit}; then: {_START}"),
+        fix=guided(f"{edit}; then: systemctl reset-failed pve-cluster && {_START}"),
     )
 
 

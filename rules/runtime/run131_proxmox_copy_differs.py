@@ -29,7 +29,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF, RELOAD_LOCAL_CONF
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -65,6 +65,6 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
         if is_newer or not state.version
         else "Proxmox VE will overwrite the local file",
         fix=guided(
-            f"if the local file is right,{first} with quorum: {INSTALL_LOCAL_CONF}; otherwise: {restore}"
+            f"if the local file is right,{first} with quorum: {RELOAD_LOCAL_CONF}; otherwise: {restore}"
         ),
     )

@@ -9,6 +9,7 @@ import pytest
 from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
 from hadoctor.diagnosis.run import explain_report
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.ssh_failures import with_ssh_hints
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.report.services import describe_services
 from tests.cli.here import hadoctor
@@ -130,7 +131,7 @@ def test_the_votes_are_not_lowered_for_a_node_that_lives(name, changes, tmp_path
 
 @table("failure, parts, absent", {
     "no answer": (ConnectionFailure.OFF, ["pvecm expected 1"], "Save"),
-    "it denies the login": (ConnectionFailure.LOGIN, [], "pvecm"),
+    "it denies the login": (ConnectionFailure.LOGIN, ["cut its power"], "pvecm"),
     "it has a new host key":
         (ConnectionFailure.CHANGED_HOST_KEY, ["/etc/pve /root/", "switch n2 off"], "pvecm"),
 })  # fmt: skip
@@ -216,3 +217,24 @@ def test_a_removed_node_is_kept_out(tmp_path):
     text = steps(diagnosed(tmp_path, "old-version", n1=removed, n2=removed))
     assert "disable --now corosync" in text
     assert "start corosync" not in text
+
+
+def test_a_silent_manager_follows_from_the_problem_of_its_node(tmp_path):
+    (cause,) = diagnosed(tmp_path, "key-copied").report.causes
+    assert "RUN293" in [item.code for item in cause.consequences]
+
+
+def test_a_login_that_hangs_may_be_a_frozen_etc_pve(tmp_path):
+    snapshots = diagnosed(tmp_path, "sound", n3=None).snapshots
+    hung = Unreachable("n3", ConnectionFailure.HANGS, "the login hangs")
+    (host,) = with_ssh_hints(snapshots._replace(unreachable=(hung,)), ()).unreachable
+    assert "/etc/pve may be frozen" in host.hint
+
+
+def test_a_removal_that_costs_the_quorum_leaves_a_lock(tmp_path):
+    (tmp_path / "two").mkdir()
+    assert "lock" not in steps(diagnosed(tmp_path / "two", "never-removed"))
+    text = steps(diagnosed(tmp_path, "never-removed", n1=fact("QuorumState", total=1), n2=None))
+    assert_in_order(
+        text, ["delnode n3", "pvecm expected 1", "lock/file-corosync_conf", "delnode n4"]
+    )

@@ -26,7 +26,7 @@ from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState, HaManager
 from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
@@ -37,6 +37,7 @@ from hadoctor.phrase import listed
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.thing import daemon
+from hadoctor.thing import node as node_thing
 
 _FILES_DIFFER = Condition.CONF_DIFFERS | Condition.BAD_AUTHKEY | Condition.PACKETS_REJECTED
 _OLD_SETTINGS = Condition.STALE_SETTINGS | Condition.LINK_ADDRESS_DEAD
@@ -70,6 +71,7 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     """Returns the causes with the steps that end them."""
     nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
     causes = [cause for cause in causes if not _is_seen_there(cause.finding, nodes)]
+    causes = _with_managers_explained(causes)
     return [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
 
 
@@ -79,6 +81,32 @@ def _is_seen_there(root: Reported, nodes: Sequence[PveNode]) -> bool:
     faulty = {node.name for node in nodes if node.folder in faults or node.pmxcfs.is_cut_off}
     data = root.finding.data
     return isinstance(data, Pmxcfs) and faulty.issuperset(data.silent_peers)
+
+
+def _with_managers_explained(causes: Sequence[Cause]) -> list[Cause]:
+    """Makes a silent HA manager a consequence of the problem that its node has."""
+    others = [cause for cause in causes if not isinstance(cause.finding.finding.data, HaManager)]
+    unexplained = []
+    for cause in causes:
+        if not isinstance(manager := cause.finding.finding.data, HaManager):
+            continue
+        places = (index for index, other in enumerate(others) if _is_outage_of(manager.node, other))
+        if (index := next(places, None)) is None:
+            unexplained.append(cause)
+            continue
+        reason = others[index]
+        moved = (item._replace(follows_from=reason.finding.code) for item in cause.findings)
+        others[index] = reason._replace(consequences=(*reason.consequences, *moved))
+    order = [id(cause.finding) for cause in causes]
+    return sorted((*others, *unexplained), key=lambda cause: order.index(id(cause.finding)))
+
+
+def _is_outage_of(name: str, cause: Cause) -> bool:
+    for item in cause.findings:
+        about, is_absent = item.finding.about, causal_role(item).shows & Condition.NODE_ABSENT
+        if node_thing(name) in about and (is_absent or isinstance(item.finding.data, Pmxcfs)):
+            return True
+    return daemon("pmxcfs") in cause.finding.finding.about and name in cause.finding.on
 
 
 def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
@@ -158,9 +186,13 @@ def _outsider(outage: _Outage) -> _Way | None:
             lines = steps.rejoin(node, member)
             title = f"restart corosync on {node.name}"
             if files:
-                title = f"give {node.name} the {listed(files)} of {member.name}, and let it join"
-            if 0 < node.version < member.version:
-                title = f"{node.name} has missed an edit; {title}"
+                has_missed = 0 < node.version < member.version
+                whom = (
+                    f"{node.name} has missed an edit; give it"
+                    if has_missed
+                    else f"give {node.name}"
+                )
+                title = f"{whom} the {listed(files)} of {member.name}, and let it join"
         return _Way(
             title, lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes)
         )
@@ -261,8 +293,11 @@ def _missing_nodes(outage: _Outage) -> _Way | None:
         if host.kind is ConnectionFailure.CHANGED_HOST_KEY and host.name in missing:
             title = f"{host.name} has a new ssh host key; if it was installed anew, add it again"
             return _Way(title, steps.add_anew(host.name, survivor))
-    if not missing or any(_shows_life(name, outage) for name in missing):
+    if not missing:
         return None
+    if living := [name for name in missing if _shows_life(name, outage)]:
+        is_examined = any(node.name in living for node in outage.nodes)
+        return None if is_examined else _Way("", steps.while_alive(living, survivor))
     them = "them" if missing[1:] else "it"
     title = f"start {listed(missing)}, or continue without {them}"
     return _Way(title, steps.without_nodes(missing, survivor))

@@ -66,4 +66,6 @@ def _may_reset(node: PveNode, status: HaStatus) -> bool:
     running = node.facts.get(RunningMap)
     was_member = not isinstance(running, RunningMap) or len(running.members) > 1
     is_hidden = any(manager.is_dead for manager in managers)
-    return is_hidden and was_member and bool(status.guests_on(node.name))
+    # A manager that is stopped in order freezes its guests.
+    own = (guest for guest in status.services if guest.node == node.name and not guest.is_stopped)
+    return is_hidden and was_member and any(guest.state != "freeze" for guest in own)

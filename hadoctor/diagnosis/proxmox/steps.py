@@ -19,6 +19,7 @@ Steps = Iterator[str]
 _DATABASE = "/var/lib/pve-cluster/config.db"
 _NEW_CONF = f"{PROXMOX_CONF}.new"
 _INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF}"
+_LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 _PAUSE = sh("sleep 5")
 _SAVE = "  cp -r --backup=numbered /etc/pve /root/"
 _NEVER_AGAIN = "must never start again as it is"
@@ -46,7 +47,8 @@ def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[Pv
         return
     yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
     yield "  systemctl stop pve-ha-lrm"
-    yield f"When that has ended everywhere, on {where}:"
+    if stopping[1:]:
+        yield f"When that has ended everywhere, on {where}:"
     yield "  systemctl stop pve-ha-crm"
     yield from steps
     yield f"When the quorum is back, resume HA on {where}:"
@@ -75,13 +77,38 @@ def without_nodes(missing: Sequence[str], survivor: PveNode) -> Steps:
         f"Only for a node that is gone for good, or was installed anew; it {_NEVER_AGAIN}."
         f" With quorum, on {survivor.name}:"
     )
-    for number, name in enumerate(missing):
-        # Each removal reloads corosync, which undoes `pvecm expected`. /etc/pve follows a moment later.
-        first = [_PAUSE, *expect, _PAUSE] if number else [_PAUSE]
-        yield sh(
-            "  {}", joined(" && ", [*(first if expect else ()), sh("pvecm delnode -- {}", name)])
-        )
+    first = [_PAUSE] if expect else []
+    for number, name in enumerate(missing, 1):
+        yield sh("  {}", joined(" && ", [*first, sh("pvecm delnode -- {}", name)]))
+        # A removal reloads corosync, which undoes `pvecm expected`. Without quorum, its lock then stays.
+        is_lost = expect and not _has_majority(survivor, missing[number:])
+        first = [_PAUSE, *expect, _PAUSE, sh("rm -df {}", _LOCK)] if is_lost else [_PAUSE]
     yield "A node that was installed anew joins after that. There:"
+    yield sh("  pvecm add -- {}", survivor.address)
+
+
+def _has_majority(survivor: PveNode, missing: Sequence[str]) -> bool:
+    quorum = survivor.facts.get(QuorumState)
+    lacking = sum(node.votes for name, node in survivor.nodelist.items() if name in missing)
+    return isinstance(quorum, QuorumState) and quorum.total > lacking
+
+
+def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
+    """Yields what to do about missing nodes that were not examined, and may still run their guests."""
+    yield f"If {either(living)} is on, run this there:"
+    yield f"  {FIX_COMMAND}"
+    if not survivor.quorate:
+        yield (
+            f"To continue without {listed(living)}, or if it was installed anew: cut its power, wait a"
+            " minute, and run this again."
+        )
+        return
+    yield (
+        f"Only if {living[0]} was installed anew, remove the old one, which {_NEVER_AGAIN}."
+        f" On {survivor.name}:"
+    )
+    yield sh("  pvecm delnode -- {}", living[0])
+    yield f"Only then, on {living[0]}:"
     yield sh("  pvecm add -- {}", survivor.address)
 
 

@@ -22,6 +22,8 @@ MEMBERS = "/etc/pve/.members"
 """The file in which pmxcfs says whom it sees."""
 INSTALL_LOCAL_CONF = f"cp {LOCAL_CONF} {PROXMOX_CONF}.new && mv {PROXMOX_CONF}.new {PROXMOX_CONF}"
 """Makes this node's copy that of the cluster. pmxcfs would pass on a file that is half written."""
+RELOAD_LOCAL_CONF = f"{INSTALL_LOCAL_CONF} && sleep 2 && corosync-cfgtool -R"
+"""The same for a running corosync. pmxcfs does not reload it, as this node's copy does not change."""
 QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
 PAUSE_HA = (
     "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"

@@ -19,6 +19,7 @@ from typing import NamedTuple
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.cures import likely_suspects
 from hadoctor.diagnosis.member_view import best_member_view
+from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.facts.node.cluster import without_instance_number
@@ -104,7 +105,9 @@ class OutageOrder:
 
     def _can_wait(self, job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
         report = diagnosis.report
-        if job.cleanups or job.key in self._preparations or not is_for_warning(job, report):
+        # Proxmox VE leaves an error on each node that joins, the mode of its key.
+        is_minor = is_for_warning(job, report) or has_proxmox([diagnosis.facts])
+        if job.cleanups or job.key in self._preparations or not is_minor:
             return False
         if can_follow(job, jobs, report) and not _helps_retry(job, jobs, diagnosis):
             return True

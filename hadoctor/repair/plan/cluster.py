@@ -229,6 +229,7 @@ class _Activation(NamedTuple):
             self._needs(self.observed.outside),
         )
         copied = {copy.node for copy in self.transfers}
+        stack = "corosync" if cluster.proxmox else "the cluster"
         # If several nodes run with an address that they do not have, none can join after its restart alone.
         deaf = {name for name in needs if findings_on(self.problems, (DEAD_ADDRESS,), [name])}
         deaf = deaf if len(deaf) > 1 else set()
@@ -262,7 +263,7 @@ class _Activation(NamedTuple):
                 and all(host.has_newer_key for host in observed.members)
             )
             yield self._procedure(
-                f"restart the cluster on {listed(nodes)}{RUNS_SAMPLE if is_sample else ''}",
+                f"restart {stack} on {listed(nodes)}{RUNS_SAMPLE if is_sample else ''}",
                 findings_on(self.problems, (*_OUTDATED_CODES, *DOWN_CODES), nodes),
                 dict.fromkeys(names_of(restart), Requires.FULL_STOP),
                 along,
@@ -273,7 +274,7 @@ class _Activation(NamedTuple):
         if start and cluster.peers:
             place = "all nodes" if start == cluster.nodes else listed(start)
             yield self._procedure(
-                f"start the cluster on {place}",
+                f"start {stack} on {place}",
                 findings_on(self.problems, DOWN_CODES, start),
                 {},
                 start,

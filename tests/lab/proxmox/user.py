@@ -30,10 +30,11 @@ def obey(
         for place, command in commands(cluster, node, screens[-1], true):
             if command.startswith("hadoctor"):
                 node = place
-            else:
-                type_in(place, command)
-        if until(works, bool, 20):
-            return screens
+                break
+            type_in(place, command)
+        else:
+            if until(works, bool, 20):
+                return screens
     raise AssertionError(f"the cluster does not work after {MOST_SCREENS} runs")
 
 
@@ -41,15 +42,19 @@ def commands(
     cluster: Cluster, node: Node, screen: Session, true: str
 ) -> Iterator[tuple[Node, str]]:
     """Yields the commands of the last line whose condition holds, each for its nodes."""
-    words, applies = "", True
+    words, applies, there = "", True, None
+    running = "|".join(item.name for item in cluster.nodes if item.pid)
+    true += f"|If ({running}) is on"
     for step in steps_in(last_line(screen.rows), cluster, node.name):
         if not step.command:
             words += f" {step.words.strip()}"
             continue
         if words:
             applies = not _CONDITION.search(words) or bool(re.search(true, words))
+            there = re.search(r"If (n\d) is on", words)
         words = ""
-        yield from ((cluster[name], step.command) for name in step.nodes if applies)
+        names = [there[1]] if there else step.nodes
+        yield from ((cluster[name], step.command) for name in names if applies)
 
 
 def type_in(node: Node, command: str) -> None:
