@@ -238,3 +238,15 @@ def test_a_removal_that_costs_the_quorum_leaves_a_lock(tmp_path):
     assert_in_order(
         text, ["delnode n3", "pvecm expected 1", "lock/file-corosync_conf", "delnode n4"]
     )
+
+
+def test_a_stopped_node_with_a_higher_version_is_not_just_started(tmp_path):
+    edited = both(
+        conf("config_version: 3", "config_version: 9"), pmxcfs(local_version=9, differs=True)
+    )
+    stopped = both(edited, replaced("Log", {"unknown": "no log"}))
+    causes = diagnosed(tmp_path, "old-version", n3=stopped).report.causes
+    for cause in causes:
+        if cause.finding.code in ("RUN017", "CLU003"):
+            assert_in_order("\n".join(cause.steps), ["/etc/pve /root/", f"{LOCAL} /root/", "scp"])
+    assert causes[0].steps

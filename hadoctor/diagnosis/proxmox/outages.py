@@ -165,7 +165,8 @@ def _outsider(outage: _Outage) -> _Way | None:
     """Returns the way back for a node whose files or running key are not those of the members."""
     root, member = outage.root, reference_node(outage.nodes)
     is_about_files = bool(conditions_of(root) & _FILES_DIFFER)
-    if member is None or not (is_about_files or _is_in_conf(root)):
+    is_down = causal_role(root).shows & Condition.COROSYNC_DOWN
+    if member is None or not (is_about_files or is_down or _is_in_conf(root)):
         return None
     with_old_key = nodes_with_old_key({node.name: node.facts for node in outage.nodes})
     for node in outage.nodes if is_about_files else outage.affected:
@@ -180,7 +181,7 @@ def _outsider(outage: _Outage) -> _Way | None:
         if node.name not in member.nodelist:
             lines = steps.keep_out(node)
             title = f"keep {node.name} out, as the cluster has removed it"
-        elif node.pmxcfs.differs and not is_about_files:
+        elif node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
             return None
         else:
             lines = steps.rejoin(node, member)

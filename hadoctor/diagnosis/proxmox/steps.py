@@ -167,6 +167,9 @@ def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> 
     if node.folder not in (FolderState.DOWN, FolderState.FROZEN):
         yield f"Save it in /root/pve. On {name}:"
         yield _SAVE
+    if member and node.conf and node.has_other_conf(member):
+        yield f"Also keep its own corosync.conf, on {name}:"
+        yield f"  cp --backup=numbered {LOCAL_CONF} /root/"
     condition = "Then" if member else "Only if another node has the cluster's /etc/pve,"
     yield f"{condition} set its database aside, and start with an empty one. On {name}:"
     is_outside = member is not None and not node.is_with(member)
