@@ -115,6 +115,9 @@ IN_CIB = Source(LIVE_CIB, b"<cib/>").span(0, 1)
 WRONG_NIC = cause("RES014", guided("remove nic"), about=tuple(resources("db")), at=IN_CIB)._replace(
     consequences=(failure().finding,)
 )
+WRONG_MASK = cause("RES005", about=tuple(resources("db")), at=IN_CIB)._replace(
+    consequences=(failure().finding,)
+)
 
 
 def with_risk(job, **fields):
@@ -122,6 +125,7 @@ def with_risk(job, **fields):
 
 
 @table("outcome, causes, ending", {
+    "a wrong setting without a fix": (ended(), (WRONG_MASK,), "correct that setting of 'db' then: diagnose"),
     "a lost configuration": (ended(results=done(restorable=(LOST,))), (PORT,), "intended: restore"),
     "an outage of its own": (ended(results=done(outages=(DOWN,))), (PORT,), "a node: $ bring it back"),
     "maintenance mode is left on": (
