@@ -96,17 +96,8 @@ class PacemakerFile(NamedTuple):
                     refusal.at,
                     refusal.notes,
                     blocks=Blocks.LOAD if refusal.rejects_configuration else None,
-                    data=None if self._may_be_abbreviated(refusal) else _data_of(refusal),
+                    data=None if refusal.may_be_abbreviation else _data_of(refusal),
                 )
-
-    def _may_be_abbreviated(self, refusal: ConfigRefusal) -> bool:
-        """The crm shell runs a command that only lacks letters, such as `primtive` on its standard input."""
-        if self.pasted_session_at is None or refusal.stage is not RefusalStage.SYNTAX:
-            return False
-        from hadoctor.model.crm.levels import lacks_letters
-        from hadoctor.model.crm.session import KEYWORDS
-
-        return refusal.suggestion in KEYWORDS and lacks_letters(refusal.at.text, refusal.suggestion)
 
     def rejected_span_predicate(self) -> Callable[[Span], bool]:
         """Returns a function that tells whether something at a place is already rejected, so that

@@ -89,6 +89,8 @@ class ConfigRefusal(NamedTuple):
     """Whether Pacemaker 1 accepted this configuration."""
     is_valid_in_early_pcs: bool = False
     """Whether early releases of pcs 0.9 ignore the word at `at`, and run the command."""
+    may_be_abbreviation: bool = False
+    """Whether the crm shell completes the word at `at` if it is typed, as it does with `primtive`."""
     deciding_words: Span | None = None
     """The words for which a command is rejected, whatever its other words are; None if that is not known."""
 

@@ -1,10 +1,13 @@
 """The hook stops for a command that pcs or crm rejects, whatever the values of its variables."""
 
 import json
+import os
+import subprocess
 
 import pytest
 
 from tests.pcs.fixtures import host_pcs
+from tests.shell import available
 
 __all__ = ["host_pcs"]
 
@@ -27,6 +30,18 @@ REJECTED = {
     "crm node stnadby $A": "standby",
     "crm cluster strat $A": "start",
     "crm cofnigure property maintenance-mode=$A": "configure",
+    # crm only completes a word that fits one command.
+    "crm configure grop $A a": "group",
+    "crm configure coloction $A inf: a b": "colocation",
+    "crm configure delte $A": "delete",
+    "crm configure dleete $A": "delete",
+    "crm resource clea $A": "clear",
+    "crm configure location $A a rul 100: defined pingd": "rule",
+    "crm configure location $A a rule 100: defined x adn defined y": "and",
+    "crm configure location $A $B rule 100: definde pingd": "defined",
+    "crm configure location $A $B rule 100: pingd le 0": "lte",
+    "crm configure location $A $B roel=Started 100: n1": "role",
+    "crm configure alert $A /bin/true atributes a=1": "attributes",
 }
 """Each command, and the word that was meant."""
 MAY_BE_ACCEPTED = (
@@ -36,6 +51,13 @@ MAY_BE_ACCEPTED = (
     "pcs constraint order net $A",
     "pcs constraint order net $A web",
     "crm configure primtive $A Dummy",
+    "crm configure fencingtopology $A",
+    "crm configure location $A rule 100: defined pingd",
+    "crm configure location l a rule 100: $A and defined pingd",
+    "crm configure order $A b symmetrical=false",
+    "crm configure primitive $A state=x",
+    "crm configure primitive v Dummy op monitor $A timeout=20s OCF_CHECK_LEVEL=10",
+    "crm configure collocaton $A inf: a b",
     "crm configure primtive v ocf:heartbeat:Dummy",
     "crm configure primtive $A IPaddr2 params ip=10.0.0.300",
     "crm configure primitive v Dummy; crm configure comit",
@@ -49,6 +71,18 @@ MAY_BE_ACCEPTED = (
     "pcs resource create $A ocf:shop:nginx",
     "crm configure primitive $A stonith:fence_xvm op monitor interval=60s pcmk_delay_max=10",
 )
+WRONG_VALUES = (
+    "crm configure order $A Mandatory: a $B symmetrical=flase",
+    "crm configure location $A $B role=Sarted 100: n1",
+    "crm configure primitive $A Dummy op monitor intervla=10s",
+    "crm configure primitive $A ofc:heartbeat:Dummy",
+)
+ON_STANDARD_INPUT = {
+    "crm configure <<END\nprimtive $A Dummy\ngroup g a\ncommit\nEND": True,
+    "crm configure <<END\ncoloction $A inf: a b\ngroup g a\ncommit\nEND": False,
+    "crm configure load update - <<END\nprimtive $A Dummy\ngroup g a\nEND": False,
+}
+"""Each command, and whether crm accepts it."""
 SHELL = "#!/bin/bash\n"
 TASK = "- hosts: all\n  tasks:\n  - shell: "
 SURROUNDINGS = {
@@ -116,6 +150,67 @@ def test_pcs_rejects_it(host_pcs, command):
     resources = [f"resource create {name} ocf:heartbeat:Dummy" for name in "ab"]
     literal = command.removeprefix("pcs ").replace("create $A", "create c")
     assert not host_pcs.run([*resources, literal.replace("$A", "a").replace("$B", "b")]).accepted
+
+
+@pytest.mark.parametrize("form", [as_script, as_task])
+@pytest.mark.parametrize("command", WRONG_VALUES)
+def test_a_misspelt_value_stops_the_commit(cli, write, command, form):
+    name, text = form(command)
+    write({name: text})
+    assert cli(f"check --pre-commit {name}").code == 1
+
+
+def run_crm(command, folder):
+    """Runs a command on a CIB file with the resources a and b, and returns whether crm accepts it."""
+    available.require()
+    script = f"""
+        cibadmin --empty >cib.xml
+        crm() {{ command crm --force "$@"; }}
+        agent='class="ocf" provider="heartbeat" type="Dummy"'
+        for name in a b; do
+            cibadmin -C -o resources -X "<primitive id='$name' $agent/>"
+        done
+        {command}
+    """.replace("\n        ", "\n")
+    env = os.environ | {"CIB_file": str(folder / "cib.xml"), "A": "c", "B": "b"}
+    done = subprocess.run(["bash", "-c", script], cwd=folder, env=env, input="", text=True)
+    return done.returncode == 0
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    "command", [line for line in (*REJECTED, *WRONG_VALUES) if line.startswith("crm configure")]
+)
+def test_crm_rejects_it(command, tmp_path):
+    assert not run_crm(command, tmp_path)
+
+
+@pytest.mark.parametrize(("command", "is_accepted"), ON_STANDARD_INPUT.items())
+def test_only_a_typed_keyword_may_lack_letters(cli, write, command, is_accepted):
+    write(dict([as_script(command)]))
+    assert cli("check --pre-commit setup.sh").code == (0 if is_accepted else 1)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("command", "is_accepted"), ON_STANDARD_INPUT.items())
+def test_crm_agrees_about_its_standard_input(command, is_accepted, tmp_path):
+    assert run_crm(command, tmp_path) == is_accepted
+
+
+@pytest.mark.parametrize("form", [as_script, as_task])
+@pytest.mark.parametrize("value", ["false", "$A"])
+def test_a_command_line_continues_no_other(cli, write, form, value):
+    name, text = form(f"crm configure maintenance-mode={value}")
+    write({name: text})
+    done = cli(f"check --pre-commit {name}")
+    assert done.code == 1
+    assert "'property' is missing" in done.out
+    assert "line above" not in done.out
+
+
+def test_a_setting_in_a_here_document_may_have_lost_its_backslash(cli, write):
+    write(dict([as_script("crm configure <<END\nproperty a=1\n  maintenance-mode=false\nEND")]))
+    assert "line above" in cli("check --pre-commit setup.sh").out
 
 
 @pytest.mark.parametrize("form", [as_script, as_task])

@@ -8,5 +8,6 @@
 * `assembly` combines these elements into `objects`, whose kinds are in `object_kinds`. It uses
   `statement_ids`, `ids`, `members`, `merging` and `parameter_names`.
 * `commit_checks` and `crashes` find the objects that the shell does not store, and
-  `misread_keywords` the keywords that it takes for names.
+  `misread_keywords` the keywords that it takes for names. `deciding_words` finds the errors that no
+  variable in another word can cure.
 * `dump` prints a configuration as `crm configure show` does."""

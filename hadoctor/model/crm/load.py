@@ -4,6 +4,7 @@ that the shell would store, and its reasons for rejecting the text."""
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple
@@ -11,12 +12,12 @@ from typing import NamedTuple
 from hadoctor.finding import Unchecked
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.crm.assembly import Assembly, assemble
+from hadoctor.model.crm.deciding_words import with_deciding_words
 from hadoctor.model.crm.dialect import Dialect, schema_values
-from hadoctor.model.crm.levels import full_words
+from hadoctor.model.crm.levels import CONFIGURE_COMMANDS, configure_command
 from hadoctor.model.crm.misread_keywords import misread_keywords
 from hadoctor.model.crm.reading import KEYWORDS, read_statement, script_errors
 from hadoctor.model.crm.session import (
-    COMMANDS,
     Unwrapped,
     check_shell_quoting,
     group_changes,
@@ -24,6 +25,7 @@ from hadoctor.model.crm.session import (
 )
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError
+from hadoctor.spelling import suggest
 from hadoctor.syntax.crm import CrmScript, Statement, parse
 from hadoctor.syntax.element import Element, Value
 from hadoctor.syntax.size_budget import SizeBudget
@@ -112,7 +114,8 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
             continue
         parsed = _find_lost_word(statement.span, shell_lines) or read_statement(statement, dialect)
         if isinstance(parsed, ConfigRefusal):
-            refusals.append(parsed)
+            is_typed = dialect.session and statement.span.line not in unwrapped.loaded_lines
+            refusals.append(_as_typed(parsed, statement, shell_lines) if is_typed else parsed)
             rejected += (script.statements[max(number - 1, 0)].span, statement.span)
             # The word after the keyword is the id of the statement.
             unread += [word.text for word in statement.words[1:2]]
@@ -145,7 +148,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
             continue
         if refusal.topic in _REFERENCE_TOPICS and (dialect.session or refusal.at.text in unread):
             continue
-        refusals.append(refusal)
+        refusals.append(_in_its_statement(refusal, script) if dialect.session else refusal)
     refusals.sort(key=lambda refusal: (refusal.at.start, refusal.at.end))
     _change_groups(assembly, unwrapped.source)
     return LoadedCrm(
@@ -161,6 +164,15 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         unread_statements=(*variables, *rejected) if is_damage_local else (),
         not_understood=tuple(shortened),
     )
+
+
+def _in_its_statement(refusal: ConfigRefusal, script: CrmScript) -> ConfigRefusal:
+    """Returns an error of the schema with the words that decide it, if it is about a single word."""
+    statements = script.statements
+    number = bisect_right(statements, refusal.at.start, key=lambda statement: statement.start) - 1
+    if number < 0 or refusal.topic is not RefusalTopic.SCHEMA:
+        return refusal
+    return with_deciding_words(refusal, statements[number])
 
 
 def _change_groups(assembly: Assembly, source: Source) -> None:
@@ -201,17 +213,45 @@ def _charge_budget(statement: Element, budget: SizeBudget) -> None:
 def _shortened_command(statement: Statement, shell_lines: dict[int, bool]) -> Unchecked | None:
     """Returns why a command line such as `crm configure primtive …` is not read. A here-document does not
     count, as it may be loaded like a file, where the word is an error."""
-    is_command_line = bool(shell_lines) and shell_lines.get(statement.span.line) is False
-    if not is_command_line or statement.fault or not statement.words:
+    if not _is_command_line(statement, shell_lines) or statement.fault or not statement.words:
         return None
     word = statement.words[0].text
-    meant = full_words(word, {*KEYWORDS, *COMMANDS})
+    meant = configure_command(word)
     # `normalise_typed` completes the beginning of a keyword.
-    if len(meant) != 1 or (meant[0] in KEYWORDS and meant[0].startswith(word.lower())):
+    if meant in ("", word.lower()) or (meant in KEYWORDS and meant.startswith(word.lower())):
         return None
     return Unchecked(
-        f"the crm shell takes '{word}' for '{meant[0]}'; write it in full", statement.span
+        f"the crm shell takes '{word}' for '{meant}'; write it in full", statement.span
     )
+
+
+def _is_command_line(statement: Statement, shell_lines: dict[int, bool]) -> bool:
+    return bool(shell_lines) and shell_lines.get(statement.span.line) is False
+
+
+def _as_typed(
+    refusal: ConfigRefusal, statement: Statement, shell_lines: dict[int, bool]
+) -> ConfigRefusal:
+    """Returns the error for a typed statement, whose first word the shell looks up among its commands."""
+    if statement.fault or refusal.at.start != statement.words[0].start:
+        return refusal
+    word = statement.words[0].text
+    if configure_command(word):
+        return refusal._replace(may_be_abbreviation=True)
+    if not _is_command_line(statement, shell_lines):
+        return refusal
+    if "=" in word and "=" in refusal.at.text:
+        return _setting_without_keyword(refusal.at)
+    return refusal._replace(
+        suggestion=refusal.suggestion or suggest(word, CONFIGURE_COMMANDS, 1) or ""
+    )
+
+
+def _setting_without_keyword(setting: Span) -> ConfigRefusal:
+    """Returns the error for `crm configure NAME=VALUE`, which cannot continue the line above."""
+    name = setting._replace(end=setting.source.data.index(b"=", setting.start) + 1)
+    message = f"'{name.text}' is not a statement: a word such as 'property' is missing before it"
+    return ConfigRefusal(RefusalStage.SYNTAX, message, name, deciding_words=name)
 
 
 def _find_lost_word(statement: Span, shell_lines: dict[int, bool]) -> ConfigRefusal | None:

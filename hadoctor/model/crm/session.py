@@ -87,6 +87,8 @@ class Unwrapped(NamedTuple):
     shell_lines: tuple[tuple[int, bool], ...] = ()
     """The lines that pass through a POSIX shell. Each entry is a line number and whether the line is in a
     here-document."""
+    loaded_lines: frozenset[int] = frozenset()
+    """The lines of the here-documents for `crm configure load`, which completes no keyword."""
 
 
 def unwrap(source: Source) -> Unwrapped:
@@ -102,7 +104,12 @@ def unwrap(source: Source) -> Unwrapped:
             at = _with_text(source, masked.text).span(*masked.at)
             is_commented_out = original_span(at).text.startswith("#")
             return Unwrapped(
-                at.source, at, is_commented_out, colours, shell_lines=tuple(masked.shell_lines)
+                at.source,
+                at,
+                is_commented_out,
+                colours,
+                shell_lines=tuple(masked.shell_lines),
+                loaded_lines=frozenset(masked.loaded_lines),
             )
     return _unwrap_batch(source)._replace(first_escape_sequence=colours)
 
@@ -188,6 +195,9 @@ class _MaskedText:
         """Whether the current line is in a here-document for crm's standard input."""
         self.heredoc_is_quoted = False
         """Whether the marker of that here-document is quoted."""
+        self.heredoc_is_loaded = False
+        """Whether that here-document is for `crm configure load`."""
+        self.loaded_lines: list[int] = []
         self.in_other_output = False
         """Whether the current line is the output of a command that was typed outside `configure`."""
         self.on_command_line = False
@@ -212,6 +222,8 @@ class _MaskedText:
                 hidden = not masked.strip() and bool(line.strip())
             if self.on_command_line or (self.in_heredoc and not self.heredoc_is_quoted):
                 self.shell_lines.append((number, not self.on_command_line))
+            if self.in_heredoc and self.heredoc_is_loaded:
+                self.loaded_lines.append(number)
             yield masked
             continued = line.rstrip().endswith("\\")
             at += len(line)
@@ -229,6 +241,7 @@ class _MaskedText:
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
         if heredoc := _HEREDOC_START.search(line):
             self.in_heredoc, self.heredoc_is_quoted = True, bool(heredoc[1])
+            self.heredoc_is_loaded = statement_of(line).startswith("load ")
         # The group `crm` is a prompt of the crm shell, and `configure` is the command `crm configure`. A
         # line with neither runs another crm command.
         if heredoc or self.in_other_output or (match["crm"] is None and match["configure"] is None):

@@ -57,8 +57,8 @@ REFUSED = [
     ("primitive a Dummy params x:y", "x:y", f"unexpected 'x:y'; expected {PRIMITIVE}"),
     ('primitive a Dummy x=1 ""', '""', f"unexpected empty word; expected {PRIMITIVE}"),
     ("primitive a Dummy params x = 1", "=", "unexpected '='; expected NAME=VALUE, without spaces"),
-    ("bundle b dokcer image=x", "dokcer", "unexpected 'dokcer'; expected 'docker'"),
-    ("location l a rule 1: defined x an defined y", "an", "unexpected 'an'; expected 'and'"),
+    ("bundle b dokcer image=x", "dokcer", "unexpected 'dokcer'; did you mean 'docker'?"),
+    ("location l a rule 1: defined x an defined y", "an", "unexpected 'an'; did you mean 'and'?"),
     (
         "colocation inf: a b",
         "a",
@@ -163,8 +163,7 @@ REFUSED = [
     (
         "alert a /p SELECT nodes",
         "SELECT",
-        "'SELECT' is not a part of an alert; expected attributes ... | meta ... | select ... | "
-        "to RECIPIENT",
+        "'SELECT' is not a part of an alert; did you mean 'select'?",
     ),
     (
         "alert a /p to { x",

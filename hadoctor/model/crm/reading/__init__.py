@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 
+from hadoctor.model.crm.deciding_words import with_deciding_words
 from hadoctor.model.crm.dialect import Dialect
 from hadoctor.model.crm.reading.acls import Acls
 from hadoctor.model.crm.reading.alerts import Alerts
@@ -80,7 +81,10 @@ def _parse_and_transform(statement: Statement, dialect: Dialect) -> Element:
     tree = parse_words(statement.words, disabled_terminals(dialect))
     if isinstance(tree, Mismatch):
         reject_mismatch(transformer, tree)
-    element: Element = transformer.transform(tree)
+    try:
+        element: Element = transformer.transform(tree)
+    except StatementError as error:
+        raise StatementError(with_deciding_words(error.refusal, statement)) from None
     element.end = max(element.end, statement.words[-1].end)
     return element
 

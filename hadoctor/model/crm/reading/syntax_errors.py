@@ -31,6 +31,13 @@ _OPERATOR_SYMBOLS = {
     "<=": "lte",
     ">=": "gte",
 }
+_WORDS_BY_TERMINAL = {
+    "OPERATOR": ("lte", "gte", "lt", "gt", "eq", "ne"),
+    "IN_RANGE": _DATE_OPERATIONS,
+    "LOCATION_OPTION": ("rule",),
+    "TO": ("attributes", "meta", "select"),
+}
+"""The keywords that a wrong word in the place of a terminal may be a misspelling of."""
 _BRACES_FORM = "{ RSC [RSC ...] }"
 
 
@@ -98,6 +105,10 @@ def reject_mismatch(transformer: Transformer, mismatch: Mismatch) -> NoReturn:
         last = transformer.statement.words[-1]
         transformer.fail(f"{what} is missing after '{last.text}'", last, form)
     _reject_known_mistake(transformer, terminal, mismatch.word, mismatch.expected)
+    if terminal == "OPERATOR":
+        _reject_misspelt_test(transformer, mismatch)
+    if near := suggest(mismatch.text, _WORDS_BY_TERMINAL.get(terminal, ())):
+        transformer.fail(f"'{mismatch.text}' is not {what}", mismatch.word, suggestion=near)
     transformer.fail_instead_of(what, mismatch.text, mismatch.word, form)
 
 
@@ -106,8 +117,10 @@ def _reject_known_mistake(
 ) -> None:
     """Raises StatementError if there is more to say about a word than that it is not the terminal."""
     text, fail = word.text, transformer.fail
-    if terminal == END:
-        transformer.fail_unexpected(text, word, _form_instead_of(transformer, text, expected))
+    if terminal == END and (near := _similar_keyword(text, expected)):
+        fail(f"unexpected '{text}'", word, suggestion=near)
+    elif terminal == END:
+        transformer.fail_unexpected(text, word, _form_instead_of(transformer, text))
     elif terminal == "AGENT" and text:
         fault = "has more than three parts" if text.count(":") > 2 else "has no type"
         fail(f"the agent '{text}' {fault}", word, AGENT_FORM)
@@ -128,15 +141,28 @@ def _reject_known_mistake(
         _reject_misplaced_colon(transformer, word)
 
 
-def _form_instead_of(transformer: Transformer, text: str, expected: frozenset[str]) -> str:
+def _reject_misspelt_test(transformer: Transformer, mismatch: Mismatch) -> None:
+    """Raises StatementError if a rule lacks an operator because a keyword has passed for an attribute."""
+    attribute = mismatch.accepted[-1]
+    is_date_operation = mismatch.text in _DATE_OPERATIONS
+    if near := suggest(
+        attribute.text, ("date",) if is_date_operation else ("defined", "not_defined")
+    ):
+        transformer.fail(f"unknown word '{attribute.text}' in a rule", attribute, suggestion=near)
+
+
+def _form_instead_of(transformer: Transformer, text: str) -> str:
     """Returns what was probably meant by a word that follows a complete statement."""
     if text.startswith("="):
         return "NAME=VALUE, without spaces"
+    return statement_form(transformer.keyword)
+
+
+def _similar_keyword(text: str, expected: frozenset[str]) -> str | None:
+    """Returns the expected keyword of which a word is a misspelling, if any."""
     # Lark calls the terminal of a keyword by that word, in upper case.
     keywords = sorted(word for word in (*INNER_KEYWORDS, "and", "or") if word.upper() in expected)
-    if near := suggest(text, keywords):
-        return f"'{near}'"
-    return statement_form(transformer.keyword)
+    return suggest(text, keywords)
 
 
 def _reject_unknown_date_field(
