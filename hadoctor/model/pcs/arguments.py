@@ -40,6 +40,16 @@ class InvalidCommandError(NotUnderstoodError):
         return self
 
 
+LOGIN_OPTIONS = ("--debug", "--request-timeout", "--token")
+"""The long options of `host auth`, in every release that has this command."""
+
+
+def is_foreign_to_login(option: str) -> bool:
+    """Returns whether a word is a long option that `host auth` lacks, even as an abbreviation."""
+    name = option.partition("=")[0]
+    return name.startswith("--") and not any(known.startswith(name) for known in LOGIN_OPTIONS)
+
+
 def foreign_option(name: Word, allowed: Iterable[str]) -> InvalidCommandError:
     """Returns the error for an option that only other commands of pcs have."""
     why = f"this pcs command has no option {name.text}"

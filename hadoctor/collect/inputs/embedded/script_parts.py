@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Hashable, Iterable, Iterator, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart, is_script
@@ -25,6 +26,7 @@ from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
 from hadoctor.facts.script_commands import DEFINES, DELETES, Guards, ScriptCommand, separate_step
 from hadoctor.model.crm.levels import misspelt_commands
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, statement_of
+from hadoctor.model.pcs.arguments import is_foreign_to_login
 from hadoctor.source import Source
 from hadoctor.spelling import suggest
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
@@ -241,7 +243,8 @@ class PartCollector:
         if words.startswith("cluster auth "):
             # It changes no configuration, but its form shows the release of pcs.
             self._write(PCS, _MAIN, list(self._line(PCS, call, start)), changes=False)
-        if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
+        is_wrong_login = _is_login_with_foreign_option(words, texts)
+        if (_PCS_SHOWS.fullmatch(words) and not is_wrong_login) or {"-h", "--help"} & {*texts}:
             return
         has_topic = _PCS_TOPIC.match(words) is not None
         is_misspelt = not has_topic and self._runs_misspelt_topic(words)
@@ -252,7 +255,7 @@ class PartCollector:
             self._command(call, words)._replace(words_with_options=" ".join(texts))
         )
         if (part := self.programs[PCS].place(call, words)) is not None:
-            changes = is_misspelt or bool(has_topic and _PCS_CHANGES.match(words))
+            changes = is_misspelt or is_wrong_login or bool(has_topic and _PCS_CHANGES.match(words))
             self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
 
     @property
@@ -352,6 +355,14 @@ class PartCollector:
             # To the shell, `#uname` in a rule begins a comment. It is passed on, so that the reader of the
             # commands can report the loss.
             yield from (added_piece(" ", call.comment.start), call.comment)
+
+
+def _is_login_with_foreign_option(words: str, arguments: Sequence[str]) -> bool:
+    if not words.startswith("host auth "):
+        return False
+    # A password may look like an option.
+    options = (text for before, text in pairwise(("", *arguments)) if before not in ("-p", "-u"))
+    return any(map(is_foreign_to_login, options))
 
 
 def statements_in(text: Source) -> Iterator[ScriptCommand]:

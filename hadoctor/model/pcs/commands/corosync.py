@@ -9,9 +9,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from hadoctor.finding import Unchecked
 from hadoctor.model.pcs.arguments import (
+    LOGIN_OPTIONS,
     InvalidCommandError,
     NotUnderstoodError,
     command_name_span,
+    foreign_option,
+    is_foreign_to_login,
     parse_pairs,
     split_at_keywords,
     words_by_keyword,
@@ -60,6 +63,9 @@ _OLD_SETUP_OPTIONS = frozenset(
 @command("host auth")
 def record_addresses(cib: Cib, invocation: Invocation) -> None:
     """Records the address of each host, which later commands use as its default address."""
+    for flag in invocation.options.values():
+        if is_foreign_to_login(flag.name.text):
+            raise foreign_option(flag.name, LOGIN_OPTIONS).in_any_command()
     for name, options in _parse_hosts(invocation.words):
         for address in _addresses(options):
             # The address is `HOST`, `HOST:PORT` or `[IPV6]:PORT`. The port belongs to pcsd, so it is
