@@ -227,8 +227,8 @@ def _classify_certain_name(file: str, name: str, notation: str) -> ChosenFile | 
     return _classify_named(file, notation, head)
 
 
-def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread:
-    """Classifies a file that is probably a configuration, so that it is never skipped in silence."""
+def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread | None:
+    """Classifies a file that is probably a configuration, and skips only a manual page in silence."""
     if _HISTORY.match(name):
         return Unread(file, "an earlier state of the cluster")
     if re.search(_PLAIN_COPY, name):
@@ -239,6 +239,8 @@ def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread:
         return ChosenFile(file)  # The run fails, as with a certain name.
     except OSError as error:
         return Unread(file, os_error_text(error))
+    if unsupported.is_manual_page(head.decode("latin-1")):
+        return None
     if name.endswith(TEMPLATE_SUFFIXES):
         from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
 

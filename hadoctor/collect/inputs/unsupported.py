@@ -116,17 +116,26 @@ def describe_binary(data: bytes, command: str = "check") -> str:
 
 
 def describe_structured(text: str) -> str:
-    """Returns the message for JSON, a diff, or a script or template of the crm shell, whatever its
-    content."""
+    """Returns the message for JSON, a diff, a manual page, or a script or template of the crm shell,
+    whatever its content."""
     if text.lstrip()[:1] in ("{", "[") and re.match(_JSON, text):
         if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD_SIZE]):
             return f"JSON output of pcs; {_GIVE_CIB}"
         return "JSON, but not facts saved by 'hadoctor show facts'"
     if "\n@@ -" in text[:_HEAD_SIZE] and re.search(_DIFF, text[:_HEAD_SIZE]):
         return "a diff; apply it with patch and check the result"
+    if is_manual_page(text):
+        return "a manual page, not a configuration"
     if any(hint in text and re.search(sign, text[:_HEAD_SIZE]) for hint, sign in _CRMSH_FILE_SIGNS):
         return "a script or template of the crm shell; check what it creates: crm configure show"
     return ""
+
+
+def is_manual_page(text: str) -> bool:
+    """Returns whether a text begins with a request or a comment of roff, and has the title of a page."""
+    return text.startswith((".", "'\\")) and bool(
+        re.search(r"(?m)^\.(?:TH|Dd) ", text[:_HEAD_SIZE])
+    )
 
 
 def describe_tool_output(text: str) -> str:
