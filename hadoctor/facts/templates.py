@@ -86,3 +86,5 @@ class Template(NamedTuple):
     """The text that a loop prints in each of its rounds."""
     open_ranges: Ranges = []  # noqa: RUF012 never changed
     """The words with placeholders that may be a keyword, an option or any number of words."""
+    bare_header: Span | None = None
+    """A tag `{{ ansible_managed }}` that is not in a comment."""

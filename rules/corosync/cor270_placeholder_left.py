@@ -8,6 +8,7 @@ Corosync replaces nothing: it takes the placeholder for the value. One finding n
 rules check the rest of the file.
 
 In a template, script or document, placeholders are normal. There they are only listed as not checked.
+A line with only `{{ ansible_managed }}` is a warning, as Ansible writes that text without a `#`.
 
 A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text. So is the description
 of an address, such as `server_A_private_IP_address`, unless the file `hosts` next to the configuration has that name.
@@ -15,7 +16,7 @@ of an address, such as `server_A_private_IP_address`, unless the file `hosts` ne
 ## When to ignore it
 
 If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called
-`templates`.
+`templates`. Ignore the warning if your ansible.cfg makes `ansible_managed` a comment.
 
 ## Bad
 
@@ -48,7 +49,7 @@ nodelist {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.templates import Template
-from hadoctor.finding import Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, Trait, rule
 
@@ -59,3 +60,11 @@ from hadoctor.rule import Findings, Trait, rule
 def placeholder_left(_file: CorosyncFile | Unknown, template: Template | Unknown) -> Findings:
     if isinstance(template, Template) and template.placeholder_finding:
         yield template.placeholder_finding
+    if isinstance(template, Template) and template.bare_header:
+        yield Finding(
+            "ansible_managed is not a comment",
+            template.bare_header,
+            why="corosync 3 rejects the line, unless ansible.cfg begins that text with '#'",
+            fix=guided("write {{ ansible_managed | comment }}"),
+            severity=Severity.WARNING,
+        )

@@ -27,7 +27,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
     Role,
 )
 from hadoctor.collect.inputs.templates.stand_ins import StandIns
-from hadoctor.collect.inputs.templates.tags import Tag, unclosed_tag
+from hadoctor.collect.inputs.templates.tags import Tag, bare_ansible_managed, unclosed_tag
 from hadoctor.collect.inputs.templates.template_text import TemplateText, is_secret_word
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.input_facts import AlteredConf
@@ -152,6 +152,7 @@ def _template_subject(
     )
     raw = read(source) if (text.is_ready_to_load or text.pasted) and not baseline_finding else None
     undefined, doubts = _find_uncertainties(text, readings)
+    header = bare_ansible_managed(text.tags, source.text)
     template = Template(
         None if baseline_finding else answer,
         tuple(readings),
@@ -170,6 +171,7 @@ def _template_subject(
         open_ranges=[
             (word.start, word.end) for word in text.placeholder_words if not text.is_one_word(word)
         ],
+        bare_header=header and source.span(header.start, header.end),
         incomplete=bool(doubts),
         doubts=doubts,
         is_only_loaded_rendered=not text.is_ready_to_load

@@ -58,12 +58,19 @@ def find_tags(text: str) -> Iterator[Tag]:
         if opening[0] == "{#" or body[0] == "#":
             yield Tag(start, at, "silent")
         elif body[0] == "=" or (opening[0] == "{{" and not re.fullmatch(_GO_CONTROL, code)):
-            # A tag such as `{{ ansible_managed }}` at the beginning of a line prints a comment.
+            # A tag such as `{{ header }}` at the beginning of a line is meant to print a comment.
             comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
             alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
             yield Tag(start, at, "silent" if comment and alone else "value")
         else:
             yield Tag(start, at, *_classify_tag(code))
+
+
+def bare_ansible_managed(all_tags: list[Tag], text: str) -> Tag | None:
+    """Returns a tag `{{ ansible_managed }}` that begins a line. Ansible prints its text without a `#`."""
+    lines = re.finditer(r"(?m)^[ \t]*(\{\{ *ansible_managed *-?\}\})", text)
+    starts = {line.start(1) for line in lines}
+    return next((tag for tag in all_tags if tag.start in starts), None)
 
 
 def unclosed_tag(all_tags: list[Tag], text: str) -> Tag | None:
