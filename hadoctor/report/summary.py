@@ -161,7 +161,10 @@ def _uncounted_lines(
 
 def commit_line(mistakes: int, advice: int) -> str:
     """Returns the last line of a hook that fails."""
-    return f"{_kinds(mistakes, advice)} {'stops' if mistakes + advice == 1 else 'stop'} the commit"
+    total = mistakes + advice
+    # Readers expect that advice stops nothing.
+    findings = plural(total, "finding" if advice else "mistake")
+    return f"{findings} {'stops' if total == 1 else 'stop'} the commit"
 
 
 def _kinds(mistakes: int, advice: int) -> str:

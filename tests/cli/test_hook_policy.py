@@ -390,8 +390,13 @@ def test_the_report_has_one_total_and_heads_what_stops_the_commit(write):
         *("advice that does not stop the commit:", "FEN001", "corosync settings (1)"),
     )
     assert sorted(parts, key=out.index) == list(parts)
-    assert out.endswith("1 mistake and 1 piece of advice stop the commit\n")
+    assert out.endswith("2 findings stop the commit\n")
     assert "1 error" not in out
+
+
+def test_advice_that_stops_the_commit_is_counted_as_a_finding(write):
+    out = check(write({"a.crm": NO_MONITOR}), "--pre-commit").stdout
+    assert out.endswith("1 finding stops the commit\n")
 
 
 def test_advice_with_one_reason_is_one_entry(write):
