@@ -219,6 +219,10 @@ class Occurrence(Note):
     adds a thing to `Finding.about` needs no such note, as the baseline also records those things."""
 
 
+class Anchor(Note):
+    """A note that only gives a finding a place at which a comment can suppress it. No code frame shows it."""
+
+
 class Finding(NamedTuple):
     """One defect. `message` names the defect and the conflicting facts, in lower case.
 

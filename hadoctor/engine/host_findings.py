@@ -15,7 +15,7 @@ from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.subject import COROSYNC, HOST, Subject
-from hadoctor.finding import FindingKind, Note, Reported, Severity, guided
+from hadoctor.finding import Anchor, FindingKind, Reported, Severity, guided
 from hadoctor.model.corosync import Corosync
 
 
@@ -77,8 +77,7 @@ def _about_this_node(reported: Reported, host: Subject, *, is_in_file: bool) -> 
         finding = finding._replace(fix=guided(finding.fix.title))
     paths = {finding.at.source.name, *(note.at.source.name for note in finding.notes)}
     if host.input.path not in paths and isinstance(corosync, Corosync):
-        # The note gives the finding a place at which a comment can suppress it.
-        note = Note(corosync.place("nodelist"), "this host is one of these nodes")
+        note = Anchor(corosync.place("nodelist"), "this host is one of these nodes")
         finding = finding._replace(notes=(*finding.notes, note))
     # No clock is synchronised early in a boot, when `check && systemctl start corosync` may run.
     is_about_time = HOST_TOPICS.get(reported.code) == TIME_SYNC

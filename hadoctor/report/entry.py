@@ -10,7 +10,7 @@ from hadoctor.collect.inputs.quotations import ELLIPSIS, Quotation, quote_line
 from hadoctor.defect import MisplacedMeta
 from hadoctor.edit import apply
 from hadoctor.engine.registry import has_trait
-from hadoctor.finding import Applicability, FindingKind, Severity
+from hadoctor.finding import Anchor, Applicability, FindingKind, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.frame import FrameMark, frame, gutter, line_text
@@ -201,7 +201,8 @@ def marks_of(reported: Reported) -> Iterator[FrameMark]:
     yield FrameMark(finding.at, "", True)
     alike: dict[tuple[str, str], list[Span]] = {}
     for note in finding.notes:
-        alike.setdefault((note.at.source.name, note.text), []).append(note.at)
+        if not isinstance(note, Anchor):
+            alike.setdefault((note.at.source.name, note.text), []).append(note.at)
     for (_, text), (first, *others) in alike.items():
         if len(others) < MIN_FOLDED_NOTES:
             yield from (FrameMark(at, text, False) for at in (first, *others))

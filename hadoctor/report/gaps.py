@@ -89,12 +89,18 @@ def host_gap_lines(host: HostCheck) -> Iterator[list[Piece]]:
         reasons.setdefault(HOST_TOPICS[skip.code], skip.why)
     if not reasons:
         return
+    step = _step_to_check_host(host)
     if host.is_examined:
         topics = ", ".join(f"{topic} ({printable(why)})" for topic, why in reasons.items())
-        yield [HANG, ("plain", Advice(f"not checked: {topics}; as root: hadoctor diagnose"))]
+        yield [HANG, ("plain", Advice(f"not checked: {topics}; {step}"))]
     else:
-        advice = Advice(f"not checked: {', '.join(reasons)}; on a node: hadoctor diagnose")
-        yield [HANG, ("dim", advice)]
+        yield [HANG, ("dim", Advice(f"not checked: {', '.join(reasons)}; {step}"))]
+
+
+def _step_to_check_host(host: HostCheck) -> str:
+    if host.root_sees_more:
+        return "as root: hadoctor check"
+    return "as root: hadoctor diagnose" if host.is_examined else "on a node: hadoctor diagnose"
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:

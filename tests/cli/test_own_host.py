@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import socket
 
@@ -44,6 +45,30 @@ def test_only_a_plain_check_of_the_own_file_sees_the_host(cli, node):
         assert cli(f"check corosync.conf {option}").code == 0
     assert cli("check copy/corosync.conf").code == 0
     assert "SEC003" not in {item.code for item in hadoctor.check("corosync.conf").findings}
+
+
+def test_a_finding_about_the_host_does_not_quote_the_nodelist(cli, node):
+    node()
+    assert "one of these nodes" not in cli("check corosync.conf").out
+
+
+@pytest.mark.parametrize(
+    ("address", "uid", "arguments", "command"),
+    [
+        ("192.168.0.1", 1000, "corosync.conf", "hadoctor check"),
+        ("192.168.0.1", 0, "corosync.conf --fix", "hadoctor check"),
+        ("192.168.0.1", 0, "corosync.conf", "hadoctor diagnose"),
+        ("192.168.0.1", 0, "copy/corosync.conf --fix", "hadoctor diagnose"),
+        ("192.168.0.9", 1000, "corosync.conf", "hadoctor diagnose"),
+    ],
+)
+def test_on_a_node_a_plain_check_as_root_is_enough(
+    cli, node, monkeypatch, address, uid, arguments, command
+):
+    monkeypatch.setattr(os, "geteuid", lambda: uid)
+    node(address)
+    line = re.search(r"(?:as root|on a node):\s+(hadoctor \w+)", cli(f"check {arguments}").out)
+    assert line[1] == command
 
 
 @pytest.mark.parametrize("address", ["192.168.0.9", "127.0.0.1"])
