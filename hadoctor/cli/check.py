@@ -43,12 +43,10 @@ from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.settings import describe_origin, load_config_and_rules
 from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.git_index import repository_root
-from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
-from hadoctor.engine.results import HostCheck
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
@@ -238,7 +236,7 @@ def run_check(options: Options) -> NoReturn:
         simulate_node_losses=options.verdict,
         baseline=baseline,
         find_causes=True,
-        examines_host=not (options.pre_commit or options.fix or options.diff or options.target),
+        examines_host=options.examines_host,
     )
     fixing = None
     if options.fix or options.diff:
@@ -256,8 +254,7 @@ def run_check(options: Options) -> NoReturn:
     except BaselineError as error:
         fail(str(error), Exit.USAGE)
 
-    host = report.host._replace(root_sees_more=_root_sees_more(report.host, options, steps))
-    report = report._replace(only_some_rules=bool(options.select), host=host)
+    report = report._replace(only_some_rules=bool(options.select))
     if baseline and baseline.rewrite:
         _say_what_was_recorded(baseline)
     stream = sys.stderr if fixing and fixing.print_stdin_text() else sys.stdout
@@ -275,13 +272,6 @@ def run_check(options: Options) -> NoReturn:
     print_side_notes(report, options)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
-
-
-def _root_sees_more(host: HostCheck, options: Options, steps: OptionalSteps) -> bool:
-    """Returns whether a plain `check` as root would see more of this host than this run has."""
-    if steps.examines_host:
-        return host.is_examined and os.geteuid() != 0
-    return any(map(is_local_conf, options.paths))
 
 
 def _read_inputs(

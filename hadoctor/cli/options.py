@@ -186,6 +186,11 @@ class Options(NamedTuple):
         return self.verbose or self.full or self.pedantic or self.fail_on == "info"
 
     @property
+    def examines_host(self) -> bool:
+        """Returns whether `check` also looks at this host, if it gets the host's own corosync.conf."""
+        return not (self.pre_commit or self.fix or self.diff or self.target)
+
+    @property
     def names(self) -> list[str]:
         """Returns the paths, with the value of --stdin-name in place of `-`."""
         return [self.stdin_name if path == "-" else path for path in self.paths]

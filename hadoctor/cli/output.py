@@ -13,6 +13,7 @@ from hadoctor.cli.browser import open_page, write_page
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.overwrite_guard import WatchedFile
+from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.engine import Report
 from hadoctor.report import JSON_SUMMARY
 
@@ -89,6 +90,7 @@ def write_report(
             if options.pre_commit and not options.diff
             else None,
             hook_call=_hook_call(options) if options.pre_commit else None,
+            root_sees_more=_root_sees_more(report, options),
         )
     elif options.format == "html":
         write_page(report, diagnosis, stream)
@@ -125,6 +127,13 @@ def write_report(
             lines, stream, color=use_color(options.color), pipe_width=terminal.page_width()
         )
     stream.flush()
+
+
+def _root_sees_more(report: Report, options: Options) -> bool:
+    """Returns whether a plain `check` as root would see more of this host than this run has."""
+    if options.examines_host:
+        return report.host.is_examined and os.geteuid() != 0
+    return any(map(is_local_conf, options.paths))
 
 
 def _hook_call(options: Options) -> HookCall:

@@ -137,8 +137,6 @@ class HostCheck(NamedTuple):
 
     is_examined: bool = False
     skipped: tuple[Skipped, ...] = ()
-    root_sees_more: bool = False
-    """Whether a plain `check` as root would run more of these rules."""
 
 
 class Report(NamedTuple):

@@ -82,14 +82,14 @@ def dropped_lines(report: Report, *, verbose: bool) -> Iterator[list[Piece]]:
         yield [HANG, ("warning", sentence)]
 
 
-def host_gap_lines(host: HostCheck) -> Iterator[list[Piece]]:
+def host_gap_lines(host: HostCheck, *, root_sees_more: bool) -> Iterator[list[Piece]]:
     """Yields one line that names what a check of files does not know about their host."""
     reasons: dict[str, str] = {}
     for skip in host.skipped:
         reasons.setdefault(HOST_TOPICS[skip.code], skip.why)
     if not reasons:
         return
-    step = _step_to_check_host(host)
+    step = "as root: hadoctor check" if root_sees_more else _step_to_diagnose(host)
     if host.is_examined:
         topics = ", ".join(f"{topic} ({printable(why)})" for topic, why in reasons.items())
         yield [HANG, ("plain", Advice(f"not checked: {topics}; {step}"))]
@@ -97,9 +97,7 @@ def host_gap_lines(host: HostCheck) -> Iterator[list[Piece]]:
         yield [HANG, ("dim", Advice(f"not checked: {', '.join(reasons)}; {step}"))]
 
 
-def _step_to_check_host(host: HostCheck) -> str:
-    if host.root_sees_more:
-        return "as root: hadoctor check"
+def _step_to_diagnose(host: HostCheck) -> str:
     return "as root: hadoctor diagnose" if host.is_examined else "on a node: hadoctor diagnose"
 
 

@@ -59,6 +59,8 @@ class DisplayOptions(NamedTuple):
     stops_commit: Severity | None = None
     """In a hook: the lowest severity that fails it."""
     hook_call: HookCall | None = None
+    root_sees_more: bool = False
+    """Whether a plain `check` as root would see more of this host."""
 
 
 def render(
@@ -71,9 +73,12 @@ def render(
     full: bool = False,
     stops_commit: Severity | None = None,
     hook_call: HookCall | None = None,
+    root_sees_more: bool = False,
 ) -> None:
     """Writes the report. `DisplayOptions` explains the options."""
-    options = DisplayOptions(infos, verbose, full, columns_of(stream), stops_commit, hook_call)
+    options = DisplayOptions(
+        infos, verbose, full, columns_of(stream), stops_commit, hook_call, root_sees_more
+    )
     write_terminal(document(report, options), stream, color=color)
 
 
@@ -223,7 +228,7 @@ def _gap_lines(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]
         for line in unread_lines(report.unread, verbose=options.verbose):
             yield [HANG, ("plain", line)]
     yield from dropped_lines(report, verbose=options.verbose)
-    yield from host_gap_lines(report.host)
+    yield from host_gap_lines(report.host, root_sees_more=options.root_sees_more)
     if options.verbose:
         yield from skipped_lines(report._replace(skipped=(*report.skipped, *report.host.skipped)))
 
