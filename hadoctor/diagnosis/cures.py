@@ -56,9 +56,8 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
 
 
 def cure_with_steps(cause: Cause) -> Cure | None:
-    """Returns the fix of a cause with its procedure, if it has one. That says where each step is taken."""
-    fix = cause.finding.finding.fix
-    return Cure(fix.title, steps=cause.steps) if fix and cause.steps else None
+    """Returns the procedure of a cause, if it has one. That says where each step is taken."""
+    return Cure(cause.steps[0], steps=cause.steps[1:]) if cause.steps else None
 
 
 def _names_its_node(root: Reported) -> bool:

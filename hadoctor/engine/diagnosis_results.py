@@ -26,7 +26,7 @@ class Cause(NamedTuple):
     is_suspect: bool = False
     """Whether it is a defect in the setup of a resource that is in trouble now."""
     steps: tuple[str, ...] = ()
-    """The lines of a procedure that carries out its fix, if that takes several nodes."""
+    """The title and the lines of a procedure that ends it, if that takes several nodes."""
 
     @property
     def orderly_stops(self) -> tuple[Incident, ...]:

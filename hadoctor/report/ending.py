@@ -11,7 +11,6 @@ from hadoctor.repair.verify.outages import Outage
 from hadoctor.report.command_rows import (
     command_row,
     instruction_lines,
-    split_at_commands,
     with_command_rows,
 )
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
@@ -64,12 +63,7 @@ def _step_lines(step: NextStep) -> Lines:
         yield _wrapped(Advice(f"{step.label}: {first}"))
         yield from instruction_lines(rest, indent=0)
         return
-    ends_with_command = step.instructions and not split_at_commands(step.advice)[-1]
-    colon = (
-        ":"
-        if (step.commands or step.instructions) and not (step.advice and ends_with_command)
-        else ""
-    )
+    colon = ":" if step.commands or step.instructions else ""
     yield _wrapped(
         Advice(f"{step.label}: {step.advice}{colon}" if step.advice else f"{step.label}:")
     )

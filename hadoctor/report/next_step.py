@@ -29,7 +29,8 @@ def next_line(step: NextCommand | Cure) -> list[Piece]:
 def next_rows(step: NextCommand | Cure) -> list[list[Piece]]:
     """Returns the end of a diagnosis, where a command has a row of its own."""
     if isinstance(step, Cure) and step.steps:
-        return [next_line(step), *instruction_lines(step.steps, indent=2)]
+        title = step._replace(advice=f"{step.advice}:")
+        return [next_line(title), *instruction_lines(step.steps, indent=2)]
     if isinstance(step, Cure):
         return [next_line(step)]
     label = [HANG, ("plain", printable(f"{step.label}:"))]

@@ -131,7 +131,7 @@ def test_the_votes_are_not_lowered_for_a_node_that_lives(name, changes, tmp_path
 
 @table("failure, parts, absent", {
     "no answer": (ConnectionFailure.OFF, ["pvecm expected 1"], "Save"),
-    "it denies the login": (ConnectionFailure.LOGIN, ["cut its power"], "pvecm"),
+    "it denies the login": (ConnectionFailure.LOGIN, ["cut the power"], "pvecm"),
     "it has a new host key":
         (ConnectionFailure.CHANGED_HOST_KEY, ["/etc/pve /root/", "switch n2 off"], "pvecm"),
 })  # fmt: skip
@@ -250,3 +250,11 @@ def test_a_stopped_node_with_a_higher_version_is_not_just_started(tmp_path):
         if cause.finding.code in ("RUN017", "CLU003"):
             assert_in_order("\n".join(cause.steps), ["/etc/pve /root/", f"{LOCAL} /root/", "scp"])
     assert causes[0].steps
+
+
+def test_a_separate_etc_pve_comes_before_a_stopped_corosync(tmp_path):
+    first = diagnosed(tmp_path, "old-version", n3=pmxcfs(is_separate=True)).report.causes[0]
+    assert first.finding.code == "RUN130"
+    assert_in_order(
+        "\n".join(first.steps), ["/etc/pve /root/", "config.db", "scp", "start pve-cluster"]
+    )

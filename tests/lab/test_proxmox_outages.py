@@ -89,12 +89,12 @@ def test_a_separate_database_does_not_replace_that_of_the_cluster(lab: Lab) -> N
 @pytest.mark.exhaustive
 def test_ha_is_paused_for_a_new_address(lab: Lab) -> None:
     with site.running(lab, ha=True) as cluster:
-        n1 = cluster["n1"]
-        faults.changed_address(cluster, cluster["n3"])
-        for node, command in commands(cluster, n1, run_line(n1, FIX), ""):
+        n1, _, n3 = cluster.nodes
+        faults.changed_address(cluster, n3)
+        for node, command in commands(cluster, n3, run_line(n3, FIX), ""):
             if command == "systemctl stop corosync" and node.name != "n3":
                 assert node.sh("systemctl is-active pve-ha-lrm pve-ha-crm").code != 0
-            type_in(node, command)
+            type_in(cluster, node, command)
         judge.wait_sound(cluster)
         sh(n1, "systemctl is-active pve-ha-lrm", "systemctl is-active pve-ha-crm")
 
@@ -139,11 +139,11 @@ def test_the_votes_are_only_lowered_once_the_new_node_is_off(lab: Lab) -> None:
         n1, n2 = cluster.nodes
         faults.reinstalled(cluster, n2)
         screen = run_line(n1, FIX)
-        assert "switch n2 off" in screen.text
+        assert "cut the power there" in screen.text
         assert "pvecm expected" not in screen.text
         n2.power("off")
         obey(cluster, n1, lambda: "n2" not in n1.read(judge.SHARED), f"{OFF}|{GONE}")
         n2.power("on")
         n2.wait_booted()
-        type_in(n2, f"pvecm add {n1.address()}")
+        type_in(cluster, n2, f"pvecm add {n1.address()}")
         judge.wait_sound_after_restart(cluster)

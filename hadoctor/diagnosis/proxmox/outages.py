@@ -41,6 +41,7 @@ from hadoctor.thing import node as node_thing
 
 _FILES_DIFFER = Condition.CONF_DIFFERS | Condition.BAD_AUTHKEY | Condition.PACKETS_REJECTED
 _OLD_SETTINGS = Condition.STALE_SETTINGS | Condition.LINK_ADDRESS_DEAD
+_PMXCFS = daemon("pmxcfs")
 _NO_ANSWER = (ConnectionFailure.OFF, ConnectionFailure.NO_NAME, ConnectionFailure.OTHER)
 
 
@@ -65,6 +66,8 @@ class _Way(NamedTuple):
     title: str
     """The fix in a few words; empty if that of the rule says it."""
     lines: Iterator[str]
+    is_fix: bool = True
+    """False if it is only the title of the lines, and the rule's own fix may know more."""
 
 
 def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
@@ -72,7 +75,11 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
     causes = [cause for cause in causes if not _is_seen_there(cause.finding, nodes)]
     causes = _with_managers_explained(causes)
-    return [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
+    causes = [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
+    # A node with an /etc/pve of its own must not join before that is saved.
+    return sorted(
+        causes, key=lambda cause: not (cause.steps and _PMXCFS in cause.finding.finding.about)
+    )
 
 
 def _is_seen_there(root: Reported, nodes: Sequence[PveNode]) -> bool:
@@ -106,7 +113,7 @@ def _is_outage_of(name: str, cause: Cause) -> bool:
         about, is_absent = item.finding.about, causal_role(item).shows & Condition.NODE_ABSENT
         if node_thing(name) in about and (is_absent or isinstance(item.finding.data, Pmxcfs)):
             return True
-    return daemon("pmxcfs") in cause.finding.finding.about and name in cause.finding.on
+    return _PMXCFS in cause.finding.finding.about and name in cause.finding.on
 
 
 def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
@@ -142,9 +149,10 @@ def _with_steps(cause: Cause, nodes: Sequence[PveNode], snapshots: Snapshots) ->
     way = next(filter(None, ways), None) if is_due else None
     if way is None:
         return cause
-    if way.title:
+    if way.title and way.is_fix:
         root = root._replace(finding=root.finding._replace(fix=guided(way.title)))
-    return cause._replace(finding=root, steps=tuple(way.lines))
+    title = way.title or (root.finding.fix.title if root.finding.fix else "")
+    return cause._replace(finding=root, steps=(title, *way.lines))
 
 
 def _separate_node(outage: _Outage) -> _Way | None:
@@ -155,10 +163,11 @@ def _separate_node(outage: _Outage) -> _Way | None:
     member = reference_node(outage.nodes)
     if node.conf is None and not node.pmxcfs.version:
         return _Way(f"add {node.name} to the cluster", steps.add_anew(node.name, member))
-    if daemon("pmxcfs") not in outage.root.finding.about:
+    if _PMXCFS not in outage.root.finding.about:
         return None
     lines = steps.with_own_database_saved(node, member, "it is separate")
-    return _Way("", steps.with_ha_paused(lines, [node], outage.nodes))
+    title = f"save the /etc/pve of {node.name}, and let it join with an empty one"
+    return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
 
 
 def _outsider(outage: _Outage) -> _Way | None:
@@ -298,7 +307,8 @@ def _missing_nodes(outage: _Outage) -> _Way | None:
         return None
     if living := [name for name in missing if _shows_life(name, outage)]:
         is_examined = any(node.name in living for node in outage.nodes)
-        return None if is_examined else _Way("", steps.while_alive(living, survivor))
+        lines = steps.while_alive(living, survivor)
+        return None if is_examined else _Way(f"bring {listed(missing)} back", lines, is_fix=False)
     them = "them" if missing[1:] else "it"
     title = f"start {listed(missing)}, or continue without {them}"
     return _Way(title, steps.without_nodes(missing, survivor))

@@ -99,8 +99,8 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
     yield f"  {FIX_COMMAND}"
     if not survivor.quorate:
         yield (
-            f"To continue without {listed(living)}, or if it was installed anew: cut its power, wait a"
-            " minute, and run this again."
+            f"To continue without {listed(living)}, also after a new installation, cut the power there."
+            " Wait a minute, and run this again."
         )
         return
     yield (
