@@ -46,6 +46,8 @@ from hadoctor.model.key_edits import set_key
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
+_WHY = "quorum needs both votes: if one node fails, the other loses quorum too"
+
 
 @rule(
     "QUO001", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, causes=Condition.NO_QUORUM
@@ -67,16 +69,14 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
             if proxmox.present
             else f"two-node cluster {'with two_node: 0' if two_node else 'without two_node: 1'}",
             at=two_node.span if two_node else corosync.place("quorum"),
-            why="quorum needs both votes: if one node fails, the other loses quorum too",
+            why=f"{_WHY}; two_node is no way out, as {WHY_QDEVICE}" if proxmox.present else _WHY,
             about=(option("quorum.two_node"),),
             fix=_qdevice_fix() if proxmox.present else _two_node_fix(corosync),
         )
 
 
 def _qdevice_fix() -> Fix:
-    return guided(
-        f"do not set two_node, as {WHY_QDEVICE}; add a third vote while both run: {QDEVICE_SETUP}"
-    )
+    return guided(f"add a third vote while both nodes run: {QDEVICE_SETUP}")
 
 
 def _two_node_fix(corosync: Corosync) -> Fix | None:
