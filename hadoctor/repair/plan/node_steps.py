@@ -41,6 +41,8 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
             case Require(Need.OUTSIDE, nodes):
                 names = listed(nodes, len(nodes))
                 yield f"Continue only if corosync on {names} has no other node as a member."
+            case Require(Need.DOWN, [node]):
+                yield f"Continue only if corosync does not run on {node}."
             case Require(need, nodes):
                 yield f"Check {listed(nodes, len(nodes))}, and continue only if {need.value}."
             case Expect(nodes, command, text):
