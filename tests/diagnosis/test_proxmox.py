@@ -258,3 +258,16 @@ def test_a_separate_etc_pve_comes_before_a_stopped_corosync(tmp_path):
     assert_in_order(
         "\n".join(first.steps), ["/etc/pve /root/", "config.db", "scp", "start pve-cluster"]
     )
+
+
+def test_the_file_with_the_real_address_is_not_overwritten(tmp_path):
+    moved = both(
+        conf("10.10.0.3\n", "10.10.0.33\n"), conf("config_version: 4", "config_version: 5")
+    )
+    text = steps(
+        diagnosed(tmp_path, "new-address", n3=both(moved, pmxcfs(local_version=5, differs=True)))
+    )
+    assert_in_order(
+        text, ["On n1", "10.10.0.33", "config_version: 6", "On n3", "config_version: 6", "stop"]
+    )
+    assert "config.db" not in text

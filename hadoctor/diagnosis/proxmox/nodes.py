@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.file_versions import group_by_conf, group_by_key
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.files import Authkey, ClusterFiles, Pmxcfs
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
@@ -37,6 +38,10 @@ class PveNode(NamedTuple):
         """Returns the copy of corosync.conf that corosync reads."""
         conf = self.facts.get(CorosyncFile)
         return None if isinstance(conf, Unknown) else conf
+
+    @property
+    def text(self) -> bytes:
+        return self.conf.source.data if self.conf else b""
 
     @property
     def version(self) -> int:
@@ -86,6 +91,17 @@ class PveNode(NamedTuple):
         if self.conf is None or source.conf is None:
             return source.conf is not None
         return len(group_by_conf({0: self.conf, 1: source.conf})) > 1
+
+    def has_moved_from(self, source: PveNode) -> bool:
+        """Returns whether its own corosync.conf has an address of this host, and that of `source` none."""
+        interfaces = self.facts.get(Interfaces)
+
+        def fits(conf: CorosyncFile | None) -> bool:
+            if not (isinstance(conf, Corosync) and isinstance(interfaces, Interfaces)):
+                return False
+            return any(node.label == self.name for node in interfaces.nodes_here(conf))
+
+        return self.name in source.nodelist and fits(self.conf) and not fits(source.conf)
 
     def has_other_key(self, source: PveNode) -> bool:
         own, right = self.facts.get(Authkey), source.facts.get(Authkey)

@@ -41,6 +41,7 @@ from hadoctor.thing import node as node_thing
 
 _FILES_DIFFER = Condition.CONF_DIFFERS | Condition.BAD_AUTHKEY | Condition.PACKETS_REJECTED
 _OLD_SETTINGS = Condition.STALE_SETTINGS | Condition.LINK_ADDRESS_DEAD
+_ALL_NODES = "all nodes"
 _PMXCFS = daemon("pmxcfs")
 _NO_ANSWER = (ConnectionFailure.OFF, ConnectionFailure.NO_NAME, ConnectionFailure.OTHER)
 
@@ -59,7 +60,7 @@ class _Outage(NamedTuple):
     def everywhere(self) -> str:
         names = [node.name for node in self.nodes]
         is_complete = all({*node.nodelist} <= {*names} for node in self.nodes)
-        return listed(names, len(names)) if is_complete and names[1:] else "all nodes"
+        return listed(names, len(names)) if is_complete and names[1:] else _ALL_NODES
 
 
 class _Way(NamedTuple):
@@ -190,6 +191,9 @@ def _outsider(outage: _Outage) -> _Way | None:
         if node.name not in member.nodelist:
             lines = steps.keep_out(node)
             title = f"keep {node.name} out, as the cluster has removed it"
+        elif node.has_moved_from(member) and node.folder is FolderState.READ_ONLY:
+            title = f"if the new address of {node.name} is right, give all nodes its corosync.conf"
+            return _Way(title, _change_all(outage, node.text, needs_stop=True))
         elif node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
             return None
         else:
@@ -224,47 +228,60 @@ def _wrong_conf(outage: _Outage) -> _Way | None:
     is_unshared = all(other.has_other_conf(node) for other in outage.nodes if other is not node)
     if node.pmxcfs.differs and is_unshared and node.pmxcfs.local_version is not None:
         return _Way(f"restore {LOCAL_CONF} on {node.name}", steps.restore_local_copy(node))
-    old, version = finding.at.source.data, max(other.version for other in outage.nodes) + 1
-    edit: tuple[bytes, bytes] | str = f"{finding.fix.title}, and set config_version to {version}"
-    needs_stop = False
-    if finding.fix.edits:
-        new = apply(old, list(finding.fix.edits))
+    writers = [other for other in outage.nodes if other.folder is FolderState.WRITABLE]
+    if writers and all(other.has_other_conf(node) for other in writers):
+        return None
+    if not finding.fix.edits:
+        return _Way("", _change_all(outage, finding.fix.title, needs_stop=False))
+    new = apply(finding.at.source.data, list(finding.fix.edits))
+    return _Way("", _change_all(outage, new, needs_stop=_needs_restart(node, new)))
+
+
+def _change_all(outage: _Outage, new: bytes | str, *, needs_stop: bool) -> Iterator[str]:
+    """Returns the steps that give all nodes a file. `new` is its text, or says what to change."""
+    version = max(other.version for other in outage.nodes) + 1
+    if isinstance(new, bytes):
         new = re.sub(rb"(config_version\s*:\s*)\d+", rb"\g<1>%d" % version, new)
-        edit, needs_stop = (old, new), _needs_restart(node, new)
+    else:
+        new = f"{new}, and set config_version to {version}"
     writers = (other for other in outage.nodes if other.folder is FolderState.WRITABLE)
     writer = next((other for other in writers if other.has_one_conf), None)
-    if writer and writer.conf and writer.conf.source.data != old:
-        return None
     outside = [other for other in outage.nodes if not (writer and other.is_with(writer))]
     needs_stop = needs_stop or not all(other.is_down for other in outside)
-    lines = _edit(outage, edit, writer, outside, needs_stop=needs_stop)
-    return _Way(
-        "", steps.with_ha_paused(lines, outage.nodes, outage.nodes) if needs_stop else lines
-    )
+    lines = _edit(outage, new, writer, outside, needs_stop=needs_stop)
+    return steps.with_ha_paused(lines, outage.nodes, outage.nodes) if needs_stop else lines
 
 
 def _edit(
     outage: _Outage,
-    edit: tuple[bytes, bytes] | str,
+    new: bytes | str,
     writer: PveNode | None,
     outside: Sequence[PveNode],
     *,
     needs_stop: bool,
 ) -> Iterator[str]:
-    where = listed([node.name for node in outside], len(outside)) if writer else outage.everywhere
+    by_text: dict[bytes, list[str]] = {}
+    for node in outside:
+        by_text.setdefault(node.text, []).append(node.name)
+    places = {text: listed(names, len(names)) for text, names in by_text.items()}
     if writer:
-        yield from steps.edit_shared_copy(writer, edit)
-    elif not outage.nodes[1:] or where == "all nodes":
+        yield from steps.edit_shared_copy(writer, new)
+    elif outage.everywhere == _ALL_NODES and len(places) == 1:
         yield "Continue only if this prints the same on all nodes:"
         yield f"  sha256sum {LOCAL_CONF}"
-    if outside:
-        yield from steps.edit_local_copies(where, edit)
+        places = dict.fromkeys(places, _ALL_NODES)
+    for text, where in places.items():
+        yield from steps.edit_local_copies(where, text, new)
     if needs_stop:
         yield from steps.restart_all(outage.everywhere)
     elif outside:
-        yield from steps.start(where)
+        yield from steps.start(_names(outside) if writer else outage.everywhere)
     if not writer:
         yield from steps.install_local_copy(outage.nodes[0])
+
+
+def _names(nodes: Sequence[PveNode]) -> str:
+    return listed((node.name for node in nodes), len(nodes))
 
 
 def _needs_restart(node: PveNode, text: bytes) -> bool:

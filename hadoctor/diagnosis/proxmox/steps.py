@@ -16,7 +16,7 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import FIX_COMMAND, either, listed
 
 Steps = Iterator[str]
-_DATABASE = "/var/lib/pve-cluster/config.db"
+_SET_DATABASE_ASIDE = "  mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
 _NEW_CONF = f"{PROXMOX_CONF}.new"
 _INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF}"
 _LOCK = "/etc/pve/priv/lock/file-corosync_conf"
@@ -114,7 +114,10 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
 
 def add_anew(name: str, member: PveNode | None) -> Steps:
     """Yields how a node without the cluster's files joins it."""
-    yield f"Its /etc/pve will be replaced, so save that. On {name}:"
+    yield (
+        "A node only joins without guests, so back up and remove any that it has. Its /etc/pve will be"
+        f" replaced, so save that too. On {name}:"
+    )
     yield _SAVE
     if member and not member.quorate:
         yield f"{member.name} needs quorum to remove it. So switch {name} off, and run this on {member.name}:"
@@ -124,7 +127,7 @@ def add_anew(name: str, member: PveNode | None) -> Steps:
     if member is None or name in member.nodelist:
         yield f"If it was installed anew, remove the old {name}, which {_NEVER_AGAIN}. On {where}:"
         yield sh("  pvecm delnode -- {}", name)
-    yield f"Then, if it has no guests, on {name}:"
+    yield f"Then, on {name}:"
     yield sh("  pvecm add -- {}", member.address if member else "ADDRESS_OF_A_MEMBER")
 
 
@@ -176,11 +179,26 @@ def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> 
     yield "  systemctl stop pve-cluster corosync" if is_outside else "  systemctl stop pve-cluster"
     if node.pmxcfs.is_separate and node.pmxcfs.version:
         yield "  killall --wait pmxcfs"
-    yield f"  mv --backup=numbered {_DATABASE}* /root/"
+    yield _SET_DATABASE_ASIDE
     if member:
         yield from _copies(node, member)
     yield "  systemctl start pve-cluster corosync"
     yield f"Copy back from /root/pve what was changed only on {name}."
+
+
+def with_empty_database(where: str, *, has_watchdog: bool) -> Steps:
+    """Yields how nodes that have written with a quorum of their own give that up, and lose nothing."""
+    if has_watchdog:
+        yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
+        yield "  systemctl stop pve-ha-lrm && systemctl stop pve-ha-crm"
+    yield f"Save the other one in /root/pve, and start with an empty one. On {where}:"
+    yield _SAVE
+    yield "  systemctl stop pve-cluster corosync"
+    yield _SET_DATABASE_ASIDE
+    yield "  systemctl start pve-cluster corosync"
+    if has_watchdog:
+        yield "  systemctl start pve-ha-crm pve-ha-lrm"
+    yield "After the join, copy back from /root/pve what was changed only there."
 
 
 def restore_local_copy(node: PveNode) -> Steps:
@@ -190,8 +208,8 @@ def restore_local_copy(node: PveNode) -> Steps:
         yield _start_or_restart(node)
 
 
-def edit_shared_copy(writer: PveNode, edit: tuple[bytes, bytes] | str) -> Steps:
-    """Yields the change of the file in /etc/pve. `edit` has the old and the new text, or says what to do."""
+def edit_shared_copy(writer: PveNode, edit: bytes | str) -> Steps:
+    """Yields the change of the file in /etc/pve. `edit` is the new text, or says what to do."""
     if isinstance(edit, str):
         yield f"On {writer.name}, which has quorum, make a copy:"
         yield f"  cp {PROXMOX_CONF} {_NEW_CONF}"
@@ -199,16 +217,16 @@ def edit_shared_copy(writer: PveNode, edit: tuple[bytes, bytes] | str) -> Steps:
         yield f"  {_INSTALL_NEW_CONF}"
         return
     yield f"On {writer.name}, which has quorum, change {PROXMOX_CONF} and raise its config_version:"
-    yield f"  {sed(*edit, PROXMOX_CONF)} > {_NEW_CONF}"
+    yield f"  {sed(writer.text, edit, PROXMOX_CONF)} > {_NEW_CONF}"
     yield f"  {_INSTALL_NEW_CONF}"
 
 
-def edit_local_copies(where: str, edit: tuple[bytes, bytes] | str) -> Steps:
+def edit_local_copies(where: str, old: bytes, edit: bytes | str) -> Steps:
     if isinstance(edit, str):
         yield f"On {where}, /etc/pve is read-only. So in {LOCAL_CONF}, {edit}."
         return
     yield f"On {where}, change {LOCAL_CONF} instead of the file in /etc/pve, and raise its config_version:"
-    yield f"  {sed(*edit, LOCAL_CONF, in_place=True)}"
+    yield f"  {sed(old, edit, LOCAL_CONF, in_place=True)}"
 
 
 def restart_all(where: str) -> Steps:

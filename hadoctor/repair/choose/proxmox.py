@@ -49,6 +49,8 @@ def only_to_outsider(copy: Transfer | Excluded, hosts: Sequence[LiveHost]) -> Tr
         return copy  # It only restores the file of the key that all of them use.
     if why := why_not_to_join(target, source):
         return Excluded(copy.node, f"its /etc/pve must be saved first, as {why}")
+    if not copy.is_key and target.has_moved_from(source):
+        return Excluded(copy.node, "only its own file has its address")
     if not source.quorate and any(node.quorate for node in nodes.values()):
         return Excluded(copy.node, f"{source.name} has no quorum")
     return copy if copy.is_key else copy._replace(is_proposed=True)

@@ -75,7 +75,11 @@ class ClusterContext(NamedTuple):
     @property
     def conf_hint(self) -> str:
         """Returns a phrase for messages: the path of the file to edit, and what else the edit needs."""
-        also = " (and increase its config_version)" if self.proxmox else " on all nodes"
+        also = (
+            " on a node with quorum (and increase its config_version)"
+            if self.proxmox
+            else " on all nodes"
+        )
         return f"{self.conf_path}{also}"
 
     @property
