@@ -62,7 +62,8 @@ def print_ending(
     )
     is_brief = dialogue.is_brief
     has_plan = outcome.last_plan.jobs or outcome.failed
-    choices = [] if has_plan else list(jobs.choice_lines(outcome.last_plan))
+    has_steps = any(cause.steps for cause in diagnosis.report.causes)
+    choices = [] if has_plan or has_steps else list(jobs.choice_lines(outcome.last_plan))
     way = way_on(outcome, diagnosis, remainder, dialogue.invocation)
     if outcome.shown:
         dialogue.say("")

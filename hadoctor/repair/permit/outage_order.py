@@ -22,6 +22,7 @@ from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.jobs import Job
@@ -77,6 +78,10 @@ class OutageOrder:
         self._had_outage |= is_down
         self._had_failure |= any(
             is_resource_trouble(cause.finding) for cause in diagnosis.report.causes
+        )
+        # On Proxmox VE, a missing node takes its guests with it.
+        self._had_failure |= has_proxmox([diagnosis.facts]) and any(
+            is_current_problem(cause.findings) for cause in diagnosis.report.causes
         )
         jobs = [job for job in jobs if not self._has_tried(job, snapshots)]
         if has_selection or not (self._had_outage or self._had_failure):
