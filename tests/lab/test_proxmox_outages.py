@@ -12,6 +12,7 @@ from .administrator import in_a_script, sh
 from .fixtures import lab
 from .lab import Lab
 from .obedient import run_line
+from .polling import until
 from .proxmox import faults, judge, site
 from .proxmox.user import FIX, commands, obey, type_in
 from .terminal import no_to
@@ -129,7 +130,7 @@ def test_scrapped_nodes_are_removed(lab: Lab, nodes, scrapped) -> None:
 def test_a_node_that_was_installed_anew_joins(lab: Lab) -> None:
     with site.running(lab) as cluster:
         faults.reinstalled(cluster, cluster["n3"])
-        obey(cluster, cluster["n1"], lambda: judge.works(cluster), f"{GONE}|has no guests")
+        obey(cluster, cluster["n1"], lambda: judge.works(cluster), GONE)
         judge.wait_sound_after_restart(cluster)
 
 
@@ -147,3 +148,21 @@ def test_the_votes_are_only_lowered_once_the_new_node_is_off(lab: Lab) -> None:
         n2.wait_booted()
         type_in(cluster, n2, f"pvecm add {n1.address()}")
         judge.wait_sound_after_restart(cluster)
+
+
+@pytest.mark.harm(alternates=True)
+def test_two_sides_that_have_written_do_not_join_unsaved(lab: Lab) -> None:
+    with site.running(lab) as cluster:
+        n1, _, n3 = cluster.nodes
+        sh(n3, "iptables -I INPUT -p udp --dport 5405 -j DROP")
+        assert until(lambda: not judge.has_quorum(n3) and "n3" not in judge.members(n1), bool)
+        sh(n3, "pvecm expected 1")
+        kept = site.add_guest(n1, 100)
+        judge.wait_same_files(cluster, without=["n3"])
+        own = [site.add_guest(n3, number) for number in (101, 102)]
+
+        screens = obey(cluster, n1, lambda: judge.works(cluster))
+        assert not screens[0].about_changes
+        judge.wait_sound_after_restart(cluster)
+        assert all(node.read(kept) for node in cluster.nodes)
+        assert all(n3.read(path.replace("/etc", "/root")) for path in own)

@@ -3,7 +3,7 @@
 * `gate` returns a `prediction`, and so does `share_gate` for a share. `jobs` orders the work that has passed.
 * `undo_stakes` says what an undo takes from the resources.
 * `checklist` collects the `preconditions` of each event, which use `objections`, `second_copies`,
-  `replication_ports` and `cib_meeting`.
+  `replication_ports`, `cib_meeting` and `proxmox_join`.
 * `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes`,
   `joining_attributes` and `named_links`.
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a

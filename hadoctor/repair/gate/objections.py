@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
+from hadoctor.collect.probe.files.proxmox import ha_status, is_installed
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.collect.probe.world import is_absent
 from hadoctor.command import sh
@@ -231,12 +231,6 @@ def proxmox_stop_objections(
     if members and any(is_installed(access.world(name)) for name in status.nodes):
         yield from proxmox_objections(access, status)
         yield f"on Proxmox VE, hadoctor stops corosync only without quorum, and {listed(members)} may have it"
-
-
-def proxmox_join_objections(access: NodeAccess, nodes: Sequence[str]) -> Iterator[str]:
-    for name in nodes:
-        if (state := pmxcfs(access.world(name))) and state.is_separate:
-            yield f"{name} has an /etc/pve of its own, which could replace that of the cluster"
 
 
 def _transient_attribute_objections(

@@ -26,13 +26,13 @@ from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.handover import starts_without_others
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
-    proxmox_join_objections,
     proxmox_objections,
     proxmox_stop_objections,
     stop_objections,
     waiting_nodes,
 )
 from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
+from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.gate.second_copies import (
@@ -199,7 +199,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     conf = occasion.access.world(occasion.nodes[0]).read(CONF)
     if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
         yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
-    yield from _each(proxmox_join_objections(occasion.access, occasion.nodes), _FIND_CAUSE)
+    yield from lost_databases(occasion.access, status, occasion.nodes, unread)
     if occasion.starts_pacemaker:
         yield from _startup_fencing(occasion)
     joining = set(status.running(PACEMAKER))

@@ -1,0 +1,61 @@
+"""Judges a join on Proxmox VE, at which the newest database of pmxcfs replaces all others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
+from hadoctor.diagnosis.proxmox.steps import with_empty_database
+from hadoctor.facts.node.proxmox_ve import may_use_ha
+from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet
+from hadoctor.repair.work.step import Stake
+
+_SEE_STEPS = ("For the steps that first save it:", "  hadoctor diagnose --all")
+
+
+def lost_databases(
+    access: NodeAccess, status: ClusterStatus, joining: Sequence[str], unread: Sequence[str]
+) -> Iterator[Unmet]:
+    """Yields why changes in /etc/pve may be lost if these nodes join the others."""
+    if not any(is_installed(access.world(name)) for name in joining):
+        return
+    for name in joining:
+        if (state := pmxcfs(access.world(name))) and state.is_separate:
+            why = f"{name} has an /etc/pve of its own, which could replace that of the cluster"
+            yield Unmet(why, _SEE_STEPS)
+    sides: dict[frozenset[int], list[str]] = {}
+    for name, node in status.nodes.items():
+        if node.quorate:
+            sides.setdefault(node.members, []).append(name)
+    if len(sides) > 1:
+        *smaller, largest = (sides[members] for members in sorted(sides, key=len))
+        yield _two_writers([name for names in smaller for name in names], largest, access)
+    elif sides and unread and _has_lowered_votes(status, len(status.nodes) + len(unread)):
+        why = (
+            f"/etc/pve may also have been changed on {listed(unread)}, and at a join the changes of"
+            " one side are lost"
+        )
+        way = (*WITH_SSH, "Otherwise, first save /etc/pve on each side.")
+        yield Unmet(why, way, needs_ssh=True, risk=why, stake=Stake.CONFIGURATION)
+
+
+def _has_lowered_votes(status: ClusterStatus, size: int) -> bool:
+    """Returns whether a node has quorum without a majority, so that the others may have one too."""
+    return any(node.quorate and 2 * len(node.members) <= size for node in status.nodes.values())
+
+
+def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAccess) -> Unmet:
+    why = (
+        f"/etc/pve is writable both on {listed(smaller)} and on {listed(largest)}, and at a join the"
+        " changes of one side are lost"
+    )
+    has_watchdog = may_use_ha(ha_status(access.world(smaller[0])))
+    way = (
+        f"Keep the /etc/pve of {listed(largest)}, or swap the names in these steps.",
+        *with_empty_database(listed(smaller, len(smaller)), has_watchdog=has_watchdog),
+        "Then repair again:",
+        f"  {FIX_COMMAND}",
+    )
+    return Unmet(why, way)
