@@ -3,17 +3,31 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
 from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
+from hadoctor.diagnosis.proxmox.nodes import PveNode
+from hadoctor.diagnosis.proxmox.steps import while_alive
 from hadoctor.diagnosis.run import explain_report
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.ssh_failures import with_ssh_hints
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.report.services import describe_services
 from tests.cli.here import hadoctor
-from tests.proxmox_facts import GUEST, OUTAGES, both, conf, diagnosed, fact, pmxcfs, replaced, saved
+from tests.proxmox_facts import (
+    GUEST,
+    OUTAGES,
+    both,
+    conf,
+    diagnosed,
+    fact,
+    key,
+    pmxcfs,
+    replaced,
+    saved,
+)
 from tests.repair.tables import table
 
 SHARED, LOCAL = "/etc/pve/corosync.conf", "/etc/corosync/corosync.conf"
@@ -209,13 +223,13 @@ def test_a_database_that_may_be_newer_is_saved_and_set_aside(name, change, tmp_p
 def test_the_last_database_is_not_set_aside_unasked(tmp_path):
     separate = pmxcfs(is_separate=True)
     text = steps(diagnosed(tmp_path, "sound", n1=separate, n2=separate, n3=separate))
-    assert_in_order(text, ["Only if another node has the cluster's /etc/pve", "config.db"])
+    assert_in_order(text, ["Only if another node has the /etc/pve to keep", "config.db"])
 
 
 def test_a_removed_node_is_kept_out(tmp_path):
     removed = conf("name: n3", "name: n4")
     text = steps(diagnosed(tmp_path, "old-version", n1=removed, n2=removed))
-    assert "disable --now corosync" in text
+    assert "mask --now corosync" in text
     assert "start corosync" not in text
 
 
@@ -248,7 +262,9 @@ def test_a_stopped_node_with_a_higher_version_is_not_just_started(tmp_path):
     causes = diagnosed(tmp_path, "old-version", n3=stopped).report.causes
     for cause in causes:
         if cause.finding.code in ("RUN017", "CLU003"):
-            assert_in_order("\n".join(cause.steps), ["/etc/pve /root/", f"{LOCAL} /root/", "scp"])
+            assert_in_order(
+                "\n".join(cause.steps), ["/etc/pve /root/", "/etc/corosync /root/", "scp"]
+            )
     assert causes[0].steps
 
 
@@ -271,3 +287,76 @@ def test_the_file_with_the_real_address_is_not_overwritten(tmp_path):
         text, ["On n1", "10.10.0.33", "config_version: 6", "On n3", "config_version: 6", "stop"]
     )
     assert "config.db" not in text
+
+
+def without(*names):
+    def change(node):
+        text = node["texts"]["corosync.conf"]
+        for name in names:
+            text["text"] = re.sub(rf"  node \{{\n    name: {name}\n[^}}]*\}}\n", "", text["text"])
+
+    return change
+
+
+def all_steps(diagnosis):
+    return "\n".join(line for cause in diagnosis.report.causes for line in cause.steps)
+
+
+def test_the_last_member_outranks_the_node_that_it_has_removed(tmp_path):
+    last = both(without("n2", "n3"), pmxcfs(version=5, local_version=5))
+    text = all_steps(diagnosed(tmp_path, "key-copied", n1=last, n2=None, n3=without("n2")))
+    assert "keep n3 out" in text
+    assert "config.db" not in text
+
+
+def test_the_members_never_get_the_files_of_a_node_without_quorum(tmp_path):
+    edited = pmxcfs(differs=True)
+    text = all_steps(diagnosed(tmp_path, "old-version", n1=edited, n2=edited))
+    assert "config.db" not in text
+    assert "10.10.0.3" not in text
+
+
+def test_a_separate_node_may_have_the_only_changes(tmp_path):
+    text = steps(diagnosed(tmp_path, "never-removed", n1=pmxcfs(is_separate=True)))
+    assert_in_order(
+        text, ["If nothing was changed", "start pve-cluster", "Only if n2", "config.db"]
+    )
+
+
+def test_a_frozen_node_keeps_its_database(tmp_path):
+    frozen = both(key("0123456789abcdef"), pmxcfs(is_frozen=True))
+    text = all_steps(diagnosed(tmp_path, "key-copied", n3=frozen))
+    assert "restart pve-cluster" in text
+    assert "config.db" not in text
+
+
+def test_files_that_differ_are_kept_before_an_edit(tmp_path):
+    text = all_steps(diagnosed(tmp_path, "broken-edit", n2=conf("totem {", "totem {\n  # mine")))
+    assert_in_order(text, [f"{LOCAL} /root/", "On n1, change", "On n2, change"])
+
+
+def test_a_host_without_a_cluster_keeps_the_fix_for_its_full_disk(tmp_path):
+    def alone_and_full(node):
+        del node["texts"]["corosync.conf"]
+        files = node["facts"]["ClusterFiles"]
+        files.update(files=[], absent=[SHARED, LOCAL], pmxcfs={})
+        for room in node["facts"]["Storage"]["rooms"]:
+            room["free"] = 0
+
+    causes = diagnosed(tmp_path, "sound", n1=alone_and_full, n2=None, n3=None).report.causes
+    assert {cause.steps for cause in causes if cause.finding.code == "SYS010"} == {()}
+
+
+@pytest.mark.parametrize(("state", "may_lower"), [("Connected", False), ("Connect failed", True)])
+def test_a_quorum_device_that_withholds_its_vote(state, may_lower, tmp_path):
+    voters = fact("QuorumState", voters=[{"nodeid": 1, "votes": 1, "device": "A,NV,NMW"}])
+    device = replaced("QdeviceState", {"model": "Net", "state": state})
+    text = all_steps(diagnosed(tmp_path, "one-of-two-off", n1=both(voters, device)))
+    assert ("pvecm expected" in text) is may_lower
+
+
+def test_a_node_is_not_told_to_switch_off_the_majority(tmp_path):
+    facts = diagnosed(tmp_path, "key-copied", n1=None, n2=None).snapshots.members[0].facts
+    survivor = PveNode("n3", facts)
+    assert "power" not in " ".join(while_alive(["n1", "n2"], survivor))
+    assert "power" in " ".join(while_alive(["n1"], survivor))

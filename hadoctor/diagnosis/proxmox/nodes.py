@@ -60,6 +60,11 @@ class PveNode(NamedTuple):
         return isinstance(quorum, QuorumState) and quorum.quorate
 
     @property
+    def is_new_cluster(self) -> bool:
+        """Returns whether its corosync.conf is as `pvecm create` writes it. A removal raises the version."""
+        return len(self.nodelist) == 1 and self.version <= 1
+
+    @property
     def is_down(self) -> bool:
         """Returns whether corosync is certainly not running."""
         stack = self.facts.get(Stack)
@@ -113,10 +118,13 @@ class PveNode(NamedTuple):
 
 
 def reference_node(nodes: Sequence[PveNode]) -> PveNode | None:
-    """Returns the node whose files are most likely those of the cluster. Its two copies agree."""
+    """Returns the node whose files are most likely those of the cluster. Its two copies agree.
+
+    While the cluster has quorum, no node outside it can be the one."""
+    quorate = [node for node in nodes if node.quorate and not node.is_new_cluster]
     return max(
-        (node for node in nodes if node.has_one_conf and node.nodelist),
-        key=lambda node: (len(node.nodelist) > 1, node.quorate, len(node.member_ids), node.version),
+        (node for node in quorate or nodes if node.has_one_conf and node.nodelist),
+        key=lambda node: (not node.is_new_cluster, len(node.member_ids), node.version),
         default=None,
     )
 
@@ -136,6 +144,12 @@ def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
     if outsider.version > member.version:
         return f"its config_version is higher than that of {member.name}"
     return ""
+
+
+def certainly_outranks(member: PveNode, node: PveNode) -> bool:
+    """Returns whether the /etc/pve of a member is the one to keep. Otherwise, only a person knows."""
+    is_larger = node.is_with(member) or len(member.member_ids) > len(node.member_ids)
+    return member.quorate and (is_larger or not node.quorate)
 
 
 def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:

@@ -15,7 +15,7 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
 from hadoctor.diagnosis.proxmox import steps
 from hadoctor.diagnosis.proxmox.nodes import PveNode, reference_node
-from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.edit import apply
 from hadoctor.engine import Cause
 from hadoctor.facts import Unknown
@@ -29,6 +29,7 @@ from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState, HaManager
 from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Reported, Severity, guided
 from hadoctor.model.corosync import Corosync
@@ -163,12 +164,19 @@ def _separate_node(outage: _Outage) -> _Way | None:
         return None
     member = reference_node(outage.nodes)
     if node.conf is None and not node.pmxcfs.version:
-        return _Way(f"add {node.name} to the cluster", steps.add_anew(node.name, member))
+        way = _Way(f"add {node.name} to the cluster", steps.add_anew(node.name, member))
+        return way if _is_about_membership(outage.root) else None
     if _PMXCFS not in outage.root.finding.about:
         return None
+    if member and node.name not in member.nodelist:
+        member = None  # Its files would not let this node join.
     lines = steps.with_own_database_saved(node, member, "it is separate")
-    title = f"save the /etc/pve of {node.name}, and let it join with an empty one"
+    title = f"save the /etc/pve of {node.name}, and only then let it join"
     return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
+
+
+def _is_about_membership(root: Reported) -> bool:
+    return compares_nodes(root.code) or layer_of(root) in ("corosync", "quorum")
 
 
 def _outsider(outage: _Outage) -> _Way | None:
@@ -188,6 +196,10 @@ def _outsider(outage: _Outage) -> _Way | None:
         has_old_key = is_about_files and node.name in with_old_key
         if node.is_with(member) or not (files or has_old_key):
             continue
+        if node.folder is FolderState.FROZEN:
+            return _Way(
+                f"first restart pmxcfs on {node.name}, which is frozen", steps.restart_pmxcfs(node)
+            )
         if node.name not in member.nodelist:
             lines = steps.keep_out(node)
             title = f"keep {node.name} out, as the cluster has removed it"
@@ -270,6 +282,8 @@ def _edit(
         yield "Continue only if this prints the same on all nodes:"
         yield f"  sha256sum {LOCAL_CONF}"
         places = dict.fromkeys(places, _ALL_NODES)
+    if len(places) > 1:
+        yield from steps.keep_local_copies(_names(outside))
     for text, where in places.items():
         yield from steps.edit_local_copies(where, text, new)
     if needs_stop:
@@ -339,7 +353,15 @@ def _shows_life(name: str, outage: _Outage) -> bool:
         data.names if isinstance(data, Alive) else (),
         *map(_answering_peers, outage.nodes),
     )
-    return name in answering
+    return name in answering or any(map(_device_votes_elsewhere, outage.nodes))
+
+
+def _device_votes_elsewhere(node: PveNode) -> bool:
+    """A quorum device that withholds its vote has usually given it to the other side."""
+    quorum, device = node.facts.get(QuorumState), node.facts.get(QdeviceState)
+    if isinstance(quorum, Unknown) or (isinstance(device, QdeviceState) and device.out_of_reach):
+        return False
+    return not quorum.quorate and any(voter.device.startswith("A,NV") for voter in quorum.voters)
 
 
 def _answering_peers(node: PveNode) -> Iterator[str]:

@@ -8,7 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.command import Command, joined, sh
-from hadoctor.diagnosis.proxmox.nodes import PveNode, has_watchdog, why_not_to_join
+from hadoctor.diagnosis.proxmox.nodes import (
+    PveNode,
+    certainly_outranks,
+    has_watchdog,
+    why_not_to_join,
+)
 from hadoctor.engine.sed import sed
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF, FolderState
@@ -22,6 +27,7 @@ _INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF
 _LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 _PAUSE = sh("sleep 5")
 _SAVE = "  cp -r --backup=numbered /etc/pve /root/"
+_START_PMXCFS = "  systemctl start pve-cluster corosync"
 _NEVER_AGAIN = "must never start again as it is"
 
 
@@ -97,6 +103,9 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
     """Yields what to do about missing nodes that were not examined, and may still run their guests."""
     yield f"If {either(living)} is on, run this there:"
     yield f"  {FIX_COMMAND}"
+    votes = {name: node.votes for name, node in survivor.nodelist.items()}
+    if 2 * sum(votes.get(name, 0) for name in living) > sum(votes.values()):
+        return  # They may be the cluster that works.
     if not survivor.quorate:
         yield (
             f"To continue without {listed(living)}, also after a new installation, cut the power there."
@@ -135,7 +144,7 @@ def keep_out(outsider: PveNode) -> Steps:
     """Yields what to do with a node that the cluster has removed."""
     yield f"{outsider.name} must not run with its old configuration. Save that, and stop corosync there:"
     yield _SAVE
-    yield "  systemctl disable --now corosync"
+    yield "  systemctl mask --now corosync"
     yield "To let it join again, first install it anew."
 
 
@@ -166,24 +175,36 @@ def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> 
 
     pmxcfs creates an empty one if it has none, so that of the cluster wins."""
     name = node.name
+    is_readable = node.folder not in (FolderState.DOWN, FolderState.FROZEN)
+    is_certain = member is not None and certainly_outranks(member, node)
     yield f"At a join, the /etc/pve of {name} could replace the cluster's, as {why}."
-    if node.folder not in (FolderState.DOWN, FolderState.FROZEN):
+    if is_readable:
         yield f"Save it in /root/pve. On {name}:"
         yield _SAVE
-    if member and node.conf and node.has_other_conf(member):
-        yield f"Also keep its own corosync.conf, on {name}:"
-        yield f"  cp --backup=numbered {LOCAL_CONF} /root/"
-    condition = "Then" if member else "Only if another node has the cluster's /etc/pve,"
-    yield f"{condition} set its database aside, and start with an empty one. On {name}:"
+    if member and node.conf and any(_copies(node, member)):
+        yield f"Also keep its files of corosync, on {name}:"
+        yield "  cp -r --backup=numbered /etc/corosync /root/"
+    if node.pmxcfs.is_separate and not is_certain:
+        yield f"If nothing was changed on any other node meanwhile, it can join as it is. On {name}:"
+        yield from _stop_pmxcfs(node, member)
+        yield _START_PMXCFS
+    other = member.name if member else "another node"
+    condition = "Then" if is_certain else f"Only if {other} has the /etc/pve to keep,"
+    yield f"{condition} set the database of {name} aside, and start with an empty one. On {name}:"
+    yield from _stop_pmxcfs(node, member)
+    yield _SET_DATABASE_ASIDE
+    if member:
+        yield from _copies(node, member)
+    yield _START_PMXCFS
+    if is_readable:
+        yield f"Copy back from /root/pve what was changed only on {name}."
+
+
+def _stop_pmxcfs(node: PveNode, member: PveNode | None) -> Steps:
     is_outside = member is not None and not node.is_with(member)
     yield "  systemctl stop pve-cluster corosync" if is_outside else "  systemctl stop pve-cluster"
     if node.pmxcfs.is_separate and node.pmxcfs.version:
         yield "  killall --wait pmxcfs"
-    yield _SET_DATABASE_ASIDE
-    if member:
-        yield from _copies(node, member)
-    yield "  systemctl start pve-cluster corosync"
-    yield f"Copy back from /root/pve what was changed only on {name}."
 
 
 def with_empty_database(where: str, *, has_watchdog: bool) -> Steps:
@@ -195,10 +216,16 @@ def with_empty_database(where: str, *, has_watchdog: bool) -> Steps:
     yield _SAVE
     yield "  systemctl stop pve-cluster corosync"
     yield _SET_DATABASE_ASIDE
-    yield "  systemctl start pve-cluster corosync"
+    yield _START_PMXCFS
     if has_watchdog:
         yield "  systemctl start pve-ha-crm pve-ha-lrm"
     yield "After the join, copy back from /root/pve what was changed only there."
+
+
+def restart_pmxcfs(node: PveNode) -> Steps:
+    yield f"The guests keep running. On {node.name}:"
+    yield "  systemctl restart pve-cluster"
+    yield f"  {FIX_COMMAND}"
 
 
 def restore_local_copy(node: PveNode) -> Steps:
@@ -219,6 +246,11 @@ def edit_shared_copy(writer: PveNode, edit: bytes | str) -> Steps:
     yield f"On {writer.name}, which has quorum, change {PROXMOX_CONF} and raise its config_version:"
     yield f"  {sed(writer.text, edit, PROXMOX_CONF)} > {_NEW_CONF}"
     yield f"  {_INSTALL_NEW_CONF}"
+
+
+def keep_local_copies(where: str) -> Steps:
+    yield f"The files differ, so keep each. On {where}:"
+    yield f"  cp --backup=numbered {LOCAL_CONF} /root/"
 
 
 def edit_local_copies(where: str, old: bytes, edit: bytes | str) -> Steps:

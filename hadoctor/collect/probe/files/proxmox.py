@@ -54,7 +54,8 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         visible = world.root or is_absent(world, "/etc/pve/.version")
         if visible and not members and world.processes(("pmxcfs",)) == ():
             return Pmxcfs(down=True, last_error=_last_error(world))
-        return Pmxcfs(is_separate=bool(members) and has_local and shared.kind is Missing.NO_FILE)
+        is_alone = bool(members) and '"cluster"' not in members
+        return Pmxcfs(is_separate=is_alone and has_local and shared.kind is Missing.NO_FILE)
     state = (
         Pmxcfs(differs=not has_local, version=config_version(shared))
         if isinstance(local, Unknown)
