@@ -116,6 +116,9 @@ def _risks_of_join(joins: Sequence[Join]) -> Iterator[str]:
     """No prediction can show that a join is harmless."""
     if not joins:
         return
+    if all(join.is_proxmox for join in joins):
+        yield "at a join, the newest /etc/pve replaces all others; a node that was removed must not join"
+        return
     if any(join.has_replicas for join in joins):
         yield "a join can still move or stop a service, run it twice, or promote an outdated replica"
     else:

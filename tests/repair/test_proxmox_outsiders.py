@@ -51,6 +51,8 @@ OUTSIDERS = {
     "another cluster's nodes": ("old-version", {"n3": ALONE}, []),
     "it has a quorum of its own": ("key-copied", {"n3": fact("QuorumState", quorate=True)}, []),
     "the members' copies differ": ("old-version", dict.fromkeys(("n1", "n2"), pmxcfs(differs=True)), []),
+    "no member was examined": ("old-version", {"n1": None, "n2": None}, []),
+    "the last member has removed it": ("key-copied", {"n1": conf("name: n3", "name: x"), "n2": None}, []),
     "a new address needs all nodes": ("new-address", {}, []),
     "so does a broken edit": ("broken-edit", {}, []),
 })  # fmt: skip

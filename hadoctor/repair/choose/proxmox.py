@@ -18,8 +18,13 @@ def _nodes(hosts: Sequence[LiveHost]) -> dict[str, PveNode]:
 def nodes_that_may_rejoin(hosts: Sequence[LiveHost]) -> frozenset[str]:
     """Returns the nodes without quorum whose /etc/pve cannot replace that of the others."""
     nodes = list(_nodes(hosts).values())
-    member = reference_node(nodes)
-    return frozenset(node.name for node in nodes if member and not why_not_to_join(node, member))
+
+    def may_rejoin(node: PveNode) -> bool:
+        others = [other for other in nodes if other is not node]
+        member = reference_node(others) or next((other for other in others if other.quorate), None)
+        return member is not None and not why_not_to_join(node, member)
+
+    return frozenset(node.name for node in nodes if may_rejoin(node))
 
 
 def conf_of_member(

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.clock.time_services import PROCESSES
 from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.files.proxmox import is_installed
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import sh
@@ -210,7 +211,8 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     if not joining:
         if len(status.nodes[occasion.nodes[0]].members) < cluster_size:
             # Its vote may let a Pacemaker on an unread node start the services.
-            yield Join(has_services=bool(unread), unread_nodes=tuple(unread))
+            is_proxmox = is_installed(occasion.access.world(occasion.nodes[0]))
+            yield Join(bool(unread), tuple(unread), is_proxmox=is_proxmox)
             stored = read_cibs(occasion.access, status, occasion.nodes)
             if not isinstance(stored, Unknown):
                 pacemaker = _configuration(occasion, right_cib(stored))

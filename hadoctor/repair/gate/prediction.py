@@ -59,6 +59,7 @@ class Join(NamedTuple):
     has_replicas: bool = False
     may_start_second_copy: bool = False
     """Whether a running Pacemaker waits to start a service of which a copy could run unnoticed."""
+    is_proxmox: bool = False
 
 
 class Risk(NamedTuple):
