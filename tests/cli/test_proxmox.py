@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.report.proxmox import after_edit
-from tests.diagnosis.test_proxmox import NO_ANSWER, assert_in_order
-from tests.proxmox_facts import OUTAGES, fact, pmxcfs, saved
+from tests.diagnosis.test_proxmox import NO_ANSWER, assert_in_order, without
+from tests.proxmox_facts import GUEST, OUTAGES, fact, pmxcfs, saved
 from tests.repair.tables import table
 
 NEW_ADDRESS, SAME_VERSION = OUTAGES / "new-address.conf", OUTAGES / "same-version.conf"
@@ -54,6 +54,23 @@ def test_without_quorum_the_local_file_comes_first(cli):
     assert_in_order(out, ["/etc/pve is read-only", "writable again", "restores the old file"])
 
 
+def test_an_outsider_stops_all_nodes_and_pauses_their_ha(cli, tmp_path):
+    facts = saved(tmp_path, "new-address", n1=None, n2=None, n3=fact("HaStatus", **GUEST))
+    out = cli(f"plan {NEW_ADDRESS} --against {facts}").out
+    assert_in_order(out, ["If other nodes have quorum", "Stop corosync on n1, n2 and n3"])
+
+
+def test_the_removal_of_one_of_two_nodes_lowers_the_votes(cli, tmp_path):
+    facts = saved(tmp_path, "name-on-loopback", n2=None)
+    node = json.loads((facts / "n1.json").read_text())
+    without("n2")(node)
+    new = tmp_path / "new" / "corosync.conf"
+    new.parent.mkdir()
+    new.write_text(node["texts"]["corosync.conf"]["text"].replace("g_version: ", "g_version: 1"))
+    out = cli(f"plan {new} --against {facts / 'n1.json'}").out
+    assert_in_order(out, ["Stop corosync on n2", "pvecm expected 1", "corosync.conf.new"])
+
+
 def in_error(node):
     node["facts"]["HaStatus"]["services"][0]["state"] = "error"
 
@@ -67,6 +84,7 @@ def in_error(node):
     "two of three": ("n1 --stop n2", "sound", {}, "unsafe"),
     "another one is missing": ("n1", "old-version", {}, "unsafe"),
     "the one that is missing": ("n3", "old-version", {}, "yes"),
+    "and it has an HA guest": ("n3", "key-copied", {}, "unknown"),
     "there is no quorum": ("n1", "never-removed", {}, "unsafe"),
     "/etc/pve is down on another": ("n1", "sound", {"n2": pmxcfs(down=True)}, "unsafe"),
     "it is down on that one": ("n2", "sound", {"n2": pmxcfs(down=True)}, "yes"),

@@ -49,11 +49,12 @@ def plan_proxmox_stop(nodes: Sequence[PveNode], leaving: Sequence[str], *, live:
         for own in guests
         for guest in own
     )
+    outside = [node.name for node in state.nodes if node.name in leaving and not node.online]
     plan = StopPlan(
         tuple(leaving),
         live,
         objections=tuple(_objections(nodes, staying, quorum, status)),
-        unknown=tuple(_doubts(quorum, status, changes)),
+        unknown=tuple(_doubts(quorum, status, changes, outside)),
         quorum=None if isinstance(quorum, Unknown) else quorum,
         changes=changes,
         unchecked=(*([_room_for("the HA guests")] if changes else ()), *_UNCHECKED),
@@ -89,13 +90,18 @@ def _objections(
 
 
 def _doubts(
-    quorum: RemainingQuorum | Unknown, status: HaStatus | Unknown, changes: Sequence[ResourceChange]
+    quorum: RemainingQuorum | Unknown,
+    status: HaStatus | Unknown,
+    changes: Sequence[ResourceChange],
+    outside: Sequence[str],
 ) -> Iterator[str]:
     if isinstance(quorum, Unknown):
         yield f"whether quorum holds: {quorum.why}"
     if isinstance(status, Unknown):
         yield f"whether the HA manager has guests there, and a watchdog: {status.why}"
         return
+    if stranded := [name for name in outside if status.guests_on(name)]:
+        yield f"whether the HA guests leave {listed(stranded)}, outside the cluster"
     settled = (service for service in status.services if service.state == "started")
     started = {service.id for service in settled}
     if others := [change.resource for change in changes if change.resource not in started]:

@@ -70,6 +70,14 @@ PROXMOX_STEPS_WITHOUT_QUORUM = {
 _PAUSE_HA = (
     "Stop pve-ha-lrm on all nodes, and then pve-ha-crm. Otherwise the HA watchdog resets the nodes."
 )
+_PAUSE_HA_WITHOUT_QUORUM = (
+    "If other nodes have quorum, stop pve-ha-lrm on all of those, and then pve-ha-crm."
+    " Otherwise the HA watchdog resets them."
+)
+_LOWER_VOTES = (
+    "Switch {} off, and check that at the machine. Only then, on a node that stays:"
+    " pvecm expected {}"
+)
 _RESUME_HA = "When all nodes have quorum, start pve-ha-crm and pve-ha-lrm on them."
 _SHARE_FILE = (
     f"When /etc/pve is writable again, copy the file to {PROXMOX_CONF}.new, and move that to"
@@ -223,18 +231,19 @@ def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum |
     texts = (
         PROXMOX_STEPS_WITHOUT_QUORUM if is_read_only else PROXMOX_STEPS if plan.proxmox else STEPS
     )
-    # The managers only stop while they have quorum.
-    pauses_ha = plan.must_pause_ha and not is_read_only
-    if pauses_ha:
-        yield _PAUSE_HA, None
+    if plan.must_pause_ha:
+        yield _PAUSE_HA_WITHOUT_QUORUM if is_read_only else _PAUSE_HA, None
     for step in plan.steps:
         yield (
             texts[step.action].format(_format_nodes(step.nodes, quote) or "all nodes"),
             step.quorum,
         )
+        is_stop = step.action is CorosyncAction.STOP
+        if plan.proxmox and is_stop and step.quorum and not step.quorum.holds:
+            yield _LOWER_VOTES.format(_format_nodes(step.nodes, quote), step.quorum.votes), None
     if is_read_only and plan.steps:
         yield _SHARE_FILE, None
-    if pauses_ha:
+    if plan.must_pause_ha:
         yield _RESUME_HA, None
 
 

@@ -146,7 +146,7 @@ def _headline(plan: StopPlan) -> str:
         return f"cannot tell whether {nodes} may be stopped"
     moves = "with these moves" if plan.answer is StopAnswer.MOVES else "without any move"
     if plan.is_proxmox:
-        moves = "once its HA guests have moved" if plan.changes else "and has no HA guests"
+        moves = "once its HA guests have moved" if plan.changes else "and no HA guest has to move"
     text = f"{nodes} may be stopped, {moves}"
     text += "" if plan.live else ", as far as the input shows"
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}

@@ -120,7 +120,9 @@ def with_copy_first(steps: tuple[CorosyncStep, ...]) -> tuple[CorosyncStep, ...]
     ):
         return steps
     *first, stop, copy, start = steps
-    return *first, copy, stop, start
+    # A node outside the membership may run too, and would keep its old settings.
+    everywhere = tuple(dict.fromkeys((*start.nodes, *stop.nodes)))
+    return *first, copy, stop._replace(nodes=everywhere), start
 
 
 def _node_names(nodes: Iterable[NodelistNode]) -> tuple[str, ...]:
