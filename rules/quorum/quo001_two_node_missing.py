@@ -69,7 +69,7 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
             if proxmox.present
             else f"two-node cluster {'with two_node: 0' if two_node else 'without two_node: 1'}",
             at=two_node.span if two_node else corosync.place("quorum"),
-            why=f"{_WHY}; two_node is no way out, as {WHY_QDEVICE}" if proxmox.present else _WHY,
+            why=f"{_WHY}; do not set two_node, as {WHY_QDEVICE}" if proxmox.present else _WHY,
             about=(option("quorum.two_node"),),
             fix=_qdevice_fix() if proxmox.present else _two_node_fix(corosync),
         )
