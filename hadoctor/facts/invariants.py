@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, IntEnum
 from typing import NamedTuple
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.breaches.breach import Breach, CheckResults
 from hadoctor.facts.breaches.fencing import check_fencing
@@ -95,14 +96,21 @@ class Health(NamedTuple):
 
     @property
     def missing_nodes(self) -> frozenset[str]:
-        """Returns the nodes that an examined node does not see as full members."""
-        return frozenset(
-            thing.name
-            for item in self.observations
-            if item.invariant is Invariant.MEMBERS and item.breach
-            for thing in item.breach.about
-            if thing.kind is ThingKind.NODE
-        )
+        """Returns the nodes that an examined node does not see as full members.
+
+        A node that is cut off misses all others. So its view does not count if a node with quorum misses
+        it."""
+        views: dict[str, set[str]] = {}
+        without_quorum = set()
+        for item in self.observations:
+            if item.invariant is Invariant.MEMBERS and item.breach:
+                names = (thing.name for thing in item.breach.about if thing.kind is ThingKind.NODE)
+                views.setdefault(item.node, set()).update(names)
+            elif item.breach and item.breach.explained_by is Condition.NO_QUORUM:
+                without_quorum.add(item.node)
+        missed = {name for path in views.keys() - without_quorum for name in views[path]}
+        outsiders = {path for path in without_quorum if path.rpartition(":")[2] in missed}
+        return frozenset(name for path in views.keys() - outsiders for name in views[path])
 
     def status(self, invariant: Invariant) -> Status:
         return max(

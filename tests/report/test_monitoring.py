@@ -31,6 +31,8 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.report import FORMATS
 from hadoctor.report.prometheus import render_prometheus
+from hadoctor.scheduler import simulate
+from tests.cli.here import hadoctor
 from tests.diagnosis.recorded import alone
 from tests.scheduler.verdict import available
 
@@ -186,6 +188,17 @@ def test_the_metrics_have_all_that_the_alerts_use():
     assert values['survives_node_loss{node="n2"}'] == values['outage_on_node_loss{node="n2"}'] == 0
     used = set(re.findall(r"hadoctor_(\w+)", ALERTS.read_text()))
     assert used <= {series.partition("{")[0] for series in values}
+
+
+@pytest.mark.parametrize(
+    ("saved", "missing"), [("", ["n1"]), ("n1.json", ["n2"]), ("n2.json", ["n1"])]
+)
+def test_the_side_with_quorum_decides_which_node_is_missing(saved, missing, monkeypatch):
+    """In the demo, n1 is cut off and has no quorum."""
+    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    facts = Path(__file__).parents[2] / "fixtures/demo/facts" / saved
+    metrics = hadoctor("diagnose", "--format", "prometheus", str(facts), cwd=facts.parent).stdout
+    assert re.findall(r'hadoctor_node_missing\{node="(\w+)"', metrics) == missing
 
 
 @pytest.mark.real
