@@ -159,7 +159,7 @@ def _hook_call(options: Options) -> HookCall:
         arguments += (word for value in given if value for word in (name, value))
     paths = () if options.paths == (".",) else options.paths
     settings_file = "" if options.no_config else options.config or "hadoctor.toml"
-    return HookCall((*arguments, *paths), settings_file)
+    return HookCall(tuple(arguments), paths, settings_file)
 
 
 def _write_json(document: object, stream: TextIO) -> None:

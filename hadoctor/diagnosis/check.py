@@ -106,7 +106,10 @@ def check_inputs(
         report = report._replace(findings=findings, baseline=new.baseline)
     report = divided(report, is_hook=steps.is_hook, scripts_and_notes=inputs.scripts_and_notes)
     if steps.is_hook:
-        report = report._replace(untouched_paths=untouched_by_commit(_paths_in(report)))
+        untouched = untouched_by_commit(_paths_in(report))
+        report = report._replace(
+            untouched_paths=untouched or frozenset(), is_nothing_staged=untouched is None
+        )
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
         from hadoctor.diagnosis.saved_nodes import with_causes
 

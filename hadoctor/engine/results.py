@@ -208,6 +208,8 @@ class Report(NamedTuple):
     host: HostCheck = HostCheck()
     notable_gaps: tuple[Dropped, ...] = ()
     """The gaps that the report for people shows with `dropped`. Other formats have them in `skipped`."""
+    is_nothing_staged: bool = False
+    """In a hook: whether it runs without a commit, as with `pre-commit run --all-files`."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -13,13 +13,17 @@ from hadoctor.report.command_rows import command_row
 from hadoctor.report.text import HANG, Piece, printable
 
 _NEW_BASELINE = "hadoctor-baseline.json"
+_OUTSIDE_COMMIT = "only files outside this commit stop it; to fix them later, run:"
+_WITHOUT_COMMIT = "these findings would stop every commit; to fix them later, run:"
 
 
 class HookCall(NamedTuple):
     """How the hook was started."""
 
     arguments: tuple[str, ...] = ()
-    """The further arguments that decide which findings it has."""
+    """The further options that decide which findings it has."""
+    paths: tuple[str, ...] = ()
+    """The files and folders to check; empty for the whole repository."""
     settings_file: str = ""
     """The file in which a baseline can be named; empty if it reads no settings."""
 
@@ -28,12 +32,15 @@ def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> It
     """Yields the steps that record the findings, if none that stops the commit is in its files."""
     stopping = (item.finding for item in report.findings if item.severity >= stops_commit)
     are_old = all(paths_of(finding) <= report.untouched_paths for finding in stopping)
+    # `pre-commit run --all-files` is the usual way to try a new hook.
+    is_first_run = report.is_nothing_staged and not (report.baseline or call.paths)
     # No baseline is written unless everything could be checked.
-    if not are_old or report.unreadable or report.broken:
+    if not (are_old or is_first_run) or report.unreadable or report.broken:
         return
     path = report.baseline.path if report.baseline else _NEW_BASELINE
-    command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, call.arguments)
-    yield [HANG, ("plain", "only files outside this commit stop it; to fix them later, run:")]
+    arguments = (*call.arguments, *call.paths)
+    command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, arguments)
+    yield [HANG, ("plain", _WITHOUT_COMMIT if is_first_run else _OUTSIDE_COMMIT)]
     yield command_row(command.rstrip(), has_condition=True)
     yield [HANG, ("plain", printable(_last_step(report, call)))]
 

@@ -69,6 +69,18 @@ class TestWithoutGit:
         assert printed_command(out).endswith("known.json --pre-commit")
         assert "hadoctor.toml" not in out
 
+    def test_a_first_run_without_a_commit(self, cli, write, monkeypatch):
+        monkeypatch.setattr(check, "untouched_by_commit", lambda paths: None)
+        write({"site/old.sh": MISTAKE})
+        out = cli("check --pre-commit").out
+        assert "would stop every commit" in out
+        assert "baseline" not in cli("check --pre-commit site").out
+        cli(printed_command(out).removeprefix("hadoctor "))
+        write({"hadoctor.toml": f"{SETTING}\n", "later.sh": MISTAKE.replace(" a ", " b ")})
+        later = cli("check --pre-commit")
+        assert later.code == 1
+        assert "--write-baseline" not in later.out
+
     def test_a_hook_without_settings_needs_the_option(self, cli, write):
         write({"old.sh": MISTAKE})
         out = cli("check --pre-commit --no-config").out
@@ -85,6 +97,7 @@ def test_the_commit_that_adds_the_hook(cli, write):
     write({"old.sh": MISTAKE})
     for arguments in ("init", "add .", "commit -m old"):
         git(arguments)
+    assert printed_command(cli("check --pre-commit").out) == WRITE
     write({".pre-commit-config.yaml": "repos: []\n"})
     git("add .")
     cli(printed_command(cli("check --pre-commit").out).removeprefix("hadoctor "))

@@ -21,8 +21,10 @@ def repository_root() -> str | None:
     return None
 
 
-def untouched_by_commit(paths: Iterable[str]) -> frozenset[str]:
-    """Returns those paths that the next commit does not change; none if nothing is staged or Git fails."""
+def untouched_by_commit(paths: Iterable[str]) -> frozenset[str] | None:
+    """Returns those paths that the next commit does not change.
+
+    The result is None if nothing is staged, and empty if Git fails."""
     import subprocess
 
     if not (candidates := set(paths)) or (root := repository_root()) is None:
@@ -34,8 +36,10 @@ def untouched_by_commit(paths: Iterable[str]) -> frozenset[str]:
         return frozenset()
     names = filter(None, os.fsdecode(output).split("\0"))
     staged = {os.path.realpath(os.path.join(root, name)) for name in names}
+    if not staged:
+        return None
     return frozenset(
         path
         for path in candidates
-        if staged and os.path.lexists(path) and os.path.realpath(path) not in staged
+        if os.path.lexists(path) and os.path.realpath(path) not in staged
     )
