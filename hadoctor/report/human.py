@@ -110,7 +110,7 @@ def _report_lines(
     folded = fold(findings, infos_apart=options.full)
     shown = _visible(folded, infos=infos)
     if not (options.full and report.causes):
-        shown.sort(key=_severity_key)
+        shown = sorted(shown if options.full else _repeats_last(shown), key=_severity_key)
     uncounted_entries = fold(uncounted, infos_apart=options.full)
     visible_uncounted = sorted(_visible(uncounted_entries, infos=infos), key=_severity_key)
     # Even if these are hidden, the first line says that the file passes only as one for corosync 2.
@@ -302,6 +302,19 @@ def _location_key(unused: Unused) -> tuple[str, int]:
 
 def _is_info(entry: ShownFinding) -> bool:
     return entry.reported.severity is Severity.INFO
+
+
+def _repeats_last(entries: Iterable[ShownFinding]) -> list[ShownFinding]:
+    """Returns the entries with those at the end that an earlier file has too, so that they hide no other."""
+    first_paths: dict[tuple[str, str], str] = {}
+    firsts: list[ShownFinding] = []
+    repeats: list[ShownFinding] = []
+    for entry in entries:
+        finding = entry.reported.finding
+        path = finding.at.source.name
+        is_first = first_paths.setdefault((entry.reported.code, finding.message), path) == path
+        (firsts if is_first else repeats).append(entry)
+    return firsts + repeats
 
 
 def _severity_key(entry: ShownFinding) -> tuple[bool, int]:
