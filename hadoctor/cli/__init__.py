@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
 COMMANDS = {
     "check": "Check corosync.conf, crm and CIB files for errors and likely mistakes.",
-    "diagnose": "Find the root cause on this node, in pasted text or in bundles.",
+    "diagnose": "Find the cause of an outage; with --fix, repair it.",
     "plan": "Predict what a change would start, stop, restart or move, before you make it.",
     "history": "Tell what happened in a cluster and why, from its logs.",
     "why": "Explain why a resource or node is in its state, and what would change it.",

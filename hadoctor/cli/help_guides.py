@@ -43,10 +43,12 @@ GUIDES = {
             "Options": "--version --install-completion --show-completion",
         },
         {
+            "Check your files, on any computer": "hadoctor check corosync.conf cluster.crm",
+            "Stop mistakes at the commit: what the pre-commit hook runs": "hadoctor check --pre-commit",
+            "Find the cause of an outage, and repair it; as root on a node": "hadoctor diagnose --fix",
             "What is wrong with the cluster? This changes nothing": "hadoctor diagnose --all",
             "Why does the resource web not run?": "hadoctor why web",
             "What happened last night?": "hadoctor history --since yesterday",
-            "Is this configuration right?": "hadoctor check corosync.conf cluster.crm",
             "What will this change do?": "hadoctor plan new.crm",
             "The options and examples of a command": "hadoctor diagnose --help",
         },
@@ -66,6 +68,7 @@ GUIDES = {
         {
             "Check this node's corosync.conf": "hadoctor check",
             "Check all configurations in a folder": "hadoctor check clusters/",
+            "Check a git repository, as the pre-commit hook does": "hadoctor check --pre-commit",
             "Check the resources of the running cluster": "cibadmin --query | hadoctor check -",
             "Preview the safe fixes": "hadoctor check --diff corosync.conf",
             "Find what blocks an upgrade": "hadoctor check --target debian13 corosync.conf cib.xml",
