@@ -120,7 +120,7 @@ def _word_ends(text: str) -> Iterator[int]:
 def masked_command(text: str) -> str:
     """Returns the text with secrets masked, but with its quotes and the start of a shell comment kept.
 
-    `mask_named_secrets` can take a name in a command for a secret, and put stars over the closing quote or
+    `mask_named_secrets` can mistake a name in a command for a secret, and put stars over the closing quote or
     the `#` after it (see `command.sh`). If the user pasted that line, the shell could run text that was
     meant to be quoted or a comment."""
     data = text.encode("utf-8", "surrogateescape")
