@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import shlex
 import shutil
 import subprocess
@@ -15,7 +14,7 @@ import pytest
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
 from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
-from tests.docs.readme import CUT_OFF_COMMAND, REPAIR_COMMAND, REPAIR_OUTPUT
+from tests.docs.readme import CUT_OFF, REPAIR_COMMAND, REPAIR_OUTPUT
 from tests.packages.built import origin
 from tests.packages.namespace import OVERLAYS, isolated
 from tests.required import require
@@ -40,13 +39,13 @@ WITHOUT_SCHEDULER = {
     """,
 }
 CHECK, HOOK, *QUESTIONS = SHOWN
-INSTALL, *_USES = (
-    [one.text for one in block.commands]
-    for block in sorted(blocks("README.md"))
-    if block.line <= 45
-)
-FIRST_SCREEN = [line for lines in _USES for line in lines]
-MAIN_USES = [line for line in FIRST_SCREEN if not line.startswith("make ")]
+FIRST_SCREEN = [
+    block for block in sorted(blocks("README.md")) if block.line <= 55 and block.kind != "hidden"
+]
+(FIRST_CHECK,), (FIRST_COMMIT,), _SETUP, *_OTHERS = (block.commands for block in FIRST_SCREEN)
+CLONE, *INSTALL = (command.text for command in _SETUP)
+AFTER_INSTALL = [command.text for commands in _OTHERS for command in commands]
+TRIALS = [line for line in AFTER_INSTALL if not line.startswith("make ")]
 (HOOK_SETTINGS,) = (token.content for token in tokens("README.md") if token.info == "yaml")
 HOME = "/var/reader"
 NEW_USER = f"""
@@ -61,24 +60,26 @@ useradd --user-group --create-home --home-dir {HOME} reader
 useradd --user-group --create-home --home-dir /var/colleague colleague
 echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
 echo 'Defaults env_keep += "PIP_* *_proxy *_PROXY"' >>/etc/sudoers.d/reader
-git clone --quiet {{origin}} {HOME}/hadoctor
+git clone --quiet --bare {{origin}} {HOME}/origin.git
 cp -r clusters {HOME}
 chown -R reader: {HOME}
 chmod 700 {HOME}
 # The link of 0.8's README, which the install must replace.
 ln -s {HOME}/hadoctor/.venv/bin/hadoctor /usr/bin/
 """
-"""Gives a machine without hadoctor or a cluster two accounts. One has sudo, a clone and cluster files."""
+"""Gives a machine without hadoctor or a cluster two accounts.
+
+One has sudo, a repository to clone, and cluster files."""
 
 
 def test_the_first_screen_has_the_main_uses() -> None:
-    assert CUT_OFF_COMMAND == "sudo hadoctor diagnose --fix"
-    assert FIRST_SCREEN == [
+    uses = [FIRST_CHECK.text, FIRST_COMMIT.text, CUT_OFF.command]
+    assert uses == ["hadoctor check corosync.conf", "git commit", "sudo hadoctor diagnose --fix"]
+    assert AFTER_INSTALL == [
         "make demo",
         "make test",
         "hadoctor check fixtures/demo/corosync.conf fixtures/demo/cluster.crm",
         "hadoctor check --pre-commit",
-        "sudo hadoctor diagnose --fix",
         "hadoctor diagnose --on admin@n1,admin@n2",
         "hadoctor generate",
     ]
@@ -97,15 +98,15 @@ def in_a_new_shell(*lines: str, account: str = "reader") -> str:
 @pytest.mark.real
 def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None:
     require(None if shutil.which("sudo") else "needs sudo")
-    check, hook, repair, *_ = MAIN_USES
+    check, hook, *_ = TRIALS
     files = tmp_path / "clusters"
     files.mkdir()
-    for name in ("corosync.conf", "cluster.crm"):
+    for name in ("corosync.conf", "cluster.crm", "scripts/web.sh"):
         shutil.copy(ROOT / "fixtures/demo" / name, files)
     (files / ".pre-commit-config.yaml").write_text(HOOK_SETTINGS)
     commit = "git -c user.name=x -c user.email=x@example.org commit --message x"
     steps = {
-        "install": in_a_new_shell("cd hadoctor", *INSTALL),
+        "install": in_a_new_shell(CLONE.replace("URL", "origin.git"), *INSTALL),
         "check": in_a_new_shell("cd hadoctor", check),
         "upgrade": in_a_new_shell(
             "cd hadoctor",
@@ -119,10 +120,11 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
         ),
         "colleague": in_a_new_shell("hadoctor --version", account="colleague"),
         "sound": in_a_new_shell("cd clusters", "git add .pre-commit-config.yaml", commit),
+        "typo": in_a_new_shell("cd clusters", "git add web.sh", commit),
         "faulty": in_a_new_shell("cd clusters", "git add --all", commit),
         "hook": in_a_new_shell("cd clusters", hook),
         # It must not see the processes or the network of a cluster on this machine.
-        "repair": f"unshare --net --pid --fork --mount-proc {in_a_new_shell(repair)}",
+        "repair": f"unshare --net --pid --fork --mount-proc {in_a_new_shell(CUT_OFF.command)}",
         "root": f"cat {HOME}/roots; find {HOME} -user root",
         "writable": "find -L /usr/bin/hadoctor /opt/hadoctor ! -user root -o -perm /022",
     }
@@ -138,6 +140,7 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     assert printed["colleague"].endswith("hadoctor 99.0\n"), printed["colleague"]
     assert printed["writable"] == ""
     assert shows("…hadoctor…Passed…1 file changed…", printed["sound"]), printed["sound"]
+    assert shows(f"…{FIRST_COMMIT.shown}exit code 1", printed["typo"]), printed["typo"]
     assert shows("…the commit…exit code 1", printed["faulty"]), printed["faulty"]
     for name in ("faulty", "check", "hook"):
         assert "corosync.conf:" in printed[name], printed[name]
@@ -147,7 +150,7 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
 
 
 def test_the_first_command_works_in_the_clone() -> None:
-    done = hadoctor(*MAIN_USES[0].split()[1:], cwd=ROOT)
+    done = hadoctor(*TRIALS[0].split()[1:], cwd=ROOT)
     assert done.returncode == 1, done.stdout
     assert "in 2 files" in done.stdout
 
@@ -155,16 +158,6 @@ def test_the_first_command_works_in_the_clone() -> None:
 @pytest.mark.parametrize("page", ["CHANGELOG.md", "docs/install.md"])
 def test_other_pages_have_the_same_install(page: str) -> None:
     assert "\n".join(INSTALL) in (ROOT / page).read_text()
-
-
-def test_the_diagnosis_is_whole_and_needs_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
-    ((diagnosis,),) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
-    assert "…" not in diagnosis.shown
-    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
-    printed = hadoctor(*diagnosis.text.split()[1:], cwd=ROOT).stdout
-    # Without the scheduler, one more item is not checked.
-    expected = re.sub(r"\d+(?= unchecked)", lambda count: str(int(count[0]) + 1), diagnosis.shown)
-    assert shows(expected, printed), printed
 
 
 def test_the_hook_is_that_of_the_manual() -> None:

@@ -6,15 +6,16 @@ tests/lab/test_manual.py, which ignores the numbers in their output. `elsewhere`
 
 Commands are the lines of `sh` blocks, lines after a `$ ` prompt, `hadoctor …` in the text or in YAML,
 and Python that begins with `import hadoctor`. Output after a prompt must be the real one; … stands
-for what is left out. The blocks of a page run in order, in one folder. An `sh` block for the lab
-begins with `# needs a cluster`. Output without a prompt needs the comment `output of`.
+for what is left out. The blocks of a page run in order, in one folder.
+Output without a prompt needs the comment `output of`.
 A block that begins with `# on n1`, `# on every node` or `# on the workstation` is a step of a recipe, which
 tests/lab/test_recipes.py, test_playbook.py or test_patch_day.py follows.
 A `console` block is a dialogue behind a prompt such as `root@n1:~#`; `readme` says which test checks it.
 
-Three comments, which readers do not see, can stand before a block:
+Four comments, which readers do not see, can stand before a block:
 
     <!-- run: COMMAND -->          prepares the folder
     <!-- file: NAME -->            saves the block as a file
     <!-- output of: COMMAND -->    prints the output that the block shows
+    <!-- needs a cluster -->       leaves an sh block to the lab
 """

@@ -8,6 +8,7 @@ TESTED = {
     r"make demo|\. \.venv/": "test_readme.py::test_the_demo",
     r"\./hadoctor\.pyz ": "lab/test_packages.py::test_from_installation_to_removal",
     r"sudo python3 -m venv |sudo ln -sf ": "test_readme.py::test_a_new_user_types_the_first_screen",
+    r"git clone URL |git commit": "test_readme.py::test_a_new_user_types_the_first_screen",
     r"make portable": "packages/test_portable.py::test_it_answers_through_a_link",
     r"(tar -xf |ln -sf /opt/)hadoctor-": "lab/test_portable.py::test_it_diagnoses_repairs_and_undoes",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",

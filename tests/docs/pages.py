@@ -16,7 +16,7 @@ from markdown_it.token import Token
 ROOT = Path(__file__).parents[2]
 TOUR = "fixtures/demo/README.md"
 PAGES = ("README.md", TOUR, *sorted(f"docs/{one.name}" for one in (ROOT / "docs").glob("*.md")))
-MARK = "# needs a cluster"
+MARK = "<!-- needs a cluster -->"
 RECIPE_PAGES = (
     "docs/automation.md",
     "docs/maintenance.md",
@@ -92,6 +92,8 @@ def _fenced(page: str) -> Iterator[Block]:
     said: dict[str, str] = {}
     for token in tokens(page):
         if token.type == "html_block":
+            if MARK in token.content:
+                said[MARK] = ""
             for key, value in _COMMENT.findall(token.content):
                 if key == "run":
                     yield Block(page, token.map[0] + 1, "hidden", (Command(value),))
@@ -122,7 +124,7 @@ def _of_fence(place: Block, fence: Token, said: dict[str, str]) -> Iterator[Bloc
         yield place._replace(commands=(Command(said["output of"], shown=shown),))
         commands = [one._replace(shown="") for one in commands]
     if commands:
-        yield place._replace(kind=kind, commands=tuple(commands), marked=text.startswith(MARK))
+        yield place._replace(kind=kind, commands=tuple(commands), marked=MARK in said)
     elif "output of" not in said and fence.info != "console":
         assert not re.search(f"(?m)^{_HADOCTOR.pattern}[a-z-]", text), f"{place} is not an sh block"
 

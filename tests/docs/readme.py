@@ -22,12 +22,11 @@ def dialogues(page: str) -> list[Dialogue]:
 
 (CUT_OFF,) = dialogues("README.md")
 (FIRST_REPAIR,) = dialogues(TOUR)
-PORT_IS_TAKEN, PORT_IS_FREE, *_ = dialogues("docs/repair.md")
-CUT_OFF_COMMAND, CUT_OFF_OUTPUT = CUT_OFF
+CUT_OFF_IN_GUIDE, PORT_IS_TAKEN, PORT_IS_FREE, *_ = dialogues("docs/repair.md")
 REPAIR_COMMAND, REPAIR_OUTPUT = FIRST_REPAIR
 RECORDED_DIALOGUES = [
     dialogue
     for page in PAGES
     for dialogue in dialogues(page)
-    if dialogue not in (CUT_OFF, FIRST_REPAIR, PORT_IS_TAKEN, PORT_IS_FREE)
+    if dialogue not in (CUT_OFF, CUT_OFF_IN_GUIDE, FIRST_REPAIR, PORT_IS_TAKEN, PORT_IS_FREE)
 ]

@@ -29,7 +29,7 @@ def is_incomplete(line: str) -> bool:
 
 
 def for_the_lab(block: Block) -> bool:
-    """People copy from sh blocks, so those must say it themselves."""
+    """Returns whether a block needs a cluster. An sh block does so only if it is marked."""
     if block.marked or block.kind == "sh":
         return block.marked
     return any(needs_cluster(one.text) for one in block.commands)

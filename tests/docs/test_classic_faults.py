@@ -27,6 +27,7 @@ WRONG_BINDNETADDR = {
 SHARED_MCASTADDR = {"web/corosync.conf": MULTICAST, "db/corosync.conf": NEIGHBOUR}
 NO_TWO_NODE = {"corosync.conf": CONF.replace("two_node: 1", "")}
 READABLE_KEY = {"etc/corosync/corosync.conf": CONF, "etc/corosync/authkey": bytes(range(128)).hex()}
+OPEN_KEY, CLOSE_KEY = (f"chmod {mode} /etc/corosync/authkey" for mode in (644, 400))
 CHECK, HOOK = "check .", "check --pre-commit"
 ON_A_NODE = "lab/test_six_faults.py", "test_check_and_diagnose_name_each_fault"
 EVERYDAY, PRODUCTION = "lab/everyday.py", "lab/test_production.py"
@@ -60,8 +61,13 @@ ON_FILES = {
     ],
     ("two_node", "stops the commit"): [Run(NO_TWO_NODE, HOOK, "QUO001", 1)],
     ("authkey", "finds a key that others can read"): [Run(READABLE_KEY, CHECK, "SEC003", 1)],
-    ("authkey", "stops a step that lets everyone read it"): [
-        Run(script("chmod 644 /etc/corosync/authkey"), HOOK, "SEC003", 1)
+    (
+        "authkey",
+        "stops a step that lets everyone read it, unless another step or file protects it",
+    ): [
+        Run(script(OPEN_KEY), HOOK, "SEC003", 1),
+        Run(script(OPEN_KEY) | {"harden.sh": f"{CLOSE_KEY}\n"}, HOOK, "", 0),
+        Run(script(f"{OPEN_KEY}\n{CLOSE_KEY}"), HOOK, "", 0),
     ],
     ("firewall", "stops ports that ufw or firewall-cmd rejects, and warns of tcp for udp"): [
         Run(script("ufw allow 5404, 5405"), HOOK, "FW004", 1),
@@ -93,6 +99,12 @@ IN_THE_LAB = {
     ],
 }
 """For each cell, the files and the names of its tests or faults."""
+
+
+def test_a_repeated_warning_comes_after_the_shared_address(cli, write):
+    write(SHARED_MCASTADDR)
+    out = cli(f"check {' '.join(SHARED_MCASTADDR)}").out
+    assert re.findall(r"warning (\w+\d{3})", out) == ["TOT001", "CLU015", "TOT001"]
 
 
 def test_each_cell_has_a_test():

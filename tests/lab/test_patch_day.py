@@ -45,7 +45,10 @@ def _idle(site: Cluster) -> None:
 
 
 def commands_for(node: Node) -> list[str]:
-    lines = commands_of("maintenance.md", "reboot")
+    lines = [
+        *commands_of("maintenance.md", "--keep-standby"),
+        *commands_of("maintenance.md", "reboot"),
+    ]
     return [line.replace("node1", host(node)).replace("@n1 ", f"@{node.name} ") for line in lines]
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from tests import old_python
 from tests.docs.pages import shows
-from tests.docs.readme import CUT_OFF_COMMAND, CUT_OFF_OUTPUT
+from tests.docs.readme import CUT_OFF, CUT_OFF_IN_GUIDE
 from tests.packages.built import archive
 from tests.stacks.stack import HOST
 
@@ -52,11 +52,13 @@ def test_the_repair_of_the_readme(lab):
         starts_after("systemctl enable --now nftables")(cluster, node)
         at_rest(cluster)
         assert cluster.sound() != []
-        session = on_a_terminal(node, *CUT_OFF_COMMAND.split())
+        session = on_a_terminal(node, *CUT_OFF.command.split())
         print(session)
         assert (cluster.sound(), NGINX.answers(cluster)) == ([], True)
+    assert shows(CUT_OFF.output, session.screen)
+    assert CUT_OFF_IN_GUIDE.command == CUT_OFF.command
     # The ID of the repair differs from run to run.
-    assert shows(re.sub(r"\d{8}T\d{6}Z", "…", CUT_OFF_OUTPUT), session.screen)
+    assert shows(re.sub(r"\d{8}T\d{6}Z", "…", CUT_OFF_IN_GUIDE.output), session.screen)
 
 
 @pytest.fixture(scope="module")
