@@ -59,6 +59,7 @@ def down(*lines):
     "corosync has not run since its start": (node(ALONE, 0o440), SOUND),
     "local mode": (node(ALONE), SOUND._replace(is_separate=True)),
     "only corosync has the file": (node(ALONE, files=[LOCAL_CONF]), Pmxcfs(is_separate=True)),
+    "a member whose shared file is deleted": (node(members(), files=[LOCAL_CONF]), Pmxcfs()),
     "no cluster": (node(ALONE, files=[]), Pmxcfs()),
     "it cannot start": (down(UNRESOLVED), Pmxcfs(down=True, last_error=UNRESOLVED)),
     "it was stopped later": (down(UNRESOLVED, "[main] notice: teardown filesystem"), Pmxcfs(down=True)),

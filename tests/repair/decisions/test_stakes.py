@@ -111,6 +111,13 @@ def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
     assert ("A join can" in (tmp_path / "plan").read_text()) is is_warned
 
 
+def test_a_join_on_proxmox_names_its_own_risk(diagnose):
+    job = repair(prediction=Prediction(joins=(Join(True, ("n2",), is_proxmox=True),)))
+    said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
+    assert "the newest /etc/pve replaces all others" in said
+    assert "the CIB" not in said
+
+
 @table("join, gap", {
     "a node": (Join(True, ("n2",)), "to look at n2: hadoctor diagnose --all"),
     "a service": (Join(True, (), ("app",)), "could not look for copies of app"),
