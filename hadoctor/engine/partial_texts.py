@@ -23,7 +23,7 @@ from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.embedded.samples import has_real_values
 from hadoctor.engine.registry import has_trait
 from hadoctor.facts.groups import Group
-from hadoctor.facts.pacemaker_file import PacemakerFile, UndefinedName
+from hadoctor.facts.pacemaker_file import MisspeltWord, PacemakerFile, UndefinedName
 from hadoctor.facts.script_commands import CommandList, exclude_each_other, without_clone_suffix
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
 from hadoctor.facts.templates import Template
@@ -211,8 +211,10 @@ def _is_about_placeholder(reported: Reported) -> bool:
     """Returns whether a finding says that a placeholder is not filled in. Some tool probably does that."""
     if has_trait(reported, Trait.REPEATED_VALUE):
         return False  # Whatever fills it in gives both nodes the same value.
-    source, start, _ = reported.finding.at
-    is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
+    at, data = reported.finding.at, reported.finding.data
+    if isinstance(data, MisspeltWord) and data.is_literal_in(at.text):
+        return False
+    is_tag = at.source.data.startswith((b"{{", b"{%", b"<%"), at.start)
     return is_tag or has_trait(reported, Trait.PLACEHOLDER)
 
 

@@ -153,6 +153,9 @@ class Agreement:
     def _is_rejected_anyway(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a command is rejected for words that no value of a placeholder can make valid."""
         finding = reported.finding
+        if isinstance(finding.data, MisspeltWord):
+            written = reading.place(finding.at)
+            return written is not None and finding.data.is_literal_in(written.text)
         if not isinstance(finding.data, RejectedWords):
             return False
         at, words = reading.place(finding.at), reading.place(finding.data.at)

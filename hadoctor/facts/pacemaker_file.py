@@ -30,6 +30,15 @@ class MisspeltWord(NamedTuple):
     """A word that is rejected whatever the rest of its statement is: a value for `Finding.data`."""
 
     meant: str
+    part: str = ""
+    """The start or end that is wrong whatever the rest of the word is, such as `symetrical=` or `:strat`."""
+
+    def is_literal_in(self, written: str) -> bool:
+        """Returns whether a word with placeholders has the wrong part as it is."""
+        word = written.strip("'\"")
+        if self.part.startswith(":"):
+            return word.endswith(self.part)
+        return bool(self.part) and word.startswith(self.part)
 
 
 class RejectedWords(NamedTuple):
@@ -130,5 +139,5 @@ def _data_of(
     if refusal.is_undefined_name:
         return UndefinedName(refusal.at.text, is_misspelt=not refusal.may_exist_in_cluster)
     if refusal.stage is RefusalStage.SYNTAX and refusal.suggestion and not refusal.notes:
-        return MisspeltWord(refusal.suggestion)
+        return MisspeltWord(refusal.suggestion, refusal.misspelt_part)
     return RejectedWords(refusal.deciding_words) if refusal.deciding_words else None

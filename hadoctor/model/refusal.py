@@ -93,6 +93,8 @@ class ConfigRefusal(NamedTuple):
     """Whether the crm shell completes the word at `at` if it is typed, as it does with `primtive`."""
     deciding_words: Span | None = None
     """The words for which a command is rejected, whatever its other words are; None if that is not known."""
+    misspelt_part: str = ""
+    """The part of the word at `at` that is wrong whatever the rest is, such as `:strat` in `web:strat`."""
 
     @property
     def text(self) -> str:

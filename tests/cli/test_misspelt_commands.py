@@ -41,6 +41,10 @@ REJECTED = {
     "crm configure location $A $B rule 100: definde pingd": "defined",
     "crm configure location $A $B rule 100: pingd le 0": "lte",
     "crm configure location $A $B roel=Started 100: n1": "role",
+    "crm configure order o-$A Mandatory: $B:strat a": "start",
+    "crm configure colocation c-$A inf: a $B:Sarted": "Started",
+    "crm configure order o Mandatory: a b symetrical=$A": "symmetrical",
+    "crm configure primitive v Dummy; crm confgure primitvie $A Dummy": "primitive",
     "crm configure alert $A /bin/true atributes a=1": "attributes",
 }
 """Each command, and the word that was meant."""
@@ -56,6 +60,11 @@ MAY_BE_ACCEPTED = (
     "crm configure location l a rule 100: $A and defined pingd",
     "crm configure order $A b symmetrical=false",
     "crm configure primitive $A state=x",
+    "crm configure primitive v Dummy; crm confgure primtive $A Dummy",
+    "crm configure order o Mandatory: a:sta$A b",
+    "crm configure order o Mandatory: a:$A $B:start",
+    "crm configure colocation c inf: a $B:Start${A}",
+    "crm configure order o Mandatory: a b sym${A}etrical=true",
     "crm configure primitive v Dummy op monitor $A timeout=20s OCF_CHECK_LEVEL=10",
     "crm configure collocaton $A inf: a b",
     "crm configure primtive v ocf:heartbeat:Dummy",

@@ -71,6 +71,10 @@ def _lacks_letters(word: str, full: str) -> bool:
     return word[:1].lower() == full[:1] and all(letter in letters for letter in word.lower())
 
 
+def _is_read_as_configure(word: str) -> bool:
+    return word.lower() == "cfg" or "configure".startswith(word.lower())
+
+
 def misspelt_commands(source: Source) -> Iterator[ConfigRefusal]:
     """Yields an error for each command line that misspells a level, or a command outside `configure`."""
     # `unwrap` has blanked out these lines in `source.text`.
@@ -81,6 +85,11 @@ def misspelt_commands(source: Source) -> Iterator[ConfigRefusal]:
             group, known = "command", _COMMANDS_BY_LEVEL[levels[0]]
         word = line[group]
         is_accepted = len(_full_words(word, (*known, *_EVERYWHERE))) == 1
+        # A line such as `crm confgure primitvie` is not read as a statement.
+        if line["command"] and levels == ["configure"] and not _is_read_as_configure(word):
+            group, known = "command", list(CONFIGURE_COMMANDS)
+            word = line[group]
+            is_accepted = bool(configure_command(word))
         if not is_accepted and (meant := suggest(word, known)):
             message = f"unknown word '{word}' in a crm command"
             at = source.span(*line.span(group))

@@ -52,7 +52,7 @@ class ResourceSets(Transformer):
         stored = canonical_spelling(self.dialect.role(written.text, self.qualifier), known)
         if stored is None:
             message = f"unknown {self.qualifier} '{written.text}' in '{token.text}'"
-            self.fail_unknown(message, written.text, known, token)
+            self.fail_unknown(message, written.text, known, token, f":{written.text}")
         return written.with_text(stored)
 
     def resource_sets(self, *items: _Member | _Option | _Bracketed | Token) -> list[Element]:
@@ -108,7 +108,8 @@ class ResourceSets(Transformer):
                     self.fail(f"'{token.text}' must be the last word", token)
                 self.fail(must_be(name, either(final_values), value), token)
             known += (final_name,)
-        self.fail_unknown(f"unknown attribute '{name}' of a resource set", name, known, token)
+        message = f"unknown attribute '{name}' of a resource set"
+        self.fail_unknown(message, name, known, token, f"{name}=")
 
 
 def simple_form_syntax(keyword: str) -> str:

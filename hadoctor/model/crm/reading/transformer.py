@@ -115,11 +115,18 @@ class Transformer:
         self.fail(f"'{text}' is not {what}" if text else f"empty word instead of {what}", at, form)
 
     def fail_unknown(
-        self, message: str, text: str, known: tuple[str, ...], at: Located
+        self, message: str, text: str, known: tuple[str, ...], at: Located, part: str = ""
     ) -> NoReturn:
-        """Raises StatementError because `text` is not one of the `known` words, and suggests one."""
+        """Raises StatementError because `text` is not one of the `known` words, and suggests one.
+
+        If `text` is only a part of the word, `part` has it with its colon or equals sign."""
         near = suggest(text, known) or ""
-        self.fail(message, at, "" if near else " | ".join(known), near)
+        span = Span(self.source, at.start, at.end)
+        form = "" if near else " | ".join(known)
+        refusal = ConfigRefusal(
+            RefusalStage.SYNTAX, message, span, form, suggestion=near, misspelt_part=part
+        )
+        raise StatementError(refusal)
 
     def crash(self, message: str, at: Located, form: str = "") -> NoReturn:
         """Raises StatementError for a word on which the shell crashes."""
