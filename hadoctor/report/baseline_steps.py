@@ -13,8 +13,8 @@ from hadoctor.report.command_rows import command_row
 from hadoctor.report.text import HANG, Piece, printable
 
 _NEW_BASELINE = "hadoctor-baseline.json"
-_OUTSIDE_COMMIT = "only files outside this commit stop it; to fix them later, run:"
-_WITHOUT_COMMIT = "these findings would stop every commit; to fix them later, run:"
+_OUTSIDE_COMMIT = "only files outside this commit stop it"
+_WITHOUT_COMMIT = "these findings would stop every commit"
 
 
 class HookCall(NamedTuple):
@@ -41,6 +41,7 @@ def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> It
     arguments = (*call.arguments, *call.paths)
     command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, arguments)
     yield [HANG, ("plain", _WITHOUT_COMMIT if is_first_run else _OUTSIDE_COMMIT)]
+    yield [HANG, ("plain", "to fix them later, run this in the repository's top folder:")]
     yield command_row(command.rstrip(), has_condition=True)
     yield [HANG, ("plain", printable(_last_step(report, call)))]
 
