@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     import typer
 
 COMMANDS = {
-    "check": "Check corosync.conf, crm and CIB files for errors and likely mistakes.",
+    "check": "Find mistakes in corosync.conf, crm and CIB files, scripts and playbooks.",
     "diagnose": "Find the cause of an outage; with --fix, repair it.",
     "plan": "Predict what a change would start, stop, restart or move, before you make it.",
     "history": "Tell what happened in a cluster and why, from its logs.",

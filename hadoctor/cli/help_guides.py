@@ -43,7 +43,7 @@ GUIDES = {
             "Options": "--version --install-completion --show-completion",
         },
         {
-            "Check your files, on any computer": "hadoctor check corosync.conf cluster.crm",
+            "Check your files, even without a cluster": "hadoctor check corosync.conf cluster.crm",
             "Stop mistakes at the commit: what the pre-commit hook runs": "hadoctor check --pre-commit",
             "Find the cause of an outage, and repair it; as root on a node": "hadoctor diagnose --fix",
             "What is wrong with the cluster? This changes nothing": "hadoctor diagnose --all",
