@@ -67,7 +67,7 @@ test-part:
 	$(PYTEST) -n $(or $(WORKERS),4) --part $(PART) -m "(real or sweep or slow or lab) and not exhaustive" $(TESTS)
 
 # The tenths take turns by the minor version: 0.8 has the eighth.
-TENTH = $(shell $(BIN)/python -c 'import hadoctor; print(int(hadoctor.__version__.split(".")[1]) % 10 or 10)')/10
+TENTH = $(shell $(PYTHON) -B -c 'import hadoctor; print(int(hadoctor.__version__.split(".")[1]) % 10 or 10)')/10
 LAB_CASES = -m "lab and not exhaustive" $(or $(TESTS),tests/lab)
 LAB_CASES_all = --check-pastes $(or $(TESTS),$(if $(STACK),tests/lab))
 LAB_CASES_tenth = --check-pastes --part $(TENTH) -m "exhaustive" $(or $(TESTS),tests/lab)
