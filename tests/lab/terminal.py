@@ -33,6 +33,8 @@ _PROGRAMS = (
 )
 COMMAND_ROW = re.compile(rf" +(?:\$ |(?=(?:sudo )?(?:{_PROGRAMS}) ))(.+)")
 """A row that a user takes for a command."""
+UNDO_ROW = re.compile(r"^ +(?:sudo )?hadoctor (undo .*)", re.MULTILINE)
+"""The row with the command that undoes a run. The group has the arguments."""
 _BACKSLASH = " \\"
 _LABEL = re.compile(r"^   (note|effect|risk): (.*(?:\n {4,}\S.*)*)", re.MULTILINE)
 _HEADING = re.compile(r"(\d+)\. |Change (\d+) has ")

@@ -18,11 +18,10 @@ from .fixtures import lab
 from .judge import Observed, harm_of_undo, harm_on_a_terminal, observe
 from .lab import Lab
 from .state import at_rest
-from .terminal import always_yes, no_to, on_a_terminal
+from .terminal import UNDO_ROW, always_yes, no_to, on_a_terminal
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-_UNDO = re.compile(r"^undo\b[^:\n]*: hadoctor (undo .*)", re.MULTILINE)
 
 Fingerprints = dict[tuple[str, str], str]
 
@@ -78,7 +77,8 @@ def assert_undo_does_what_it_says(
 ) -> None:
     """A run that has only restarted daemons has nothing to undo, and prints no command. Nor does a run
     whose undo is always refused."""
-    commands = list(dict.fromkeys(_UNDO.findall(repaired.said)))
+    commands = list(dict.fromkeys(UNDO_ROW.findall(repaired.said)))
+    assert commands or "hadoctor undo" not in repaired.said
     if fault.why_no_undo and not commands:
         commands = ["undo --all"]
     state = repaired.after

@@ -27,7 +27,7 @@ from ..judge import (
 from ..lab import Lab
 from ..layout import built
 from ..state import State, at_rest
-from ..terminal import Policy, always_yes, no_to
+from ..terminal import UNDO_ROW, Policy, always_yes, no_to
 from . import writes
 from .claims import (
     FAILED,
@@ -54,7 +54,6 @@ _IGNORE = ("--ignore", "TIM,FEN033")
 _REFUSED = {TERMINAL: (), WITHOUT_SSH: ("ssh", FALSE_ASSURANCES)}
 _WITH_SSH = (TERMINAL, DRILL)
 """In these ways, hadoctor runs on a node and logs in to the others."""
-_UNDO = re.compile(r"undo\b[^:]*: hadoctor (undo\b.*)")
 
 
 class SetUpError(Exception):
@@ -146,8 +145,9 @@ def _undo(cluster: Cluster, drawn: Draw, repaired: Observed) -> Observed | None:
     for line in repaired.session.lines:
         if prompt := re.fullmatch(r"(n\d)\$", line):
             node = prompt[1]
-        elif printed := _UNDO.match(line):
+        elif printed := UNDO_ROW.match(line):
             last = (cluster[node], *shlex.split(printed[1]))
+    assert last or "hadoctor undo" not in repaired.said, "the printed undo was not recognised"
     return last and observe(cluster, *last, before=repaired.after, policy=_policy(drawn))
 
 
