@@ -14,7 +14,6 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.baseline_steps import HookCall, baseline_steps
 from hadoctor.report.entry import (
     full_entry_lines,
     has_lines,
@@ -32,6 +31,7 @@ from hadoctor.report.verdict import verdict_lines
 if TYPE_CHECKING:
     from hadoctor.engine import Report, Unused
     from hadoctor.finding import Reported
+    from hadoctor.report.baseline_steps import HookCall
     from hadoctor.report.causes import FoldedCause
     from hadoctor.report.older_releases import ReleaseNames
 
@@ -181,6 +181,8 @@ def _report_lines(
     mistakes, advice, _ = _by_effect_on_commit(current_entries + shown, options.stops_commit)
     if mistakes or advice:
         if options.stops_commit and options.hook_call:
+            from hadoctor.report.baseline_steps import baseline_steps
+
             yield from baseline_steps(report, options.stops_commit, options.hook_call)
         yield [HANG, ("error", commit_line(len(mistakes), len(advice)))]
 

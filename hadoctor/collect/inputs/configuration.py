@@ -9,7 +9,6 @@ from functools import partial
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.certainty import GAP, certainty_of
 from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.generated_script import chosen_codes, is_generated_script
 from hadoctor.collect.inputs.notations import (
     CONF,
     CRM,
@@ -264,8 +263,11 @@ def _read_embedded(
     if isinstance(subject, Input):
         return subject
     subject = _with_damage(subject, part.shell_syntax_findings)
-    if companion_folder is not None and is_generated_script(part.source.file):
-        subject = subject._replace(ignored_rules=chosen_codes(companion_folder))
+    if companion_folder is not None and part.kind == PCS:
+        from hadoctor.collect.inputs.generated_script import chosen_codes, is_generated_script
+
+        if is_generated_script(part.source.file):
+            subject = subject._replace(ignored_rules=chosen_codes(companion_folder))
     if not (part.commands or part.alternatives or part.example_key or part.suppression_comments):
         return subject
     # Later steps of a guide may add to a configuration that it shows.
