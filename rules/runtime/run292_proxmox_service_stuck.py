@@ -51,7 +51,9 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
         )
         about = (*resources(service.id), node(service.node))
         if service.state == "error":
-            disable = sh("ha-manager set {} --state disabled", service.id)
+            # ha-manager would read a name that begins with `-` as an option.
+            name = "SERVICE" if service.id.startswith("-") else service.id
+            disable = sh("ha-manager set {} --state disabled", name)
             yield Finding(
                 message,
                 at=at,
