@@ -47,6 +47,13 @@ def of_files(*paths):
     return Collector(Options(no_config=True), None, list(map(str, paths)), account=True).poll()
 
 
+def of_paste(folder):
+    """Names the files as a user would, so that no row depends on the path of the checkout."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.chdir(folder)
+        return of_files(*sorted({path.name for path in folder.iterdir()} - {"expected"}))
+
+
 def of_cluster(name):
     return diagnosed(recorded(name))
 
@@ -72,7 +79,7 @@ SOURCES = {
         path.name: partial(of_files, path) for path in sorted(FIXTURES.glob("bundles/[df]*.tar.xz"))
     },
     "paste": {
-        path.parent.name: partial(of_files, *sorted({*path.parent.iterdir()} - {path}))
+        path.parent.name: partial(of_paste, path.parent)
         for path in sorted(FIXTURES.glob("pasted/*/expected"))
         if not path.read_text().startswith("normal")
     },
