@@ -145,7 +145,11 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
         ({"absent": ["/etc/pve"]}, "systemctl start pve-cluster"),
         ({"absent": [LOCAL_CONF]}, f"cp {SHARED} {LOCAL_CONF}"),
         ({"files": {LOCAL_CONF: CONF + "\n"}}, "will overwrite the local file"),
-        ({"files": {LOCAL_CONF: CONF.replace("_version: 2", "_version: 7")}}, "config_version 8"),
+        ({"files": {LOCAL_CONF: CONF + "\n"}}, "raise its config_version to 3"),
+        (
+            {"files": {LOCAL_CONF: CONF.replace("_version: 2", "_version: 7")}},
+            f"if the local file is right, with quorum: cp {LOCAL_CONF} {SHARED}.new",
+        ),
         (
             {"files": {LOCAL_CONF: CONF.replace("5000", "5s")}},
             f"only run:\n  cp {SHARED} {LOCAL_CONF}",
