@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
 import random
@@ -152,10 +153,11 @@ def _files(node: Node) -> list[bytes]:
 
 
 def _torn(node: Node, old: list[bytes]) -> Iterator[str]:
-    """Each file is the old one, or one that was staged."""
+    """Each file is the old one, or one that was staged. Of an installed key, only the digest is kept."""
+    runs = "/var/lib/hadoctor/rollouts/*"
+    staged = node.sh(f"sha256sum {runs}/*.after; cat {runs}/*.digest").out
     for path, now, before in zip((CONF, KEY), _files(node), old, strict=True):
-        staged = f"for f in /var/lib/hadoctor/rollouts/*/*.after; do cmp $f {path} && exit; done"
-        if now != before and node.sh(staged).code:
+        if now != before and hashlib.sha256(now).hexdigest() not in staged:
             yield f"{path} is half written"
 
 
