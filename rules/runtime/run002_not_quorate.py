@@ -12,7 +12,8 @@ this finding comes first, and says how to go on without them.
 ## When to ignore it
 
 Never. But do not lower the expected votes and do not end the wait by hand before you are certain that the missing
-nodes are off: both sides could then run the same resources.
+nodes are off: both sides could then run the same resources. If a missing node was a database's primary, going on without it
+can lose its last writes.
 
 ## Bad
 
@@ -42,6 +43,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import WITH_FIX, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
@@ -73,6 +75,7 @@ def not_quorate(
     device: QdeviceState | Unknown,
     cluster: ClusterState | Unknown,
     partitions: OtherPartitions | Unknown,
+    pacemaker: Pacemaker | Unknown,
 ) -> Findings:
     if quorate.value:
         return
@@ -93,7 +96,7 @@ def not_quorate(
     data: WaitsForAll | AloneOfTwo | None = None
     if _waits_for_all(quorum):
         data = WaitsForAll(
-            _wait_for_all_advice(_missing_names(quorum, cmap), cmap.multicast_address)
+            _wait_for_all_advice(_missing_names(quorum, cmap), cmap.multicast_address, pacemaker)
         )
     elif _needs_both(quorum, cmap):
         data = AloneOfTwo()
@@ -134,14 +137,19 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
     return [node.name for node in running.nodes if node.nodeid and node.nodeid not in present]
 
 
-def _wait_for_all_advice(missing: list[str], group: str) -> str:
+def _wait_for_all_advice(missing: list[str], group: str, pacemaker: Pacemaker | Unknown) -> str:
     names = listed(missing) if missing else "the missing nodes"
     multicast = (
         f"; if it already runs there, the network may drop multicast to {group}" if group else ""
     )
+    risks = "fencing may follow"
+    if not isinstance(pacemaker, Unknown) and any(
+        service.promotable for service in pacemaker.services
+    ):
+        risks += ", and a promoted replica may lack the last writes"
     return (
         f"start the cluster on {names} {WITH_FIX}{multicast}; or, only after making sure that nothing runs there"
-        " (fencing may follow): corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+        f" ({risks}): corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
     )
 
 

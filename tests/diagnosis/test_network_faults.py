@@ -131,6 +131,18 @@ def test_after_an_orderly_stop_wait_for_all_comes_first_with_the_way_out():
         assert "cancel_wait_for_all" in causes[0].finding.finding.fix.title
 
 
+def test_the_way_out_names_lost_writes_only_where_there_are_replicas():
+    for kind, is_warned in ("master", True), ("clone", False):
+        nodes = saved("wait-for-all")
+        database = '<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/>'
+        resources = f'<resources><{kind} id="copies">{database}</{kind}></resources>'
+        cib = f"<cib><configuration>{resources}</configuration><status/></cib>"
+        nodes["n1"]["texts"]["cib.xml"] = {"origin": "cibadmin --query", "text": cib}
+        way_out = on_node(nodes)[0].finding.finding.fix.title
+        assert "cancel_wait_for_all" in way_out
+        assert ("last writes" in way_out) == is_warned
+
+
 def test_the_wait_is_not_to_be_ended_while_the_other_node_may_run():
     for fault in "node-id-changed", "one-way-switch", "no-cipher":
         (cause,) = on_node(saved(fault))

@@ -104,6 +104,28 @@ def test_after_a_power_cut_all_others_are_waited_for() -> None:
 
 
 @pytest.mark.real
+@pytest.mark.parametrize(
+    ("meta", "is_warned"),
+    [
+        ({"promotable": "true"}, True),
+        ({"promotable": "true", "target-role": "Stopped"}, False),
+        ({"promotable": "false"}, False),
+    ],
+)
+def test_going_on_alone_names_the_writes_at_risk(meta, is_warned) -> None:
+    pairs = "".join(f'<nvpair id="db-{key}" name="{key}" value="{meta[key]}"/>' for key in meta)
+    clone = (
+        f'<clone id="db-clone"><meta_attributes id="db-meta">{pairs}</meta_attributes>'
+        '<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>'
+    )
+    made = planned("waiting", cib=lambda cib: cib.replace("</resources>", f"{clone}</resources>"))
+    (procedure,) = filter(is_search, made.procedures)
+    condition = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
+    above = procedure.lines[condition - 1]
+    assert ("db may be promoted on n1," in above) == is_warned
+
+
+@pytest.mark.real
 @pytest.mark.parametrize("has_ssh", [True, False])
 def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh) -> None:
     (procedure,) = [

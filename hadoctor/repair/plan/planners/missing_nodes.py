@@ -15,8 +15,10 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import DEFAULT_PORT
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.last_primary import writes_at_risk
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.procedure import Procedure
@@ -39,6 +41,7 @@ def find_missing_nodes(
     quorum: QuorumState | Unknown,
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
+    pacemaker: Pacemaker | Unknown,
 ) -> Repairs:
     cures = context.with_code(*MISSING_CODES)
     local_cause = any(
@@ -72,7 +75,7 @@ def find_missing_nodes(
     way_out: list[str] = []
     # The diagnosis has the way out for Proxmox VE.
     if dead and not (isinstance(quorum, Unknown) or cluster.proxmox):
-        way_out += _go_without(dead, cluster, quorum)
+        way_out += _go_without(dead, cluster, quorum, pacemaker)
     if list(cluster.missing) == dead and peer_routes and not any(map(_has_answered, peer_routes)):
         if cluster.proxmox:
             return
@@ -171,7 +174,9 @@ def _dead_nodes(
     return [name for name in cluster.missing if name not in alive]
 
 
-def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
+def _go_without(
+    dead: list[str], cluster: ClusterContext, quorum: QuorumState, pacemaker: Pacemaker | Unknown
+) -> Iterator[str]:
     """Yields how to continue without these nodes.
 
     No command is safe to paste: a human must first check
@@ -182,6 +187,11 @@ def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -
     only_waits = quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags
     if only_waits:
         yield f"There are enough votes, but corosync waits until it has seen {names} once (wait_for_all)."
+    if not isinstance(pacemaker, Unknown):
+        members = [cluster.uname(name) for name in cluster.nodes if name not in cluster.missing]
+        yield from (
+            f"Without {names}, {warning}." for warning in writes_at_risk(pacemaker, members)
+        )
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if only_waits:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
