@@ -31,7 +31,7 @@ from tests.collect.probe.frozen import Frozen
 from tests.commands.renamed import check_names
 from tests.repair.changes import conf_change
 
-from .planning import planned
+from .planning import CIB, planned
 
 FORBIDDEN = (
     *(
@@ -108,7 +108,8 @@ def test_after_a_power_cut_all_others_are_waited_for() -> None:
     ("meta", "is_warned"),
     [
         ({"promotable": "true"}, True),
-        ({"promotable": "true", "target-role": "Stopped"}, False),
+        ({"promotable": "true", "target-role": "Stopped"}, True),
+        ({"promotable": "true", "promoted-max": "2"}, True),
         ({"promotable": "false"}, False),
     ],
 )
@@ -122,7 +123,14 @@ def test_going_on_alone_names_the_writes_at_risk(meta, is_warned) -> None:
     (procedure,) = filter(is_search, made.procedures)
     condition = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
     above = procedure.lines[condition - 1]
-    assert ("db may be promoted on n1," in above) == is_warned
+    assert ("If n2 had the last primary of db," in above) == is_warned
+
+
+@pytest.mark.real
+def test_an_unread_configuration_may_have_replicas() -> None:
+    made = planned("waiting", commands={CIB: (102, "", "Could not connect to the CIB")})
+    (procedure,) = filter(is_search, made.procedures)
+    assert any("the last primary of a database" in line for line in procedure.lines)
 
 
 @pytest.mark.real

@@ -26,12 +26,7 @@ from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
-from hadoctor.repair.observe.last_primary import (
-    data_ages,
-    has_single_primary,
-    unknown_age_warning,
-    writes_at_risk,
-)
+from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
 from hadoctor.repair.work.step import Stake
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
@@ -142,15 +137,15 @@ def starts_without_primary(
             risks.append(risk._replace(way_out=way_out if ages.newest else ""))
         elif has_failed or len(new.nodes) < _replica_count(service, live):
             unknown = [name for name in started if name not in ages.newest]
-            if unknown:
-                gaps.append(Unchecked(unknown_age_warning(service, unknown), stake=Stake.WRITES))
+            gaps += [_unknown_age(service, unknown)] if unknown else []
     return Prediction(unchecked=tuple(gaps)).with_risks(risks)
 
 
 def starts_without_others(pacemaker: Pacemaker, nodes: Sequence[str]) -> Iterator[Unchecked]:
     """Yields the writes that may be lost if Pacemaker first starts on these nodes, and another stays out."""
-    for warning in writes_at_risk(pacemaker, nodes):
-        yield Unchecked(warning, stake=Stake.WRITES)
+    for service in pacemaker.services:
+        if has_single_primary(service) and not service.is_left_inactive:
+            yield _unknown_age(service, nodes)
 
 
 def _replica_count(service: Resource, state: ResourceHealth) -> int:
@@ -158,6 +153,14 @@ def _replica_count(service: Resource, state: ResourceHealth) -> int:
     members = sum(node.type == "member" for node in state.cluster.nodes)
     limit = setting_text(service.clone.meta("clone-max")) if service.clone else ""
     return int(limit) if limit.isdecimal() else members
+
+
+def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:
+    text = (
+        f"{service.id} may be promoted on {either(nodes)}, whose data is not known to be"
+        " the newest, so writes may be lost"
+    )
+    return Unchecked(text, stake=Stake.WRITES)
 
 
 def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
@@ -11,7 +10,6 @@ from hadoctor.facts.node.replication import read_replications
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.phrase import either
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.scheduler.history import role_records
 
@@ -36,20 +34,6 @@ def has_replicas(resource: str, snapshots: Snapshots) -> bool:
     pacemaker = view.facts.get(Pacemaker) if view else None
     configured = pacemaker.resources.get(resource) if isinstance(pacemaker, Pacemaker) else None
     return configured is not None and has_single_primary(configured)
-
-
-def writes_at_risk(pacemaker: Pacemaker, nodes: Sequence[str]) -> Iterator[str]:
-    """Yields a warning for each service that may get its primary on these nodes, while another stays out."""
-    for service in pacemaker.services:
-        if has_single_primary(service) and not service.is_left_inactive:
-            yield unknown_age_warning(service, nodes)
-
-
-def unknown_age_warning(service: Resource, nodes: Sequence[str]) -> str:
-    return (
-        f"{service.id} may be promoted on {either(nodes)}, whose data is not known to be"
-        " the newest, so writes may be lost"
-    )
 
 
 def data_ages(state: ResourceHealth, resource: str) -> DataAges:

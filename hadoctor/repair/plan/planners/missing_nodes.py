@@ -18,7 +18,6 @@ from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
-from hadoctor.repair.observe.last_primary import writes_at_risk
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.procedure import Procedure
@@ -187,11 +186,8 @@ def _go_without(
     only_waits = quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags
     if only_waits:
         yield f"There are enough votes, but corosync waits until it has seen {names} once (wait_for_all)."
-    if not isinstance(pacemaker, Unknown):
-        members = [cluster.uname(name) for name in cluster.nodes if name not in cluster.missing]
-        yield from (
-            f"Without {names}, {warning}." for warning in writes_at_risk(pacemaker, members)
-        )
+    if cluster.pacemaker and (replicated := _replicated_services(pacemaker)):
+        yield f"If {either(dead)} had the last primary of {either(replicated)}, recent writes may be lost."
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if only_waits:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
@@ -199,3 +195,10 @@ def _go_without(
         yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
     if cluster.pacemaker:
         yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, dead))
+
+
+def _replicated_services(pacemaker: Pacemaker | Unknown) -> list[str]:
+    """Returns the services that can have a primary. Disabled ones count, as they may be started later."""
+    if isinstance(pacemaker, Unknown):
+        return ["a database"]
+    return [service.id for service in pacemaker.services if service.promotable]
