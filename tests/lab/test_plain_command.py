@@ -334,9 +334,9 @@ def test_a_quorum_device_that_votes_without_its_server_is_not_restarted(lab: Lab
         everywhere(cluster, START)
         settle_after_start(cluster)
         sh(two, STOP)
-        until(
-            lambda: one.sh("corosync-quorumtool -s").out, lambda out: "Total votes:      2" in out
-        )
+        # The device keeps its vote only if the server has already given it to this node alone.
+        alone = re.compile(r"^Nodes: +1$.*^Quorate: +Yes$", re.MULTILINE | re.DOTALL)
+        assert alone.search(until(lambda: one.sh("corosync-quorumtool -s").out, alone.search))
         sh(cluster.desk, "corosync-qnetd-tool -H")
         state = until(lambda: one.sh("corosync-qdevice-tool -s").out, lambda out: "failed" in out)
         assert "Connect failed" in state, one.sh("journalctl -u corosync-qdevice -n 20").out
