@@ -138,9 +138,9 @@ def test_fencing_that_cannot_work_is_why_resources_wait(lab: Lab) -> None:
         configure(one, "primitive job ocf:pacemaker:Dummy\nlocation here job 100: n3")
         configure(one, "primitive fence-n3 stonith:fence_lab params pcmk_host_list=n1")
         three.power("off")
-        assert "UNCLEAN" in until(
-            lambda: one.run("crm_mon", "-1").out, lambda out: "UNCLEAN" in out
-        )
+        # For a second, Pacemaker may call the node unclean, but still online.
+        lost = "UNCLEAN (offline)"
+        assert lost in until(lambda: one.run("crm_mon", "-1").out, lambda out: lost in out)
         report = diagnosed(one, lambda report: not_holding(report).get("fencing") == "broken")
         by_code = {finding["code"]: finding for finding in report["findings"]}
         assert causes(report)[0] == "FEN009"
