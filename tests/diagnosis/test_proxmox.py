@@ -13,6 +13,7 @@ from hadoctor.diagnosis.proxmox.steps import while_alive
 from hadoctor.diagnosis.run import explain_report
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.ssh_failures import with_ssh_hints
+from hadoctor.engine.sed import sed
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.report.services import describe_services
 from tests.cli.here import hadoctor
@@ -360,3 +361,77 @@ def test_a_node_is_not_told_to_switch_off_the_majority(tmp_path):
     survivor = PveNode("n3", facts)
     assert "power" not in " ".join(while_alive(["n1", "n2"], survivor))
     assert "power" in " ".join(while_alive(["n1"], survivor))
+
+
+MOVED = conf("10.10.0.3\n", "10.10.0.33\n")
+WITH_N4 = conf(
+    "nodelist {\n",
+    "nodelist {\n  node {\n    name: n4\n    nodeid: 4\n    ring0_addr: 10.10.0.4\n  }\n",
+)
+
+
+def at_version(old, new):
+    edited = conf(f"config_version: {old}", f"config_version: {new}")
+    return both(edited, pmxcfs(version=new, local_version=new))
+
+
+def with_quorum(is_quorate):
+    """Returns the change that gives a node quorum or takes it, with the modes that pmxcfs then shows."""
+
+    def change(node):
+        fact("QuorumState", quorate=is_quorate)(node)
+        model = json.loads(
+            (OUTAGES / f"key-copied/{'n1' if is_quorate else 'n3'}.json").read_text()
+        )
+        modes = {file["path"]: file["mode"] for file in model["facts"]["ClusterFiles"]["files"]}
+        for file in node["facts"]["ClusterFiles"]["files"]:
+            if file["path"].startswith("/etc/pve"):
+                file["mode"] = modes[file["path"]]
+
+    return change
+
+
+def test_a_node_that_has_moved_gives_the_cluster_only_its_address(tmp_path):
+    grown = both(WITH_N4, at_version(4, 6))
+    lines = diagnosed(tmp_path, "new-address", n1=grown, n2=grown, n3=MOVED).report.causes[0].steps
+    old = json.loads((tmp_path / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
+    new = old.replace("10.10.0.3\n", "10.10.0.33\n").replace("version: 6", "version: 7")
+    assert f"  {sed(old.encode(), new.encode(), SHARED)} > {SHARED}.new" in lines
+
+
+@table("change", {
+    "its /etc/pve is newer": pmxcfs(version=9),
+    "it is of another cluster": conf("cluster_name: ", "cluster_name: other"),
+})  # fmt: skip
+def test_a_new_address_does_not_let_any_database_join(change, tmp_path):
+    text = all_steps(diagnosed(tmp_path, "new-address", n3=both(MOVED, change)))
+    assert_in_order(text, ["On n3", "/etc/pve /root/", "config.db"])
+    assert f"{SHARED}.new" not in text
+
+
+@table("change", {
+    "the others have a newer file": both(WITH_N4, at_version(3, 8)),
+    "they have a database of their own": pmxcfs(is_separate=True),
+})  # fmt: skip
+def test_lowered_votes_do_not_decide_whose_database_is_kept(change, tmp_path):
+    other = both(with_quorum(False), change)
+    text = all_steps(diagnosed(tmp_path, "key-copied", n1=other, n2=other, n3=with_quorum(True)))
+    assert "Only if n3 has the /etc/pve to keep" in text
+    assert "Then set the database" not in text
+
+
+@table("name, version", {"another name": ("other", 9), "the same name": ("", 2)})
+def test_a_node_with_a_cluster_of_its_own_has_removed_nobody(name, version, tmp_path):
+    renamed = conf("cluster_name: ", f"cluster_name: {name}")
+    anew = both(with_quorum(True), without("n1", "n2"), renamed, at_version(3, version))
+    text = all_steps(diagnosed(tmp_path, "key-copied", n1=with_quorum(False), n2=None, n3=anew))
+    assert "keep n1 out" not in text
+    assert "database of n1" not in text
+    assert "database of n3" in text
+
+
+def test_a_removed_node_with_a_separate_etc_pve_is_kept_out(tmp_path):
+    removed, separate = conf("name: n3", "name: n4"), pmxcfs(is_separate=True)
+    text = all_steps(diagnosed(tmp_path, "old-version", n1=removed, n2=removed, n3=separate))
+    assert_in_order(text, ["keep n3 out", "/etc/pve /root/", "mask --now corosync"])
+    assert "systemctl start" not in text

@@ -54,6 +54,7 @@ OUTSIDERS = {
     "no member was examined": ("old-version", {"n1": None, "n2": None}, []),
     "the last member has removed it": ("key-copied", {"n1": conf("name: n3", "name: x"), "n2": None}, []),
     "a new address needs all nodes": ("new-address", {}, []),
+    "also if only its own file has it": ("new-address", {"n3": conf("10.10.0.3\n", "10.10.0.33\n")}, []),
     "so does a broken edit": ("broken-edit", {}, []),
 })  # fmt: skip
 def test_who_is_brought_back(name, changes, expected, tmp_path):

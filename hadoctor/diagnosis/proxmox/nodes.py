@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from hadoctor.edit import apply, set_value
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.file_versions import group_by_conf, group_by_key
 from hadoctor.facts.interfaces import Interfaces
@@ -60,9 +61,8 @@ class PveNode(NamedTuple):
         return isinstance(quorum, QuorumState) and quorum.quorate
 
     @property
-    def is_new_cluster(self) -> bool:
-        """Returns whether its corosync.conf is as `pvecm create` writes it. A removal raises the version."""
-        return len(self.nodelist) == 1 and self.version <= 1
+    def cluster_name(self) -> str | None:
+        return self.conf.text("totem.cluster_name") if self.conf else None
 
     @property
     def is_down(self) -> bool:
@@ -108,6 +108,17 @@ class PveNode(NamedTuple):
 
         return self.name in source.nodelist and fits(self.conf) and not fits(source.conf)
 
+    def with_addresses_of(self, moved: PveNode) -> bytes:
+        """Returns its corosync.conf with the addresses that another node gives itself."""
+        old, new = (node.nodelist[moved.name].addresses for node in (self, moved))
+        edits = [set_value(old[link].pair, new[link].text) for link in old if link in new]
+        return apply(self.text, edits)
+
+    def has_removed(self, other: PveNode) -> bool:
+        """Returns whether its cluster has removed a node. A removal raises the config_version."""
+        is_newer = self.cluster_name == other.cluster_name and self.version > other.version
+        return is_newer and other.name not in self.nodelist
+
     def has_other_key(self, source: PveNode) -> bool:
         own, right = self.facts.get(Authkey), source.facts.get(Authkey)
         if isinstance(right, Unknown):
@@ -121,12 +132,30 @@ def reference_node(nodes: Sequence[PveNode]) -> PveNode | None:
     """Returns the node whose files are most likely those of the cluster. Its two copies agree.
 
     While the cluster has quorum, no node outside it can be the one."""
-    quorate = [node for node in nodes if node.quorate and not node.is_new_cluster]
+    new = {node.name for node in nodes if _is_new_cluster(node, nodes)}
+    quorate = [node for node in nodes if node.quorate and node.name not in new]
     return max(
         (node for node in quorate or nodes if node.has_one_conf and node.nodelist),
-        key=lambda node: (not node.is_new_cluster, len(node.member_ids), node.version),
+        key=lambda node: (node.name not in new, len(node.member_ids), node.version),
         default=None,
     )
+
+
+def _is_new_cluster(node: PveNode, nodes: Sequence[PveNode]) -> bool:
+    """Returns whether a node is alone in a cluster that it has created, and not the last of the old one."""
+    if len(node.nodelist) != 1:
+        return False
+    waiting = [other for other in nodes if other is not node and node.name in other.nodelist]
+    return node.version <= 1 or not all(map(node.has_removed, waiting))
+
+
+def only_needs_new_address(outsider: PveNode, member: PveNode) -> bool:
+    """Returns whether a node has moved, and may join once all nodes have its new address.
+
+    The edit of its address may have raised the config_version of its local copy."""
+    if not (outsider.has_moved_from(member) and _has_conf_of(outsider, member)):
+        return False
+    return outsider.folder is FolderState.READ_ONLY and outsider.pmxcfs.version <= member.version
 
 
 def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
@@ -148,18 +177,22 @@ def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
 
 def certainly_outranks(member: PveNode, node: PveNode) -> bool:
     """Returns whether the /etc/pve of a member is the one to keep. Otherwise, only a person knows."""
-    is_larger = node.is_with(member) or len(member.member_ids) > len(node.member_ids)
-    return member.quorate and (is_larger or not node.quorate)
+    if not member.quorate or node.is_with(member):
+        return member.quorate
+    # `pvecm expected` gives quorum to any node, however old its files are.
+    has_majority = 2 * len(member.member_ids) > len(member.nodelist)
+    is_larger = len(member.member_ids) > len(node.member_ids)
+    return has_majority and member.version >= node.version and (is_larger or not node.quorate)
 
 
 def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:
     """The name of the cluster is not enough: a node that was installed anew may have created its own."""
     if not (outsider.conf and member.conf):
         return False
-    names = {conf.text("totem.cluster_name") for conf in (outsider.conf, member.conf)}
     own, right = outsider.nodelist, member.nodelist
     common = {name for name in own.keys() & right.keys() if own[name].nodeid == right[name].nodeid}
-    return len(names) == 1 and outsider.name in common and len(common) > 1
+    is_same_name = outsider.cluster_name == member.cluster_name
+    return is_same_name and outsider.name in common and len(common) > 1
 
 
 def ha_status_of(nodes: Sequence[PveNode]) -> HaStatus | Unknown:

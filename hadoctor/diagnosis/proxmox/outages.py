@@ -14,7 +14,7 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
 from hadoctor.diagnosis.proxmox import steps
-from hadoctor.diagnosis.proxmox.nodes import PveNode, reference_node
+from hadoctor.diagnosis.proxmox.nodes import PveNode, only_needs_new_address, reference_node
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.edit import apply
 from hadoctor.engine import Cause
@@ -168,11 +168,21 @@ def _separate_node(outage: _Outage) -> _Way | None:
         return way if _is_about_membership(outage.root) else None
     if _PMXCFS not in outage.root.finding.about:
         return None
+    if member and member.has_removed(node):
+        return _removed_node(node, outage)
     if member and node.name not in member.nodelist:
         member = None  # Its files would not let this node join.
     lines = steps.with_own_database_saved(node, member, "it is separate")
     title = f"save the /etc/pve of {node.name}, and only then let it join"
     return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
+
+
+def _removed_node(node: PveNode, outage: _Outage) -> _Way:
+    lines = steps.keep_out(node)
+    return _Way(
+        f"keep {node.name} out, as the cluster has removed it",
+        lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes),
+    )
 
 
 def _is_about_membership(root: Reported) -> bool:
@@ -200,25 +210,22 @@ def _outsider(outage: _Outage) -> _Way | None:
             return _Way(
                 f"first restart pmxcfs on {node.name}, which is frozen", steps.restart_pmxcfs(node)
             )
+        if member.has_removed(node):
+            return _removed_node(node, outage)
         if node.name not in member.nodelist:
-            lines = steps.keep_out(node)
-            title = f"keep {node.name} out, as the cluster has removed it"
-        elif node.has_moved_from(member) and node.folder is FolderState.READ_ONLY:
-            title = f"if the new address of {node.name} is right, give all nodes its corosync.conf"
-            return _Way(title, _change_all(outage, node.text, needs_stop=True))
-        elif node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
+            title = f"only if the cluster has removed {node.name}, keep it out"
+            return _removed_node(node, outage)._replace(title=title)
+        if only_needs_new_address(node, member):
+            title = f"if the new address of {node.name} is right, give it to all nodes"
+            return _Way(title, _change_all(outage, member.with_addresses_of(node), needs_stop=True))
+        if node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
             return None
-        else:
-            lines = steps.rejoin(node, member)
-            title = f"restart corosync on {node.name}"
-            if files:
-                has_missed = 0 < node.version < member.version
-                whom = (
-                    f"{node.name} has missed an edit; give it"
-                    if has_missed
-                    else f"give {node.name}"
-                )
-                title = f"{whom} the {listed(files)} of {member.name}, and let it join"
+        lines = steps.rejoin(node, member)
+        title = f"restart corosync on {node.name}"
+        if files:
+            has_missed = 0 < node.version < member.version
+            whom = f"{node.name} has missed an edit; give it" if has_missed else f"give {node.name}"
+            title = f"{whom} the {listed(files)} of {member.name}, and let it join"
         return _Way(
             title, lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes)
         )
