@@ -51,9 +51,13 @@ def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[Pv
         yield "HA cannot be paused without quorum, so its watchdog may reset a node meanwhile."
         yield from steps
         return
+    yield from _paused(steps, where, is_several=len(stopping) > 1)
+
+
+def _paused(steps: Steps, where: str, *, is_several: bool) -> Steps:
     yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
     yield "  systemctl stop pve-ha-lrm"
-    if stopping[1:]:
+    if is_several:
         yield f"When that has ended everywhere, on {where}:"
     yield "  systemctl stop pve-ha-crm"
     yield from steps
@@ -207,18 +211,24 @@ def _stop_pmxcfs(node: PveNode, member: PveNode | None) -> Steps:
         yield "  killall --wait pmxcfs"
 
 
-def with_empty_database(where: str, *, has_watchdog: bool) -> Steps:
+def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Steps:
     """Yields how nodes that have written with a quorum of their own give that up, and lose nothing."""
-    if has_watchdog:
-        yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
-        yield "  systemctl stop pve-ha-lrm && systemctl stop pve-ha-crm"
+    where = listed(names, len(names))
+    lines = _join_with_empty_database(where, is_several=len(names) > 1)
+    return _paused(lines, where, is_several=len(names) > 1) if has_watchdog else lines
+
+
+def _join_with_empty_database(where: str, *, is_several: bool) -> Steps:
     yield f"Save the other one in /root/pve, and start with an empty one. On {where}:"
     yield _SAVE
     yield "  systemctl stop pve-cluster corosync"
+    if is_several:
+        # A node that still runs would hand the old database back.
+        yield f"When it has stopped everywhere, on {where}:"
     yield _SET_DATABASE_ASIDE
     yield _START_PMXCFS
-    if has_watchdog:
-        yield "  systemctl start pve-ha-crm pve-ha-lrm"
+    yield "Then repair again:"
+    yield f"  {FIX_COMMAND}"
     yield "After the join, copy back from /root/pve what was changed only there."
 
 

@@ -6,9 +6,11 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
 from hadoctor.diagnosis.proxmox.steps import with_empty_database
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import may_use_ha
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.work.actions import COROSYNC
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Stake
 
@@ -25,6 +27,7 @@ def lost_databases(
         if (state := pmxcfs(access.world(name))) and state.is_separate:
             why = f"{name} has an /etc/pve of its own, which could replace that of the cluster"
             yield Unmet(why, _SEE_STEPS)
+    unread = [*unread, *_with_unknown_quorum(status)]
     sides: dict[frozenset[int], list[str]] = {}
     for name, node in status.nodes.items():
         if node.quorate:
@@ -32,13 +35,19 @@ def lost_databases(
     if len(sides) > 1:
         *smaller, largest = (sides[members] for members in sorted(sides, key=len))
         yield _two_writers([name for names in smaller for name in names], largest, access)
-    elif sides and unread and _has_lowered_votes(status, len(status.nodes) + len(unread)):
+    elif sides and unread and _has_lowered_votes(status, len({*status.nodes, *unread})):
         why = (
             f"/etc/pve may also have been changed on {listed(unread)}, and at a join the changes of"
             " one side are lost"
         )
         way = (*WITH_SSH, "Otherwise, first save /etc/pve on each side.")
         yield Unmet(why, way, needs_ssh=True, risk=why, stake=Stake.CONFIGURATION)
+
+
+def _with_unknown_quorum(status: ClusterStatus) -> list[str]:
+    """Returns the nodes whose corosync runs, but has not said whether it has quorum."""
+    running = status.running(COROSYNC)
+    return [name for name in running if isinstance(status.nodes[name].quorum, Unknown)]
 
 
 def _has_lowered_votes(status: ClusterStatus, size: int) -> bool:
@@ -54,8 +63,6 @@ def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAcc
     has_watchdog = may_use_ha(ha_status(access.world(smaller[0])))
     way = (
         f"Keep the /etc/pve of {listed(largest)}, or swap the names in these steps.",
-        *with_empty_database(listed(smaller, len(smaller)), has_watchdog=has_watchdog),
-        "Then repair again:",
-        f"  {FIX_COMMAND}",
+        *with_empty_database(smaller, has_watchdog=has_watchdog),
     )
     return Unmet(why, way)

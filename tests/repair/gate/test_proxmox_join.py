@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from hadoctor.diagnosis.proxmox.steps import with_empty_database
+from hadoctor.facts import Unknown
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.observe.status import poll
 from hadoctor.repair.work.step import Stake
 from tests.repair.fake_cluster import TWO_NODE, Cluster, corosync_only, names
 from tests.repair.tables import assert_objects, table
+
+from .test_joins import OPEN_FIREWALL
 
 
 def proxmox(partitions: str, **settings) -> Cluster:
@@ -36,3 +40,28 @@ def test_only_a_doubt_can_be_accepted():
     [certain], [doubt] = concerns(split), concerns(split, unread="2")
     assert not certain.risk
     assert (bool(doubt.risk), doubt.stake) == (True, Stake.CONFIGURATION)
+
+
+def test_no_database_is_set_aside_while_a_node_of_its_side_still_has_it():
+    lines = list(with_empty_database(["n1", "n2"], has_watchdog=True))
+    words = ("stop pve-ha-lrm", "ended everywhere", "stop pve-ha-crm", "stop pve-cluster")
+    words += ("stopped everywhere", "config.db", "start pve-cluster", "--fix", "start pve-ha-crm")
+    places = [next(n for n, line in enumerate(lines) if word in line) for word in words]
+    assert places == sorted(set(places))
+
+
+def test_a_corosync_that_does_not_answer_may_have_quorum():
+    split = proxmox("1|2", quorum=TWO_NODE)
+    status = poll(split.access, list(split.nodes))
+    silent = status.nodes["n2"]._replace(quorum=Unknown("timed out"))
+    status = status._replace(nodes={**status.nodes, "n2": silent})
+    [doubt] = lost_databases(split.access, status, ["n1"], [])
+    assert "also have been changed on n2" in doubt.why
+
+
+@table("cluster, objection", {
+    "both sides have quorum": (proxmox("1|2", quorum=TWO_NODE), "writable both"),
+    "no side has": (proxmox("1|2"), ""),
+})  # fmt: skip
+def test_the_gate_asks_before_a_join(cluster, objection):
+    assert_objects(cluster.gate.repair("n1", OPEN_FIREWALL).objections, objection)
