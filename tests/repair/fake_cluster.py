@@ -309,6 +309,7 @@ def _quorum(node: Node) -> str:
             f"Ring ID: {node.members[0].nodeid}.5",
             f"Quorate: {'Yes' if total >= needed else 'No'}",
             f"Expected votes: {sum(votes) + device}",
+            f"Total votes: {total}",
             f"Quorum: {needed}",
             f"Flags: {' '.join(flag for flag, is_set in flags.items() if is_set)}",
             "Membership information",

@@ -18,6 +18,7 @@ from hadoctor.model.vote_counting import (
     VotingMember,
     configured_device,
     configured_tie_breaker,
+    configured_votes,
 )
 
 
@@ -110,6 +111,12 @@ class QuorumState(NamedTuple):
         )
         is_decisive = self.total < self.quorum <= self.total + votes
         return is_decisive and not (self.quorate or self.has_device_vote)
+
+    def lead(self, conf: Corosync) -> int:
+        """Returns the votes of this partition, less all other votes in corosync.conf.
+
+        It is positive for a majority. Lower expected votes change the quorum, but not this number."""
+        return 2 * self.total - configured_votes(conf).expected
 
     @property
     def missing_node_votes(self) -> int:

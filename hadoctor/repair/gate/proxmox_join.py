@@ -9,8 +9,9 @@ from hadoctor.diagnosis.proxmox.steps import with_empty_database
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import may_use_ha
 from hadoctor.phrase import listed
+from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
-from hadoctor.repair.work.actions import COROSYNC
+from hadoctor.repair.work.actions import CONF, COROSYNC
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Stake
 
@@ -28,14 +29,14 @@ def lost_databases(
             why = f"{name} has an /etc/pve of its own, which could replace that of the cluster"
             yield Unmet(why, _SEE_STEPS)
     unread = [*unread, *_with_unknown_quorum(status)]
+    writers = [name for name, node in status.nodes.items() if node.quorate]
     sides: dict[frozenset[int], list[str]] = {}
-    for name, node in status.nodes.items():
-        if node.quorate:
-            sides.setdefault(node.members, []).append(name)
+    for name in writers:
+        sides.setdefault(status.nodes[name].members, []).append(name)
     if len(sides) > 1:
         *smaller, largest = (sides[members] for members in sorted(sides, key=len))
         yield _two_writers([name for names in smaller for name in names], largest, access)
-    elif sides and unread and _has_lowered_votes(status, len({*status.nodes, *unread})):
+    elif unread and any(_lacks_majority(name, status, access) for name in writers):
         why = (
             f"/etc/pve may also have been changed on {listed(unread)}, and at a join the changes of"
             " one side are lost"
@@ -50,9 +51,11 @@ def _with_unknown_quorum(status: ClusterStatus) -> list[str]:
     return [name for name in running if isinstance(status.nodes[name].quorum, Unknown)]
 
 
-def _has_lowered_votes(status: ClusterStatus, size: int) -> bool:
-    """Returns whether a node has quorum without a majority, so that the others may have one too."""
-    return any(node.quorate and 2 * len(node.members) <= size for node in status.nodes.values())
+def _lacks_majority(name: str, status: ClusterStatus, access: NodeAccess) -> bool:
+    """Returns whether a node may lack most of the configured votes, so that others may have quorum too."""
+    quorum, text = status.nodes[name].quorum, access.world(name).read(CONF)
+    conf = parse_conf(text, access.targets[name]) if isinstance(text, bytes) else None
+    return conf is None or isinstance(quorum, Unknown) or quorum.lead(conf) <= 0
 
 
 def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAccess) -> Unmet:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from hadoctor.diagnosis.proxmox.steps import with_empty_database
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.proxmox_ve import MEMBERS
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.observe.status import poll
+from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.step import Stake
-from tests.repair.fake_cluster import TWO_NODE, Cluster, corosync_only, names
+from tests.repair.fake_cluster import QDEVICE, TWO_NODE, Cluster, corosync_only, names
 from tests.repair.tables import assert_objects, table
 
 from .test_joins import OPEN_FIREWALL
@@ -30,9 +32,19 @@ def concerns(cluster: Cluster, unread: str = ""):
     "both have quorum without Proxmox": (corosync_only("1|2", quorum=TWO_NODE), "", ""),
     "a majority beside a node that was not read": (proxmox("12|3"), "3", ""),
     "quorum without a majority": (proxmox("1|2", quorum=TWO_NODE), "2", "also have been changed on n2"),
+    "a majority with the quorum device": (proxmox("1|2", quorum=QDEVICE), "2", ""),
+    "one with a node of two votes": (proxmox("1|2", votes="21"), "2", ""),
+    "the votes are not known": (proxmox("12|3").on("2", unreadable=(CONF,)), "3", "changed on n3"),
 })  # fmt: skip
 def test_a_join(cluster, unread, expected):
     assert_objects([concern.why for concern in concerns(cluster, unread)], expected)
+
+
+def test_a_node_with_an_etc_pve_of_its_own_does_not_join():
+    without_cluster = {f"cat {MEMBERS}": '{"nodename": "n1", "version": 0}'}
+    [refusal] = concerns(proxmox("1|23").on("1", answers=without_cluster))
+    assert "n1 has an /etc/pve of its own" in refusal.why
+    assert not refusal.risk
 
 
 def test_only_a_doubt_can_be_accepted():
