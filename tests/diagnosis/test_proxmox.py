@@ -348,18 +348,26 @@ def test_a_host_without_a_cluster_keeps_the_fix_for_its_full_disk(tmp_path):
     assert {cause.steps for cause in causes if cause.finding.code == "SYS010"} == {()}
 
 
-@pytest.mark.parametrize(("state", "may_lower"), [("Connected", False), ("Connect failed", True)])
-def test_a_quorum_device_that_withholds_its_vote(state, may_lower, tmp_path):
-    voters = fact("QuorumState", voters=[{"nodeid": 1, "votes": 1, "device": "A,NV,NMW"}])
+@table("name, expected, state, may_lower", {
+    "from half of the nodes": ("one-of-two-off", 3, "Connected", False),
+    "without its server": ("one-of-two-off", 3, "Connect failed", True),
+    "from one node of four": ("never-removed", 5, "Connected", True),
+    "unless it has three votes": ("never-removed", 7, "Connected", False),
+})  # fmt: skip
+def test_a_quorum_device_that_withholds_its_vote(name, expected, state, may_lower, tmp_path):
+    alone = [{"nodeid": 1, "votes": 1, "device": "A,NV,NMW"}]
+    votes = fact("QuorumState", voters=alone, total=1, expected=expected, quorum=expected // 2 + 1)
     device = replaced("QdeviceState", {"model": "Net", "state": state})
-    text = all_steps(diagnosed(tmp_path, "one-of-two-off", n1=both(voters, device)))
+    text = all_steps(diagnosed(tmp_path, name, n1=both(votes, device), n2=None))
     assert ("pvecm expected" in text) is may_lower
 
 
-def test_a_node_is_not_told_to_switch_off_the_majority(tmp_path):
+def test_the_majority_is_only_switched_off_on_a_condition(tmp_path):
     facts = diagnosed(tmp_path, "key-copied", n1=None, n2=None).snapshots.members[0].facts
     survivor = PveNode("n3", facts)
-    assert "power" not in " ".join(while_alive(["n1", "n2"], survivor))
+    majority = " ".join(while_alive(["n1", "n2"], survivor))
+    assert_in_order(majority, ["may be the cluster that works", "Only if you give it up", "again"])
+    assert "power" not in majority
     assert "power" in " ".join(while_alive(["n1"], survivor))
 
 
@@ -409,15 +417,46 @@ def test_a_new_address_does_not_let_any_database_join(change, tmp_path):
     assert f"{SHARED}.new" not in text
 
 
-@table("change", {
-    "the others have a newer file": both(WITH_N4, at_version(3, 8)),
-    "they have a database of their own": pmxcfs(is_separate=True),
-})  # fmt: skip
-def test_lowered_votes_do_not_decide_whose_database_is_kept(change, tmp_path):
+def beside_lowered_votes(folder, change):
+    """Returns the steps if n3 has quorum alone, and the changed n1 and n2 have none."""
     other = both(with_quorum(False), change)
-    text = all_steps(diagnosed(tmp_path, "key-copied", n1=other, n2=other, n3=with_quorum(True)))
-    assert "Only if n3 has the /etc/pve to keep" in text
+    return all_steps(diagnosed(folder, "key-copied", n1=other, n2=other, n3=with_quorum(True)))
+
+
+@table("change, kept", {
+    "the others have a newer file": (both(WITH_N4, at_version(3, 8)), "n1"),
+    "they have a database of their own": (pmxcfs(is_separate=True), "n3"),
+})  # fmt: skip
+def test_lowered_votes_do_not_decide_whose_database_is_kept(change, kept, tmp_path):
+    text = beside_lowered_votes(tmp_path, change)
+    assert set(re.findall(r"Only if (\w+) has the /etc/pve to keep", text)) == {kept}
     assert "Then set the database" not in text
+
+
+def test_lowered_votes_do_not_bring_back_a_removed_node(tmp_path):
+    text = beside_lowered_votes(tmp_path, both(conf("name: n3", "name: n4"), at_version(3, 8)))
+    assert "keep n3 out" in text
+    assert "config.db" not in text
+
+
+@table("name, change, join", {
+    "a missed edit": ("old-version", both(), "scp"),
+    "a wrong key": ("key-copied", key("0123456789abcdef"), "scp"),
+    "a new address": ("new-address", both(), "start corosync"),
+})  # fmt: skip
+def test_both_sides_are_saved_before_a_join_with_lowered_votes(name, change, join, tmp_path):
+    lowered = fact("QuorumState", total=1, expected=1, quorum=1)
+    text = steps(diagnosed(tmp_path, name, n1=lowered, n2=None, n3=change))
+    assert_in_order(text, ["save it on n1 and n3", "/etc/pve /root/", join, "copy back"])
+    assert "/root/pve" not in steps(diagnosed(tmp_path, name, n3=change))
+
+
+def test_a_side_gives_up_its_database_together(tmp_path):
+    newer = both(with_quorum(False), WITH_N4, at_version(3, 8))
+    stale = both(WITH_N4, HA)
+    text = steps(diagnosed(tmp_path, "key-copied", n1=stale, n2=stale, n3=newer))
+    parts = ["On n1 and n2", "stop pve-ha-lrm", "Only if n3", "stop pve-cluster"]
+    assert_in_order(text, [*parts, "stopped everywhere, on n1 and n2", "config.db"])
 
 
 @table("name, version", {"another name": ("other", 9), "the same name": ("", 2)})

@@ -5,15 +5,18 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.verify.verification import added_errors
 from hadoctor.repair.work.actions import Require, flatten
 from tests.proxmox_facts import both, conf, diagnosed, fact, hosts_of, key, pmxcfs
 
+from .decisions import fakes
 from .tables import table
 
 OTHER_KEY = key("0123456789abcdef")
 ALONE = both(conf("name: n1", "name: a"), conf("name: n2", "name: b"))
+ONE_VOTE = fact("QuorumState", total=1, expected=1, quorum=1)
 
 
 def work(diagnosis, lowest=Certainty.PROPOSED):
@@ -51,6 +54,10 @@ OUTSIDERS = {
     "another cluster's nodes": ("old-version", {"n3": ALONE}, []),
     "it has a quorum of its own": ("key-copied", {"n3": fact("QuorumState", quorate=True)}, []),
     "the members' copies differ": ("old-version", dict.fromkeys(("n1", "n2"), pmxcfs(differs=True)), []),
+    "the member has lowered its votes": ("old-version", {"n1": ONE_VOTE, "n2": None}, []),
+    "and the key is wrong": ("key-copied", {"n1": ONE_VOTE, "n2": None, "n3": OTHER_KEY}, []),
+    "or old": ("key-copied", {"n1": ONE_VOTE, "n2": None}, []),
+    "only one member was examined": ("old-version", {"n2": None}, ["file to n3", "Start n3"]),
     "no member was examined": ("old-version", {"n1": None, "n2": None}, []),
     "the last member has removed it": ("key-copied", {"n1": conf("name: n3", "name: x"), "n2": None}, []),
     "a new address needs all nodes": ("new-address", {}, []),
@@ -71,6 +78,16 @@ def test_the_source_has_two_copies_that_agree(tmp_path):
 @pytest.mark.parametrize("case", OUTSIDERS.values(), ids=OUTSIDERS)
 def test_a_script_changes_nothing(case, lowest, tmp_path):
     assert work(diagnosed(tmp_path, case[0], **case[1]), lowest) == []
+
+
+@table(
+    "name, is_postponed",
+    {"during an outage": ("old-version", True), "without one": ("sound", False)},
+)
+def test_the_mode_of_a_key_waits(name, is_postponed, tmp_path):
+    jobs = [fakes.repair("mode", code="SEC003")]
+    choice = OutageOrder().choose(jobs, diagnosed(tmp_path, name), has_selection=False)
+    assert bool(choice.postponed) is is_postponed
 
 
 def test_a_join_is_not_blamed_for_what_the_ha_manager_has_begun(tmp_path):

@@ -18,6 +18,9 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodelist import NodelistNode
 
+_IN_SYNC = (FolderState.WRITABLE, FolderState.READ_ONLY)
+"""The states in which a node has the /etc/pve of its partition."""
+
 
 class PveNode(NamedTuple):
     """An examined node. Proxmox VE gives it its host name in the nodelist."""
@@ -52,13 +55,21 @@ class PveNode(NamedTuple):
     @property
     def has_one_conf(self) -> bool:
         """Returns whether its two copies of corosync.conf are known to agree."""
-        is_read = self.folder in (FolderState.WRITABLE, FolderState.READ_ONLY)
+        is_read = self.folder in _IN_SYNC
         return is_read and self.pmxcfs.local_version is not None and not self.pmxcfs.differs
 
     @property
     def quorate(self) -> bool:
         quorum = self.facts.get(QuorumState)
         return isinstance(quorum, QuorumState) and quorum.quorate
+
+    @property
+    def lead(self) -> int:
+        """Returns by how many votes its partition is a majority; 0 if that is not known."""
+        quorum = self.facts.get(QuorumState)
+        if isinstance(quorum, Unknown) or not isinstance(self.conf, Corosync):
+            return 0
+        return quorum.lead(self.conf)
 
     @property
     def cluster_name(self) -> str | None:
@@ -132,13 +143,23 @@ def reference_node(nodes: Sequence[PveNode]) -> PveNode | None:
     """Returns the node whose files are most likely those of the cluster. Its two copies agree.
 
     While the cluster has quorum, no node outside it can be the one."""
-    new = {node.name for node in nodes if _is_new_cluster(node, nodes)}
-    quorate = [node for node in nodes if node.quorate and node.name not in new]
+    unlikely = {
+        node.name for node in nodes if _is_new_cluster(node, nodes) or _is_outdated(node, nodes)
+    }
+    quorate = [node for node in nodes if node.quorate and node.name not in unlikely]
     return max(
         (node for node in quorate or nodes if node.has_one_conf and node.nodelist),
-        key=lambda node: (node.name not in new, len(node.member_ids), node.version),
+        key=lambda node: (node.name not in unlikely, len(node.member_ids), node.version),
         default=None,
     )
+
+
+def _is_outdated(node: PveNode, nodes: Sequence[PveNode]) -> bool:
+    """Returns whether a node has quorum without a majority, and has missed an edit of the shared file."""
+    if not node.quorate or node.lead > 0:
+        return False
+    newer = (other for other in nodes if other.has_one_conf and other.version > node.version)
+    return any(_has_conf_of(node, other) or other.has_removed(node) for other in newer)
 
 
 def _is_new_cluster(node: PveNode, nodes: Sequence[PveNode]) -> bool:
@@ -175,14 +196,31 @@ def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
     return ""
 
 
+def why_to_save_both_sides(member: PveNode) -> str:
+    """Returns why a join with this member may lose changes, whatever its config_version; otherwise empty.
+
+    Half of the votes are enough, as every earlier majority has included one of them."""
+    if not member.quorate or member.lead >= 0:
+        return ""
+    return f"{member.name} has quorum with a minority of the votes, and may have missed changes"
+
+
 def certainly_outranks(member: PveNode, node: PveNode) -> bool:
     """Returns whether the /etc/pve of a member is the one to keep. Otherwise, only a person knows."""
     if not member.quorate or node.is_with(member):
         return member.quorate
     # `pvecm expected` gives quorum to any node, however old its files are.
-    has_majority = 2 * len(member.member_ids) > len(member.nodelist)
     is_larger = len(member.member_ids) > len(node.member_ids)
-    return has_majority and member.version >= node.version and (is_larger or not node.quorate)
+    return member.lead > 0 and member.version >= node.version and (is_larger or not node.quorate)
+
+
+def sharing_database(
+    node: PveNode, member: PveNode | None, nodes: Sequence[PveNode]
+) -> list[PveNode]:
+    """Returns a node, and those that have the same /etc/pve in its partition outside the cluster."""
+    if member is None or node.is_with(member) or node.folder not in _IN_SYNC:
+        return [node]
+    return [other for other in nodes if other.is_with(node) and other.folder in _IN_SYNC]
 
 
 def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:

@@ -14,7 +14,13 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
 from hadoctor.diagnosis.proxmox import steps
-from hadoctor.diagnosis.proxmox.nodes import PveNode, only_needs_new_address, reference_node
+from hadoctor.diagnosis.proxmox.nodes import (
+    PveNode,
+    only_needs_new_address,
+    reference_node,
+    sharing_database,
+    why_not_to_join,
+)
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.edit import apply
 from hadoctor.engine import Cause
@@ -78,6 +84,7 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     causes = [cause for cause in causes if not _is_seen_there(cause.finding, nodes)]
     causes = _with_managers_explained(causes)
     causes = [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
+    causes = _way_back_before_votes(causes, nodes)
     # A node with an /etc/pve of its own must not join before that is saved.
     return sorted(
         causes, key=lambda cause: not (cause.steps and _PMXCFS in cause.finding.finding.about)
@@ -137,6 +144,20 @@ def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
     return [first, *others, Cause(advice.finding)]
 
 
+def _way_back_before_votes(causes: Sequence[Cause], nodes: Sequence[PveNode]) -> list[Cause]:
+    """Ranks the way back for a node before the lowered votes with which the others do without it."""
+    quorate = {node.name for node in nodes if node.quorate}
+
+    def is_about_votes(cause: Cause) -> bool:
+        root = cause.finding
+        return layer_of(root) == "quorum" and bool(root.on) and quorate.issuperset(root.on)
+
+    first = next((cause for cause in causes if cause.steps or not is_about_votes(cause)), None)
+    if not (first and first.steps) or causal_role(first.finding).shows == Condition.NODE_ABSENT:
+        return list(causes)
+    return [first, *(cause for cause in causes if cause is not first)]
+
+
 def _is_advice_about_quorum(root: Reported) -> bool:
     costs_quorum = bool(causal_role(root).causes & Condition.NO_QUORUM)
     return costs_quorum and root.severity < Severity.ERROR and not is_current_problem([root])
@@ -172,7 +193,7 @@ def _separate_node(outage: _Outage) -> _Way | None:
         return _removed_node(node, outage)
     if member and node.name not in member.nodelist:
         member = None  # Its files would not let this node join.
-    lines = steps.with_own_database_saved(node, member, "it is separate")
+    lines = steps.with_own_database_saved(node, member, "it is separate", outage.nodes)
     title = f"save the /etc/pve of {node.name}, and only then let it join"
     return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
 
@@ -220,16 +241,20 @@ def _outsider(outage: _Outage) -> _Way | None:
             return _Way(title, _change_all(outage, member.with_addresses_of(node), needs_stop=True))
         if node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
             return None
-        lines = steps.rejoin(node, member)
-        title = f"restart corosync on {node.name}"
-        if files:
-            has_missed = 0 < node.version < member.version
-            whom = f"{node.name} has missed an edit; give it" if has_missed else f"give {node.name}"
-            title = f"{whom} the {listed(files)} of {member.name}, and let it join"
-        return _Way(
-            title, lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes)
-        )
+        return _rejoin(node, member, files, outage.nodes)
     return None
+
+
+def _rejoin(node: PveNode, member: PveNode, files: Sequence[str], nodes: Sequence[PveNode]) -> _Way:
+    """Returns the way back for an outsider that lacks these files of a member."""
+    title = f"restart corosync on {node.name}"
+    if files:
+        has_missed = 0 < node.version < member.version
+        whom = f"{node.name} has missed an edit; give it" if has_missed else f"give {node.name}"
+        title = f"{whom} the {listed(files)} of {member.name}, and let it join"
+    lines = steps.rejoin(node, member, nodes)
+    stopping = sharing_database(node, member, nodes) if why_not_to_join(node, member) else [node]
+    return _Way(title, lines if node.is_down else steps.with_ha_paused(lines, stopping, nodes))
 
 
 def _is_in_conf(root: Reported) -> bool:
@@ -268,6 +293,8 @@ def _change_all(outage: _Outage, new: bytes | str, *, needs_stop: bool) -> Itera
     outside = [other for other in outage.nodes if not (writer and other.is_with(writer))]
     needs_stop = needs_stop or not all(other.is_down for other in outside)
     lines = _edit(outage, new, writer, outside, needs_stop=needs_stop)
+    if writer and outside:
+        lines = steps.with_both_sides_saved(lines, writer, outage.nodes)
     return steps.with_ha_paused(lines, outage.nodes, outage.nodes) if needs_stop else lines
 
 
@@ -364,9 +391,14 @@ def _shows_life(name: str, outage: _Outage) -> bool:
 
 
 def _device_votes_elsewhere(node: PveNode) -> bool:
-    """A quorum device that withholds its vote has usually given it to the other side."""
+    """A quorum device that withholds its vote has usually given it to the other side.
+
+    It also withholds it from a partition that would be too small even with that vote."""
     quorum, device = node.facts.get(QuorumState), node.facts.get(QdeviceState)
     if isinstance(quorum, Unknown) or (isinstance(device, QdeviceState) and device.out_of_reach):
+        return False
+    running = node.facts.get(RunningMap)
+    if isinstance(running, RunningMap) and not quorum.lacks_only_device_vote(running):
         return False
     return not quorum.quorate and any(voter.device.startswith("A,NV") for voter in quorum.voters)
 

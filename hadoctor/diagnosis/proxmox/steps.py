@@ -12,7 +12,9 @@ from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
     certainly_outranks,
     has_watchdog,
+    sharing_database,
     why_not_to_join,
+    why_to_save_both_sides,
 )
 from hadoctor.engine.sed import sed
 from hadoctor.facts.node.files import AUTHKEY
@@ -21,7 +23,6 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import FIX_COMMAND, either, listed
 
 Steps = Iterator[str]
-_SET_DATABASE_ASIDE = "  mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
 _NEW_CONF = f"{PROXMOX_CONF}.new"
 _INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF}"
 _LOCK = "/etc/pve/priv/lock/file-corosync_conf"
@@ -109,7 +110,12 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
     yield f"  {FIX_COMMAND}"
     votes = {name: node.votes for name, node in survivor.nodelist.items()}
     if 2 * sum(votes.get(name, 0) for name in living) > sum(votes.values()):
-        return  # They may be the cluster that works.
+        if not survivor.quorate:
+            yield (
+                "That side has the majority, and may be the cluster that works. Only if you give it up"
+                " with all its guests, shut it down. Wait a minute, and run this again."
+            )
+        return
     if not survivor.quorate:
         yield (
             f"To continue without {listed(living)}, also after a new installation, cut the power there."
@@ -152,11 +158,30 @@ def keep_out(outsider: PveNode) -> Steps:
     yield "To let it join again, first install it anew."
 
 
-def rejoin(outsider: PveNode, member: PveNode) -> Steps:
-    """Yields how a node gets the files of a member, and joins it."""
+def rejoin(outsider: PveNode, member: PveNode, nodes: Sequence[PveNode]) -> Steps:
+    """Returns how a node gets the files of a member, and joins it."""
     if why := why_not_to_join(outsider, member):
-        yield from with_own_database_saved(outsider, member, why)
-        return
+        return with_own_database_saved(outsider, member, why, nodes)
+    return with_both_sides_saved(_join_as_it_is(outsider, member), member, nodes)
+
+
+def with_both_sides_saved(join: Steps, member: PveNode, nodes: Sequence[PveNode]) -> Steps:
+    """Saves /etc/pve around a join, if each side may have changes that the other lacks."""
+    why = why_to_save_both_sides(member)
+    if why:
+        where = _on(filter(_is_readable, nodes))
+        yield f"{why}. A join keeps only one /etc/pve, so first save it on {where}:"
+        yield _SAVE
+    yield from join
+    if why:
+        yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
+
+
+def _is_readable(node: PveNode) -> bool:
+    return node.folder not in (FolderState.DOWN, FolderState.FROZEN)
+
+
+def _join_as_it_is(outsider: PveNode, member: PveNode) -> Steps:
     yield f"On {outsider.name}, whose /etc/pve then follows automatically:"
     yield from _copies(outsider, member)
     yield _start_or_restart(outsider)
@@ -174,12 +199,14 @@ def _copies(outsider: PveNode, member: PveNode) -> Steps:
         yield sh("  scp {} {}", f"root@{address}:{LOCAL_CONF}", LOCAL_CONF)
 
 
-def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> Steps:
+def with_own_database_saved(
+    node: PveNode, member: PveNode | None, why: str, nodes: Sequence[PveNode]
+) -> Steps:
     """Yields how a node joins whose database may be newer than the cluster's.
 
     pmxcfs creates an empty one if it has none, so that of the cluster wins."""
-    name = node.name
-    is_readable = node.folder not in (FolderState.DOWN, FolderState.FROZEN)
+    side = sharing_database(node, member, nodes)
+    name, is_readable = _on(side), _is_readable(node)
     is_certain = member is not None and certainly_outranks(member, node)
     yield f"At a join, the /etc/pve of {name} could replace the cluster's, as {why}."
     if is_readable:
@@ -196,12 +223,19 @@ def with_own_database_saved(node: PveNode, member: PveNode | None, why: str) -> 
     condition = "Then" if is_certain else f"Only if {other} has the /etc/pve to keep,"
     yield f"{condition} set the database of {name} aside, and start with an empty one. On {name}:"
     yield from _stop_pmxcfs(node, member)
-    yield _SET_DATABASE_ASIDE
+    yield from _set_database_aside(name, is_several=len(side) > 1)
     if member:
         yield from _copies(node, member)
     yield _START_PMXCFS
     if is_readable:
         yield f"Copy back from /root/pve what was changed only on {name}."
+
+
+def _set_database_aside(where: str, *, is_several: bool) -> Steps:
+    if is_several:
+        # A node that still runs would hand the old database back.
+        yield f"When it has stopped everywhere, on {where}:"
+    yield "  mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
 
 
 def _stop_pmxcfs(node: PveNode, member: PveNode | None) -> Steps:
@@ -222,10 +256,7 @@ def _join_with_empty_database(where: str, *, is_several: bool) -> Steps:
     yield f"Save the other one in /root/pve, and start with an empty one. On {where}:"
     yield _SAVE
     yield "  systemctl stop pve-cluster corosync"
-    if is_several:
-        # A node that still runs would hand the old database back.
-        yield f"When it has stopped everywhere, on {where}:"
-    yield _SET_DATABASE_ASIDE
+    yield from _set_database_aside(where, is_several=is_several)
     yield _START_PMXCFS
     yield "Then repair again:"
     yield f"  {FIX_COMMAND}"

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.diagnosis.proxmox.nodes import PveNode, reference_node, why_not_to_join
+from hadoctor.diagnosis.proxmox.nodes import (
+    PveNode,
+    reference_node,
+    why_not_to_join,
+    why_to_save_both_sides,
+)
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
 from hadoctor.repair.choose.transfer import Excluded, Transfer
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion, NoChoice
@@ -22,9 +27,17 @@ def nodes_that_may_rejoin(hosts: Sequence[LiveHost]) -> frozenset[str]:
     def may_rejoin(node: PveNode) -> bool:
         others = [other for other in nodes if other is not node]
         member = reference_node(others) or next((other for other in others if other.quorate), None)
-        return member is not None and not why_not_to_join(node, member)
+        # It may just as well meet any other node of its cluster that has quorum.
+        writers = [other for other in others if other.quorate and node.name in other.nodelist]
+        return member is not None and not any(
+            _why_to_save(node, other) for other in (member, *writers)
+        )
 
     return frozenset(node.name for node in nodes if may_rejoin(node))
+
+
+def _why_to_save(outsider: PveNode, member: PveNode) -> str:
+    return why_not_to_join(outsider, member) or why_to_save_both_sides(member)
 
 
 def conf_of_member(
@@ -52,7 +65,7 @@ def only_to_outsider(copy: Transfer | Excluded, hosts: Sequence[LiveHost]) -> Tr
     source, target = nodes[copy.order.origin.node], nodes[copy.node]
     if copy.is_key and target.quorate and target.is_with(source):
         return copy  # It only restores the file of the key that all of them use.
-    if why := why_not_to_join(target, source):
+    if why := _why_to_save(target, source):
         return Excluded(copy.node, f"its /etc/pve must be saved first, as {why}")
     if not copy.is_key and target.has_moved_from(source):
         return Excluded(copy.node, "only its own file has its address")
