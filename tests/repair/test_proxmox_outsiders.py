@@ -80,13 +80,14 @@ def test_a_script_changes_nothing(case, lowest, tmp_path):
     assert work(diagnosed(tmp_path, case[0], **case[1]), lowest) == []
 
 
-@table(
-    "name, is_postponed",
-    {"during an outage": ("old-version", True), "without one": ("sound", False)},
-)
-def test_the_mode_of_a_key_waits(name, is_postponed, tmp_path):
-    jobs = [fakes.repair("mode", code="SEC003")]
-    choice = OutageOrder().choose(jobs, diagnosed(tmp_path, name), has_selection=False)
+@table("name, changes, is_postponed", {
+    "an /etc/pve is read-only": ("old-version", {}, True),
+    "a node is missing": ("key-copied", {"n3": None}, True),
+    "the cluster works": ("sound", {}, False),
+})  # fmt: skip
+def test_the_mode_of_a_key_waits_during_an_outage(name, changes, is_postponed, tmp_path):
+    jobs, diagnosis = [fakes.repair("mode", code="SEC003")], diagnosed(tmp_path, name, **changes)
+    choice = OutageOrder().choose(jobs, diagnosis, has_selection=False)
     assert bool(choice.postponed) is is_postponed
 
 
