@@ -413,8 +413,41 @@ def test_a_node_that_has_moved_gives_the_cluster_only_its_address(tmp_path):
 })  # fmt: skip
 def test_a_new_address_does_not_let_any_database_join(change, tmp_path):
     text = all_steps(diagnosed(tmp_path, "new-address", n3=both(MOVED, change)))
-    assert_in_order(text, ["On n3", "/etc/pve /root/", "config.db"])
-    assert f"{SHARED}.new" not in text
+    assert_in_order(text, ["On n3", "/etc/pve /root/", "config.db", "10.10.0.33", f"{SHARED}.new"])
+    assert "scp" not in text
+
+
+@table("change", {
+    "with lowered votes": both(with_quorum(True), fact("QuorumState", total=1)),
+    "which a restart has undone": both(),
+    "with pmxcfs -l": pmxcfs(is_separate=True),
+})  # fmt: skip
+def test_a_node_that_has_edited_its_own_etc_pve_keeps_its_new_address(change, tmp_path):
+    text = steps(diagnosed(tmp_path, "new-address", n3=both(MOVED, at_version(4, 5), change)))
+    assert_in_order(
+        text, ["config.db", "version: 6", "On n1", "10.10.0.33", "version: 6", "Copy back"]
+    )
+    assert "scp" not in text
+
+
+def second_move(node):
+    node.update(json.loads(re.sub(r"10\.10\.0\.2\b", "10.10.0.22", json.dumps(node))))
+
+
+@table("n2", {"which was examined": second_move, "which was not": None})
+def test_a_second_node_that_has_moved_keeps_its_new_address(n2, tmp_path):
+    n3 = both(MOVED, conf("10.10.0.2\n", "10.10.0.22\n"), pmxcfs(differs=True))
+    n2 = n2 and both(n2, with_quorum(False), replaced("RunningMap", {"unknown": "not running"}))
+    lines = steps(diagnosed(tmp_path, "new-address", n2=n2, n3=n3)).splitlines()
+    (edit,) = (line for line in lines if f"> {SHARED}.new" in line)
+    assert_in_order(edit, ["10.10.0.22", "10.10.0.33"])
+
+
+def test_a_node_that_has_missed_an_edit_is_not_believed_about_others(tmp_path):
+    newer = both(conf("10.10.0.2\n", "10.10.0.22\n"), at_version(4, 5))
+    lines = steps(diagnosed(tmp_path, "new-address", n1=newer, n2=None, n3=MOVED)).splitlines()
+    (edit,) = (line for line in lines if f"> {SHARED}.new" in line)
+    assert edit.count("ring0_addr") == edit.count("10.10.0.33") == 1
 
 
 def beside_lowered_votes(folder, change):
@@ -423,20 +456,31 @@ def beside_lowered_votes(folder, change):
     return all_steps(diagnosed(folder, "key-copied", n1=other, n2=other, n3=with_quorum(True)))
 
 
-@table("change, kept", {
-    "the others have a newer file": (both(WITH_N4, at_version(3, 8)), "n1"),
-    "they have a database of their own": (pmxcfs(is_separate=True), "n3"),
-})  # fmt: skip
-def test_lowered_votes_do_not_decide_whose_database_is_kept(change, kept, tmp_path):
-    text = beside_lowered_votes(tmp_path, change)
-    assert set(re.findall(r"Only if (\w+) has the /etc/pve to keep", text)) == {kept}
+def test_lowered_votes_do_not_outrank_a_separate_database(tmp_path):
+    text = beside_lowered_votes(tmp_path, pmxcfs(is_separate=True))
+    assert "Only if n3 has the /etc/pve to keep" in text
     assert "Then set the database" not in text
+
+
+def test_a_person_chooses_between_lowered_votes_and_a_newer_file(tmp_path):
+    text = beside_lowered_votes(tmp_path, both(WITH_N4, at_version(3, 8)))
+    assert_in_order(text, [
+        "choose whether", "/etc/pve /root/",
+        "EITHER keep the /etc/pve of n3", "On n1 and n2, set", "config.db", "@10.10.0.3:",
+        "OR, instead, keep that of n1", "stop pve-ha-lrm", "On n3, set", "config.db", "@10.10.0.1:",
+    ])  # fmt: skip
 
 
 def test_lowered_votes_do_not_bring_back_a_removed_node(tmp_path):
     text = beside_lowered_votes(tmp_path, both(conf("name: n3", "name: n4"), at_version(3, 8)))
-    assert "keep n3 out" in text
+    assert "n1 has removed n3; only if that was right, keep it out" in text
     assert "config.db" not in text
+
+
+def test_ha_is_paused_on_the_side_that_a_removed_node_leaves(tmp_path):
+    half, other = both(WITH_N4, HA), both(without("n1", "n2"), WITH_N4, at_version(3, 5))
+    text = steps(diagnosed(tmp_path, "key-copied", n1=half, n2=half, n3=other))
+    assert_in_order(text, ["only if that was right", "On n1 and n2", "stop pve-ha-lrm", "mask"])
 
 
 @table("name, change, join", {
@@ -455,7 +499,7 @@ def test_a_side_gives_up_its_database_together(tmp_path):
     newer = both(with_quorum(False), WITH_N4, at_version(3, 8))
     stale = both(WITH_N4, HA)
     text = steps(diagnosed(tmp_path, "key-copied", n1=stale, n2=stale, n3=newer))
-    parts = ["On n1 and n2", "stop pve-ha-lrm", "Only if n3", "stop pve-cluster"]
+    parts = ["keep that of n3", "On n1 and n2", "stop pve-ha-lrm", "stop pve-cluster"]
     assert_in_order(text, [*parts, "stopped everywhere, on n1 and n2", "config.db"])
 
 

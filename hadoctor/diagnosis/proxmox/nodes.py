@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.edit import apply, set_value
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.file_versions import group_by_conf, group_by_key
 from hadoctor.facts.interfaces import Interfaces
@@ -110,20 +109,15 @@ class PveNode(NamedTuple):
 
     def has_moved_from(self, source: PveNode) -> bool:
         """Returns whether its own corosync.conf has an address of this host, and that of `source` none."""
+        is_listed = self.name in source.nodelist
+        return is_listed and self.has_address_in(self.conf) and not self.has_address_in(source.conf)
+
+    def has_address_in(self, conf: CorosyncFile | None) -> bool:
+        """Returns whether a file is known to give this node an address of its host."""
         interfaces = self.facts.get(Interfaces)
-
-        def fits(conf: CorosyncFile | None) -> bool:
-            if not (isinstance(conf, Corosync) and isinstance(interfaces, Interfaces)):
-                return False
-            return any(node.label == self.name for node in interfaces.nodes_here(conf))
-
-        return self.name in source.nodelist and fits(self.conf) and not fits(source.conf)
-
-    def with_addresses_of(self, moved: PveNode) -> bytes:
-        """Returns its corosync.conf with the addresses that another node gives itself."""
-        old, new = (node.nodelist[moved.name].addresses for node in (self, moved))
-        edits = [set_value(old[link].pair, new[link].text) for link in old if link in new]
-        return apply(self.text, edits)
+        if not (isinstance(conf, Corosync) and isinstance(interfaces, Interfaces)):
+            return False
+        return any(node.label == self.name for node in interfaces.nodes_here(conf))
 
     def has_removed(self, other: PveNode) -> bool:
         """Returns whether its cluster has removed a node. A removal raises the config_version."""
@@ -159,7 +153,11 @@ def _is_outdated(node: PveNode, nodes: Sequence[PveNode]) -> bool:
     if not node.quorate or node.lead > 0:
         return False
     newer = (other for other in nodes if other.has_one_conf and other.version > node.version)
-    return any(_has_conf_of(node, other) or other.has_removed(node) for other in newer)
+    return any(
+        _has_conf_of(node, other) or other.has_removed(node)
+        for other in newer
+        if not other.has_moved_from(node)
+    )
 
 
 def _is_new_cluster(node: PveNode, nodes: Sequence[PveNode]) -> bool:
@@ -214,13 +212,21 @@ def certainly_outranks(member: PveNode, node: PveNode) -> bool:
     return member.lead > 0 and member.version >= node.version and (is_larger or not node.quorate)
 
 
+def are_rivals(node: PveNode, member: PveNode) -> bool:
+    """Returns whether a node of the cluster has a quorum of its own, and may have the /etc/pve to keep."""
+    if not node.quorate or certainly_outranks(member, node):
+        return False
+    return node.folder in _IN_SYNC and _has_conf_of(node, member) and _has_conf_of(member, node)
+
+
 def sharing_database(
     node: PveNode, member: PveNode | None, nodes: Sequence[PveNode]
 ) -> list[PveNode]:
-    """Returns a node, and those that have the same /etc/pve in its partition outside the cluster."""
+    """Returns a node, and then those that have the same /etc/pve in its partition outside the cluster."""
     if member is None or node.is_with(member) or node.folder not in _IN_SYNC:
         return [node]
-    return [other for other in nodes if other.is_with(node) and other.folder in _IN_SYNC]
+    others = (other for other in nodes if other is not node and other.folder in _IN_SYNC)
+    return [node, *filter(node.is_with, others)]
 
 
 def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:

@@ -13,13 +13,15 @@ from typing import NamedTuple
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
-from hadoctor.diagnosis.proxmox import steps
+from hadoctor.diagnosis.proxmox import joins, steps
+from hadoctor.diagnosis.proxmox.addresses import with_new_addresses
 from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
+    are_rivals,
+    certainly_outranks,
     only_needs_new_address,
     reference_node,
     sharing_database,
-    why_not_to_join,
 )
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.edit import apply
@@ -43,6 +45,7 @@ from hadoctor.model.reload import Requires, find_changes
 from hadoctor.phrase import listed
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
+from hadoctor.target import Target
 from hadoctor.thing import daemon
 from hadoctor.thing import node as node_thing
 
@@ -62,6 +65,10 @@ class _Outage(NamedTuple):
     @property
     def affected(self) -> list[PveNode]:
         return [node for node in self.nodes if node.name in self.root.on or not self.root.on]
+
+    @property
+    def next_version(self) -> int:
+        return max(node.version for node in self.nodes) + 1
 
     @property
     def everywhere(self) -> str:
@@ -190,20 +197,38 @@ def _separate_node(outage: _Outage) -> _Way | None:
     if _PMXCFS not in outage.root.finding.about:
         return None
     if member and member.has_removed(node):
-        return _removed_node(node, outage)
+        return _removed_node(node, member, outage)
+    if member and node.has_moved_from(member):
+        return _moved_node(node, member, outage)
     if member and node.name not in member.nodelist:
         member = None  # Its files would not let this node join.
-    lines = steps.with_own_database_saved(node, member, "it is separate", outage.nodes)
+    lines = joins.with_own_database_saved(node, member, "it is separate", outage.nodes)
     title = f"save the /etc/pve of {node.name}, and only then let it join"
     return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
 
 
-def _removed_node(node: PveNode, outage: _Outage) -> _Way:
-    lines = steps.keep_out(node)
-    return _Way(
-        f"keep {node.name} out, as the cluster has removed it",
-        lines if node.is_down else steps.with_ha_paused(lines, [node], outage.nodes),
-    )
+def _removed_node(node: PveNode, member: PveNode, outage: _Outage) -> _Way:
+    """Returns how to keep out a node that the file of a member does not list."""
+    title = f"keep {node.name} out, as the cluster has removed it"
+    if not member.has_removed(node):
+        title = f"only if the cluster has removed {node.name}, keep it out"
+    elif node.quorate and not certainly_outranks(member, node):
+        title = f"{member.name} has removed {node.name}; only if that was right, keep it out"
+    lines, side = steps.keep_out(node), sharing_database(node, member, outage.nodes)
+    return _Way(title, lines if node.is_down else steps.with_ha_paused(lines, side, outage.nodes))
+
+
+def _moved_node(node: PveNode, member: PveNode, outage: _Outage) -> _Way:
+    """Returns how all nodes get the new address of a node. The file of a member has its old one."""
+    title = f"if the new address of {node.name} is right, give it to all nodes"
+    if only_needs_new_address(node, member):
+        return _Way(title, _change_all(outage, member.text, needs_stop=True))
+    side = sharing_database(node, member, outage.nodes)
+    others = [other for other in outage.nodes if other not in side]
+    new = _next_file(member.text, outage)
+    edit = _edit(outage, new, *_writer_and_outside(others), needs_stop=True)
+    lines = joins.at_new_address(side, member, new, edit)
+    return _Way(title, steps.with_ha_paused(lines, outage.nodes, outage.nodes))
 
 
 def _is_about_membership(root: Reported) -> bool:
@@ -231,14 +256,10 @@ def _outsider(outage: _Outage) -> _Way | None:
             return _Way(
                 f"first restart pmxcfs on {node.name}, which is frozen", steps.restart_pmxcfs(node)
             )
-        if member.has_removed(node):
-            return _removed_node(node, outage)
         if node.name not in member.nodelist:
-            title = f"only if the cluster has removed {node.name}, keep it out"
-            return _removed_node(node, outage)._replace(title=title)
-        if only_needs_new_address(node, member):
-            title = f"if the new address of {node.name} is right, give it to all nodes"
-            return _Way(title, _change_all(outage, member.with_addresses_of(node), needs_stop=True))
+            return _removed_node(node, member, outage)
+        if node.has_moved_from(member):
+            return _moved_node(node, member, outage)
         if node.pmxcfs.differs and not is_about_files and _is_in_conf(root):
             return None
         return _rejoin(node, member, files, outage.nodes)
@@ -247,14 +268,15 @@ def _outsider(outage: _Outage) -> _Way | None:
 
 def _rejoin(node: PveNode, member: PveNode, files: Sequence[str], nodes: Sequence[PveNode]) -> _Way:
     """Returns the way back for an outsider that lacks these files of a member."""
+    if are_rivals(node, member):
+        title = f"choose whether to keep the /etc/pve of {node.name} or that of {member.name}"
+        return _Way(title, joins.with_choice_of_database(node, member, nodes))
     title = f"restart corosync on {node.name}"
     if files:
         has_missed = 0 < node.version < member.version
         whom = f"{node.name} has missed an edit; give it" if has_missed else f"give {node.name}"
         title = f"{whom} the {listed(files)} of {member.name}, and let it join"
-    lines = steps.rejoin(node, member, nodes)
-    stopping = sharing_database(node, member, nodes) if why_not_to_join(node, member) else [node]
-    return _Way(title, lines if node.is_down else steps.with_ha_paused(lines, stopping, nodes))
+    return _Way(title, joins.rejoin(node, member, nodes))
 
 
 def _is_in_conf(root: Reported) -> bool:
@@ -283,19 +305,34 @@ def _wrong_conf(outage: _Outage) -> _Way | None:
 
 def _change_all(outage: _Outage, new: bytes | str, *, needs_stop: bool) -> Iterator[str]:
     """Returns the steps that give all nodes a file. `new` is its text, or says what to change."""
-    version = max(other.version for other in outage.nodes) + 1
     if isinstance(new, bytes):
-        new = re.sub(rb"(config_version\s*:\s*)\d+", rb"\g<1>%d" % version, new)
+        new = _next_file(new, outage)
     else:
-        new = f"{new}, and set config_version to {version}"
-    writers = (other for other in outage.nodes if other.folder is FolderState.WRITABLE)
-    writer = next((other for other in writers if other.has_one_conf), None)
-    outside = [other for other in outage.nodes if not (writer and other.is_with(writer))]
+        new = f"{new}, and set config_version to {outage.next_version}"
+    writer, outside = _writer_and_outside(outage.nodes)
     needs_stop = needs_stop or not all(other.is_down for other in outside)
     lines = _edit(outage, new, writer, outside, needs_stop=needs_stop)
     if writer and outside:
-        lines = steps.with_both_sides_saved(lines, writer, outage.nodes)
+        lines = joins.with_both_sides_saved(lines, writer, outage.nodes)
     return steps.with_ha_paused(lines, outage.nodes, outage.nodes) if needs_stop else lines
+
+
+def _next_file(text: bytes, outage: _Outage) -> bytes:
+    """Returns a corosync.conf with a higher config_version, and the addresses that nodes have moved to."""
+    target = next(node.conf.target for node in outage.nodes if node.conf)
+    text = with_new_addresses(_parsed(text, target), outage.nodes)
+    return re.sub(rb"(config_version\s*:\s*)\d+", rb"\g<1>%d" % outage.next_version, text)
+
+
+def _parsed(text: bytes, target: Target) -> Corosync:
+    return Corosync(parse(Source(LOCAL_CONF, text), target), target)
+
+
+def _writer_and_outside(nodes: Sequence[PveNode]) -> tuple[PveNode | None, list[PveNode]]:
+    """Returns a node that can change the shared file, and the nodes that would not get that change."""
+    writers = (node for node in nodes if node.folder is FolderState.WRITABLE)
+    writer = next((node for node in writers if node.has_one_conf), None)
+    return writer, [node for node in nodes if not (writer and node.is_with(writer))]
 
 
 def _edit(
@@ -312,31 +349,27 @@ def _edit(
     places = {text: listed(names, len(names)) for text, names in by_text.items()}
     if writer:
         yield from steps.edit_shared_copy(writer, new)
-    elif outage.everywhere == _ALL_NODES and len(places) == 1:
+    elif outage.everywhere == _ALL_NODES and len({node.text for node in outage.nodes}) == 1:
         yield "Continue only if this prints the same on all nodes:"
         yield f"  sha256sum {LOCAL_CONF}"
         places = dict.fromkeys(places, _ALL_NODES)
     if len(places) > 1:
-        yield from steps.keep_local_copies(_names(outside))
+        yield from steps.keep_local_copies(steps.names_of(outside))
     for text, where in places.items():
         yield from steps.edit_local_copies(where, text, new)
     if needs_stop:
         yield from steps.restart_all(outage.everywhere)
     elif outside:
-        yield from steps.start(_names(outside) if writer else outage.everywhere)
+        yield from steps.start(steps.names_of(outside) if writer else outage.everywhere)
     if not writer:
-        yield from steps.install_local_copy(outage.nodes[0])
-
-
-def _names(nodes: Sequence[PveNode]) -> str:
-    return listed((node.name for node in nodes), len(nodes))
+        yield from steps.install_local_copy(outside[0])
 
 
 def _needs_restart(node: PveNode, text: bytes) -> bool:
     old = node.conf
     if node.is_down or not isinstance(old, Corosync):
         return False
-    new = Corosync(parse(Source(LOCAL_CONF, text), old.target), old.target)
+    new = _parsed(text, old.target)
     return any(edit.required_action > Requires.DEVICE_RESTART for edit in find_changes(old, new))
 
 

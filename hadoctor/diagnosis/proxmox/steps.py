@@ -8,16 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.command import Command, joined, sh
-from hadoctor.diagnosis.proxmox.nodes import (
-    PveNode,
-    certainly_outranks,
-    has_watchdog,
-    sharing_database,
-    why_not_to_join,
-    why_to_save_both_sides,
-)
+from hadoctor.diagnosis.proxmox.nodes import PveNode, has_watchdog
 from hadoctor.engine.sed import sed
-from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF, LOCAL_CONF, PROXMOX_CONF, FolderState
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import FIX_COMMAND, either, listed
@@ -27,12 +19,11 @@ _NEW_CONF = f"{PROXMOX_CONF}.new"
 _INSTALL_NEW_CONF = f"corosync -t -c {_NEW_CONF} && mv {_NEW_CONF} {PROXMOX_CONF}"
 _LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 _PAUSE = sh("sleep 5")
-_SAVE = "  cp -r --backup=numbered /etc/pve /root/"
-_START_PMXCFS = "  systemctl start pve-cluster corosync"
+SAVE = "  cp -r --backup=numbered /etc/pve /root/"
 _NEVER_AGAIN = "must never start again as it is"
 
 
-def _on(nodes: Iterable[PveNode]) -> str:
+def names_of(nodes: Iterable[PveNode]) -> str:
     names = [node.name for node in nodes]
     return listed(names, len(names))
 
@@ -45,17 +36,17 @@ def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[Pv
     able = [
         node for node in stopping if node.folder in (FolderState.WRITABLE, FolderState.SEPARATE)
     ]
-    where = _on(able)
+    where = names_of(able)
     if len(stopping) == len(nodes) < len(nodes[0].nodelist):
         where = "each node that has quorum"
     if not where:
         yield "HA cannot be paused without quorum, so its watchdog may reset a node meanwhile."
         yield from steps
         return
-    yield from _paused(steps, where, is_several=len(stopping) > 1)
+    yield from ha_paused_on(steps, where, is_several=len(stopping) > 1)
 
 
-def _paused(steps: Steps, where: str, *, is_several: bool) -> Steps:
+def ha_paused_on(steps: Steps, where: str, *, is_several: bool) -> Steps:
     yield f"Pause HA, or its watchdog resets a node that has no quorum. On {where}:"
     yield "  systemctl stop pve-ha-lrm"
     if is_several:
@@ -137,7 +128,7 @@ def add_anew(name: str, member: PveNode | None) -> Steps:
         "A node only joins without guests, so back up and remove any that it has. Its /etc/pve will be"
         f" replaced, so save that too. On {name}:"
     )
-    yield _SAVE
+    yield SAVE
     if member and not member.quorate:
         yield f"{member.name} needs quorum to remove it. So switch {name} off, and run this on {member.name}:"
         yield f"  {FIX_COMMAND}"
@@ -153,114 +144,13 @@ def add_anew(name: str, member: PveNode | None) -> Steps:
 def keep_out(outsider: PveNode) -> Steps:
     """Yields what to do with a node that the cluster has removed."""
     yield f"{outsider.name} must not run with its old configuration. Save that, and stop corosync there:"
-    yield _SAVE
+    yield SAVE
     yield "  systemctl mask --now corosync"
     yield "To let it join again, first install it anew."
 
 
-def rejoin(outsider: PveNode, member: PveNode, nodes: Sequence[PveNode]) -> Steps:
-    """Returns how a node gets the files of a member, and joins it."""
-    if why := why_not_to_join(outsider, member):
-        return with_own_database_saved(outsider, member, why, nodes)
-    return with_both_sides_saved(_join_as_it_is(outsider, member), member, nodes)
-
-
-def with_both_sides_saved(join: Steps, member: PveNode, nodes: Sequence[PveNode]) -> Steps:
-    """Saves /etc/pve around a join, if each side may have changes that the other lacks."""
-    why = why_to_save_both_sides(member)
-    if why:
-        where = _on(filter(_is_readable, nodes))
-        yield f"{why}. A join keeps only one /etc/pve, so first save it on {where}:"
-        yield _SAVE
-    yield from join
-    if why:
-        yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
-
-
-def _is_readable(node: PveNode) -> bool:
-    return node.folder not in (FolderState.DOWN, FolderState.FROZEN)
-
-
-def _join_as_it_is(outsider: PveNode, member: PveNode) -> Steps:
-    yield f"On {outsider.name}, whose /etc/pve then follows automatically:"
-    yield from _copies(outsider, member)
-    yield _start_or_restart(outsider)
-
-
-def _start_or_restart(node: PveNode) -> str:
+def start_or_restart(node: PveNode) -> str:
     return "  systemctl start corosync" if node.is_down else "  systemctl restart corosync"
-
-
-def _copies(outsider: PveNode, member: PveNode) -> Steps:
-    address = f"[{member.address}]" if ":" in member.address else member.address
-    if outsider.has_other_key(member):
-        yield sh("  scp -p {} {}", f"root@{address}:{AUTHKEY}", AUTHKEY)
-    if outsider.has_other_conf(member):
-        yield sh("  scp {} {}", f"root@{address}:{LOCAL_CONF}", LOCAL_CONF)
-
-
-def with_own_database_saved(
-    node: PveNode, member: PveNode | None, why: str, nodes: Sequence[PveNode]
-) -> Steps:
-    """Yields how a node joins whose database may be newer than the cluster's.
-
-    pmxcfs creates an empty one if it has none, so that of the cluster wins."""
-    side = sharing_database(node, member, nodes)
-    name, is_readable = _on(side), _is_readable(node)
-    is_certain = member is not None and certainly_outranks(member, node)
-    yield f"At a join, the /etc/pve of {name} could replace the cluster's, as {why}."
-    if is_readable:
-        yield f"Save it in /root/pve. On {name}:"
-        yield _SAVE
-    if member and node.conf and any(_copies(node, member)):
-        yield f"Also keep its files of corosync, on {name}:"
-        yield "  cp -r --backup=numbered /etc/corosync /root/"
-    if node.pmxcfs.is_separate and not is_certain:
-        yield f"If nothing was changed on any other node meanwhile, it can join as it is. On {name}:"
-        yield from _stop_pmxcfs(node, member)
-        yield _START_PMXCFS
-    other = member.name if member else "another node"
-    condition = "Then" if is_certain else f"Only if {other} has the /etc/pve to keep,"
-    yield f"{condition} set the database of {name} aside, and start with an empty one. On {name}:"
-    yield from _stop_pmxcfs(node, member)
-    yield from _set_database_aside(name, is_several=len(side) > 1)
-    if member:
-        yield from _copies(node, member)
-    yield _START_PMXCFS
-    if is_readable:
-        yield f"Copy back from /root/pve what was changed only on {name}."
-
-
-def _set_database_aside(where: str, *, is_several: bool) -> Steps:
-    if is_several:
-        # A node that still runs would hand the old database back.
-        yield f"When it has stopped everywhere, on {where}:"
-    yield "  mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
-
-
-def _stop_pmxcfs(node: PveNode, member: PveNode | None) -> Steps:
-    is_outside = member is not None and not node.is_with(member)
-    yield "  systemctl stop pve-cluster corosync" if is_outside else "  systemctl stop pve-cluster"
-    if node.pmxcfs.is_separate and node.pmxcfs.version:
-        yield "  killall --wait pmxcfs"
-
-
-def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Steps:
-    """Yields how nodes that have written with a quorum of their own give that up, and lose nothing."""
-    where = listed(names, len(names))
-    lines = _join_with_empty_database(where, is_several=len(names) > 1)
-    return _paused(lines, where, is_several=len(names) > 1) if has_watchdog else lines
-
-
-def _join_with_empty_database(where: str, *, is_several: bool) -> Steps:
-    yield f"Save the other one in /root/pve, and start with an empty one. On {where}:"
-    yield _SAVE
-    yield "  systemctl stop pve-cluster corosync"
-    yield from _set_database_aside(where, is_several=is_several)
-    yield _START_PMXCFS
-    yield "Then repair again:"
-    yield f"  {FIX_COMMAND}"
-    yield "After the join, copy back from /root/pve what was changed only there."
 
 
 def restart_pmxcfs(node: PveNode) -> Steps:
@@ -273,7 +163,7 @@ def restore_local_copy(node: PveNode) -> Steps:
     yield f"The copy in /etc/pve is another one. On {node.name}:"
     yield f"  cp {PROXMOX_CONF} {LOCAL_CONF}"
     if not node.quorate:
-        yield _start_or_restart(node)
+        yield start_or_restart(node)
 
 
 def edit_shared_copy(writer: PveNode, edit: bytes | str) -> Steps:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
-from hadoctor.diagnosis.proxmox.steps import with_empty_database
+from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import may_use_ha
 from hadoctor.phrase import listed

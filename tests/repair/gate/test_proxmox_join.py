@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.diagnosis.proxmox.steps import with_empty_database
+from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import MEMBERS
 from hadoctor.repair.gate.proxmox_join import lost_databases
