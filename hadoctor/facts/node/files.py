@@ -47,7 +47,7 @@ class FileState(NamedTuple):
         return f"{self.permissions} {self.owner} {self.group} {self.size} {self.path}"
 
 
-@compared("/etc/pve", other_fields=STATE)
+@compared("/etc/pve", other_fields=STATE, database_version=NOT_COMPARED)
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
 
@@ -69,6 +69,8 @@ class Pmxcfs(NamedTuple):
     """The members of corosync whose pmxcfs it does not see."""
     last_error: str = ""
     """The line of its log that says why it has not started."""
+    database_version: int = 0
+    """The number of writes to its database; 0 if that is not known. At a join, the highest one wins."""
 
 
 @compared(

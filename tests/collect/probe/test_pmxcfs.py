@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.probe.declarations import is_declared_command
 from hadoctor.collect.probe.files.permissions import cluster_files
-from hadoctor.collect.probe.files.proxmox import JOURNAL, ha_status, pmxcfs
+from hadoctor.collect.probe.files.proxmox import DATABASE, JOURNAL, VERSION_QUERY, ha_status, pmxcfs
 from hadoctor.collect.probe.world import CommandResult, ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import Pmxcfs
@@ -45,12 +46,21 @@ def node(text, mode=0o640, files=(PROXMOX_CONF, LOCAL_CONF), **commands):
     )
 
 
+def counting(answer, files=(f"{DATABASE}-wal",)):
+    return node(
+        members(), files=(PROXMOX_CONF, LOCAL_CONF, *files), **{"\0".join(VERSION_QUERY): answer}
+    )
+
+
 def down(*lines):
     return node("", files=[LOCAL_CONF], **{JOURNAL: "\n".join(lines)})
 
 
 @table("machine, expected", {
     "sound": (node(members()), SOUND),
+    "the version of its database": (counting("93\n"), SOUND._replace(database_version=93)),
+    "the query fails": (counting((1, "", "Error: database is locked")), SOUND),
+    "no program has the database open": (counting("93\n", files=()), SOUND),
     "a peer is off": (node(members(0, 0), 0o440, **{QUORUM: quorum("No", 1)}), SOUND),
     "a peer votes without pmxcfs":
         (node(members(1, 0), **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(silent_peers=("n2",))),
@@ -97,3 +107,7 @@ def test_no_program_starts_without_proxmox():
     machine = world()
     machine.run = None
     assert (pmxcfs(machine), any(ha_status(machine))) == (None, False)
+
+
+def test_a_probe_may_query_the_database():
+    assert is_declared_command(" ".join(VERSION_QUERY))

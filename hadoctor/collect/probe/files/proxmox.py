@@ -22,6 +22,7 @@ from hadoctor.facts.node.proxmox_ve import (
     accepts_writes,
     config_version,
 )
+from hadoctor.facts.node.running_corosync import parse_unsigned
 
 _MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60})")
 _FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|disarmed)\b")
@@ -31,6 +32,15 @@ _OFFLINE = re.compile(r'"([\w.-]{1,64})": \{ "id": (\d{1,10}), "online": 0')
 _READ_TIMEOUT = 4.0
 _RECONNECT_SECONDS = 10
 """pmxcfs tries to reach a corosync that has just started only every six seconds."""
+DATABASE = "/var/lib/pve-cluster/config.db"
+VERSION_QUERY = (
+    "sqlite3",
+    "-readonly",
+    "-init",
+    "/dev/null",
+    DATABASE,
+    "SELECT version FROM tree WHERE inode = 0",
+)
 JOURNAL = "journalctl --boot --unit pve-cluster --lines 50 --output cat --no-pager"
 
 
@@ -61,6 +71,7 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if isinstance(local, Unknown)
         else Pmxcfs(False, shared != local, config_version(shared), config_version(local))
     )
+    state = state._replace(database_version=database_version(world))
     stat = world.stat(PROXMOX_CONF)
     # A pmxcfs that has not reached corosync since its start names no cluster either, but is read-only.
     is_writable = not isinstance(stat, Unknown) and accepts_writes(stat.mode)
@@ -70,6 +81,15 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if '"cluster"' not in members:
             return state._replace(is_separate=True)
     return _with_members(state, members, world) if members else state
+
+
+def database_version(world: World) -> int:
+    """Returns the number by which pmxcfs chooses the newest database at a join; 0 if it is not known."""
+    # The log exists while pmxcfs has the database open. Otherwise, even a reader would create it.
+    if isinstance(world.stat(f"{DATABASE}-wal"), Unknown):
+        return 0
+    result = ignoring_failures(world).run(*VERSION_QUERY, limit=_READ_TIMEOUT)
+    return 0 if isinstance(result, Unknown) else parse_unsigned(result.out.strip())
 
 
 def _read_members(world: World) -> str | None:
