@@ -518,3 +518,56 @@ def test_a_removed_node_with_a_separate_etc_pve_is_kept_out(tmp_path):
     text = all_steps(diagnosed(tmp_path, "old-version", n1=removed, n2=removed, n3=separate))
     assert_in_order(text, ["keep n3 out", "/etc/pve /root/", "mask --now corosync"])
     assert "systemctl start" not in text
+
+
+OLDER, NEWER = pmxcfs(database_version=89), pmxcfs(database_version=93)
+
+
+@table("name, change, then", {
+    "a missed edit": ("old-version", both(), ["scp", "Copy back"]),
+    "a wrong key": ("key-copied", key("0123456789abcdef"), ["scp -p", "Copy back"]),
+    "a new address": ("new-address", both(), ["--fix", "copy back"]),
+    "one in its own file": ("new-address", MOVED, ["10.10.0.33", "Copy back"]),
+})  # fmt: skip
+def test_a_node_that_has_written_alone_gives_up_its_database(name, change, then, tmp_path):
+    text = steps(diagnosed(tmp_path, name, n1=OLDER, n2=OLDER, n3=both(change, NEWER)))
+    assert_in_order(text, ["On n3", "/etc/pve /root/", "config.db", *then])
+    text = all_steps(diagnosed(tmp_path, name, n1=NEWER, n2=NEWER, n3=both(change, OLDER)))
+    assert "config.db" not in text
+
+
+def behind_a_firewall(folder, member, outsider):
+    """Returns the first cause if the firewall of n3 keeps it out, and n1 was examined too."""
+    same_key = key("0123456789abcdef")
+    saved(folder, "key-copied", n1=both(member, same_key), n2=None, n3=None)
+    return diagnosed(folder, "ha-without-quorum", n3=both(outsider, same_key)).report.causes[0]
+
+
+def test_a_firewall_stays_closed_until_a_newer_database_is_set_aside(tmp_path):
+    cause = behind_a_firewall(tmp_path, OLDER, NEWER)
+    assert cause.finding.code == "FW001"
+    assert_in_order(
+        "\n".join(cause.steps), ["config.db", "ssh keys fail on n3", "--fix", "copy back"]
+    )
+    assert not behind_a_firewall(tmp_path, NEWER, OLDER).steps
+
+
+def test_a_firewall_stays_closed_until_a_person_has_chosen(tmp_path):
+    cause = behind_a_firewall(
+        tmp_path, both(with_quorum(False), at_version(3, 8)), with_quorum(True)
+    )
+    assert_in_order(
+        "\n".join(cause.steps), ["choose whether", "EITHER", "OR", "--fix", "copy back"]
+    )
+
+
+def test_without_any_quorum_the_newest_database_may_win(tmp_path):
+    waiting, outsider = both(with_quorum(False), OLDER), both(key("0123456789abcdef"), NEWER)
+    text = all_steps(diagnosed(tmp_path, "key-copied", n1=waiting, n2=waiting, n3=outsider))
+    assert "scp" in text
+    assert "config.db" not in text
+
+
+def test_the_key_of_a_lone_node_with_lowered_votes_is_only_one_choice(tmp_path):
+    text = beside_lowered_votes(tmp_path, key("0123456789abcdef"))
+    assert_in_order(text, ["choose whether", "EITHER", "On n1 and n2, set", "OR", "On n3, set"])

@@ -19,6 +19,14 @@ ALONE = both(conf("name: n1", "name: a"), conf("name: n2", "name: b"))
 ONE_VOTE = fact("QuorumState", total=1, expected=1, quorum=1)
 
 
+def databases(members, outsider):
+    return {
+        "n1": pmxcfs(database_version=members),
+        "n2": None,
+        "n3": pmxcfs(database_version=outsider),
+    }
+
+
 def work(diagnosis, lowest=Certainty.PROPOSED):
     hosts, findings = hosts_of(diagnosis), diagnosis.report.findings
     copies = [copy for file in proposals(hosts, lowest) for copy in file.transfers]
@@ -47,6 +55,9 @@ OUTSIDERS = {
     "its /etc/pve has a higher version": ("old-version", {"n3": pmxcfs(version=5)}, []),
     "the same one": ("old-version", {"n3": pmxcfs(version=4)}, ["file to n3", "Start n3"]),
     "its own file has a higher one": ("old-version", {"n3": pmxcfs(local_version=5)}, []),
+    "its database is older": ("old-version", databases(89, 80), ["file to n3", "Start n3"]),
+    "it is newer": ("old-version", databases(89, 93), []),
+    "and its key is old": ("key-copied", databases(89, 93), []),
     "its /etc/pve is separate": ("old-version", {"n3": pmxcfs(is_separate=True)}, []),
     "and its key is wrong": ("key-copied", {"n3": both(OTHER_KEY, pmxcfs(is_separate=True))}, []),
     "its /etc/pve is down": ("key-copied", {"n3": pmxcfs(down=True)}, []),

@@ -2,7 +2,8 @@
 
 * `nodes` says what each node has, and which of them may join the others without a loss.
 * `services` says what /etc/pve and the HA guests do.
-* `outages` chooses the way out for each cause, and `steps` writes it.
+* `outages` chooses the way out for each cause, and `steps` and `joins` write it.
+* `addresses` finds the new addresses of nodes that have moved.
 
 These machines carry other people's guests. So hadoctor only prints the steps that write in /etc/pve, and
 those that stop corosync on a node with quorum."""

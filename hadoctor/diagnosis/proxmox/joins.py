@@ -30,6 +30,10 @@ from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState
 from hadoctor.phrase import FIX_COMMAND, listed
 
 _SAVE_COROSYNC = "  cp -r --backup=numbered /etc/corosync /root/"
+_REPAIR_AGAIN = (
+    "So run this there, and then on the other nodes, until all have joined:",
+    f"  {FIX_COMMAND}",
+)
 _START_PMXCFS = "  systemctl start pve-cluster corosync"
 
 
@@ -89,9 +93,16 @@ def at_new_address(
     yield from _copy_back(side)
 
 
-def with_choice_of_database(first: PveNode, second: PveNode, nodes: Sequence[PveNode]) -> Steps:
-    """Yields the join of two sides in both directions, if only a person knows which /etc/pve to keep."""
+def with_choice_of_database(
+    first: PveNode, second: PveNode, nodes: Sequence[PveNode], *, needs_repair: bool
+) -> Steps:
+    """Yields the join of two sides in both directions, if only a person knows which /etc/pve to keep.
+
+    With `needs_repair`, another fault still keeps them apart."""
     sides = [sharing_database(first, second, nodes), sharing_database(second, first, nodes)]
+    for side in sides:
+        node, state = side[0], "writable" if side[0].quorate else "read-only"
+        yield f"On {names_of(side)}, /etc/pve is {state}, with config_version {node.version}."
     yield f"A join keeps only one /etc/pve. First save the files on {names_of(chain(*sides))}:"
     yield SAVE
     yield _SAVE_COROSYNC
@@ -108,7 +119,10 @@ def with_choice_of_database(first: PveNode, second: PveNode, nodes: Sequence[Pve
         lead = f"On {names_of(side)}, set the database aside, and start with an empty one:"
         lines = chain([lead], _restart_empty(side, kept, _copies(side[0], kept)))
         yield from with_ha_paused(lines, side, nodes) if side[0].quorate else lines
-    yield "After either way, copy back from /root/pve of each node what is missing in /etc/pve."
+    if needs_repair:
+        yield "After either way, ssh keys fail on the emptied side until the join."
+        yield from _REPAIR_AGAIN
+    yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
 
 
 def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Steps:
@@ -124,9 +138,22 @@ def _join_with_empty_database(where: str, *, is_several: bool) -> Steps:
     yield "  systemctl stop pve-cluster corosync"
     yield from _set_database_aside(where, is_several=is_several)
     yield _START_PMXCFS
-    yield "Then repair again:"
-    yield f"  {FIX_COMMAND}"
-    yield "After the join, copy back from /root/pve what was changed only there."
+    yield from _repair_again(where)
+
+
+def before_repair(side: Sequence[PveNode], member: PveNode) -> Steps:
+    """Yields how nodes give up their database, before the fault that keeps them out is repaired."""
+    copies = list(_copies(side[0], member))
+    yield from _save(side, why_not_to_join(side[0], member), has_new_files=bool(copies))
+    yield from _give_up(side, member, copies)
+    yield from _repair_again(names_of(side))
+
+
+def _repair_again(where: str) -> Steps:
+    # Root's authorized_keys is a link into /etc/pve.
+    yield f"Until the join, ssh keys fail on {where}."
+    yield from _REPAIR_AGAIN
+    yield f"After the join, copy back from /root/pve what was changed only on {where}."
 
 
 def _is_readable(node: PveNode) -> bool:

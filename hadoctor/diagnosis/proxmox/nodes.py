@@ -119,6 +119,11 @@ class PveNode(NamedTuple):
             return False
         return any(node.label == self.name for node in interfaces.nodes_here(conf))
 
+    def has_newer_database(self, other: PveNode) -> bool:
+        """Returns whether its /etc/pve is known to replace that of a node outside its partition."""
+        is_newer = self.pmxcfs.database_version > other.pmxcfs.database_version > 0
+        return is_newer and not self.is_with(other)
+
     def has_removed(self, other: PveNode) -> bool:
         """Returns whether its cluster has removed a node. A removal raises the config_version."""
         is_newer = self.cluster_name == other.cluster_name and self.version > other.version
@@ -149,10 +154,16 @@ def reference_node(nodes: Sequence[PveNode]) -> PveNode | None:
 
 
 def _is_outdated(node: PveNode, nodes: Sequence[PveNode]) -> bool:
-    """Returns whether a node has quorum without a majority, and has missed an edit of the shared file."""
+    """Returns whether a node has quorum without a majority, and others have a newer shared file, or one
+    of the same version and more members."""
     if not node.quorate or node.lead > 0:
         return False
-    newer = (other for other in nodes if other.has_one_conf and other.version > node.version)
+    own = (node.version, max(len(node.member_ids), 1))
+    newer = (
+        other
+        for other in nodes
+        if other.has_one_conf and (other.version, len(other.member_ids)) > own
+    )
     return any(
         _has_conf_of(node, other) or other.has_removed(node)
         for other in newer
@@ -174,7 +185,16 @@ def only_needs_new_address(outsider: PveNode, member: PveNode) -> bool:
     The edit of its address may have raised the config_version of its local copy."""
     if not (outsider.has_moved_from(member) and _has_conf_of(outsider, member)):
         return False
-    return outsider.folder is FolderState.READ_ONLY and outsider.pmxcfs.version <= member.version
+    is_newer = outsider.pmxcfs.version > member.version or has_written_alone(outsider, member)
+    return outsider.folder is FolderState.READ_ONLY and not is_newer
+
+
+def has_written_alone(outsider: PveNode, member: PveNode) -> bool:
+    """Returns whether the database of a node would replace changes that only a member has.
+
+    While no node has quorum, the newest database may just be the last state of the cluster."""
+    has_missed_changes = member.quorate or outsider.pmxcfs.version < member.pmxcfs.version
+    return has_missed_changes and outsider.has_newer_database(member)
 
 
 def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
@@ -191,6 +211,8 @@ def why_not_to_join(outsider: PveNode, member: PveNode) -> str:
         return "its /etc/pve cannot be read"
     if outsider.version > member.version:
         return f"its config_version is higher than that of {member.name}"
+    if has_written_alone(outsider, member):
+        return f"its database is newer than that of {member.name}"
     return ""
 
 
@@ -213,8 +235,11 @@ def certainly_outranks(member: PveNode, node: PveNode) -> bool:
 
 
 def are_rivals(node: PveNode, member: PveNode) -> bool:
-    """Returns whether a node of the cluster has a quorum of its own, and may have the /etc/pve to keep."""
-    if not node.quorate or certainly_outranks(member, node):
+    """Returns whether a node of the cluster may just as well have the /etc/pve to keep as a member."""
+    if node.is_with(member):
+        return False
+    is_ahead_of_minority = member.quorate and member.lead < 0 and node.has_newer_database(member)
+    if not (node.quorate or is_ahead_of_minority) or certainly_outranks(member, node):
         return False
     return node.folder in _IN_SYNC and _has_conf_of(node, member) and _has_conf_of(member, node)
 

@@ -19,9 +19,12 @@ from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
     are_rivals,
     certainly_outranks,
+    has_written_alone,
     only_needs_new_address,
     reference_node,
     sharing_database,
+    why_not_to_join,
+    why_to_save_both_sides,
 )
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.edit import apply
@@ -61,6 +64,8 @@ class _Outage(NamedTuple):
     nodes: Sequence[PveNode]
     """The examined nodes."""
     unreachable: Sequence[Unreachable]
+    keeps_node_out: bool
+    """Whether a node is missing because of this cause."""
 
     @property
     def affected(self) -> list[PveNode]:
@@ -135,12 +140,7 @@ def _is_outage_of(name: str, cause: Cause) -> bool:
 def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
     """Takes a lost quorum from the advice about quorum, which needs all nodes, to why a node is missing."""
     advice = next((item for item in causes if _is_advice_about_quorum(item.finding)), None)
-    absent = (
-        cause
-        for cause in causes
-        if any(causal_role(item).shows & Condition.NODE_ABSENT for item in cause.findings)
-    )
-    cause = next(absent, None)
+    cause = next(filter(_shows_absence, causes), None)
     if not (advice and advice.consequences and cause) or cause is advice:
         return list(causes)
     moved = (item._replace(follows_from=cause.finding.code) for item in advice.consequences)
@@ -149,6 +149,10 @@ def _missing_nodes_first(causes: Sequence[Cause]) -> list[Cause]:
     )
     others = (item for item in causes if item is not cause and item is not advice)
     return [first, *others, Cause(advice.finding)]
+
+
+def _shows_absence(cause: Cause) -> bool:
+    return any(causal_role(item).shows & Condition.NODE_ABSENT for item in cause.findings)
 
 
 def _way_back_before_votes(causes: Sequence[Cause], nodes: Sequence[PveNode]) -> list[Cause]:
@@ -172,7 +176,7 @@ def _is_advice_about_quorum(root: Reported) -> bool:
 
 def _with_steps(cause: Cause, nodes: Sequence[PveNode], snapshots: Snapshots) -> Cause:
     root = cause.finding
-    outage = _Outage(root, nodes, snapshots.unreachable)
+    outage = _Outage(root, nodes, snapshots.unreachable, _shows_absence(cause))
     ways = (choice(outage) for choice in _IN_ORDER)
     # A report shows the differences between two files as one, with the fix of any of them.
     is_due = is_current_problem(cause.findings) or compares_nodes(root.code)
@@ -269,14 +273,44 @@ def _outsider(outage: _Outage) -> _Way | None:
 def _rejoin(node: PveNode, member: PveNode, files: Sequence[str], nodes: Sequence[PveNode]) -> _Way:
     """Returns the way back for an outsider that lacks these files of a member."""
     if are_rivals(node, member):
-        title = f"choose whether to keep the /etc/pve of {node.name} or that of {member.name}"
-        return _Way(title, joins.with_choice_of_database(node, member, nodes))
+        return _choice(node, member, nodes, needs_repair=False)
     title = f"restart corosync on {node.name}"
     if files:
         has_missed = 0 < node.version < member.version
         whom = f"{node.name} has missed an edit; give it" if has_missed else f"give {node.name}"
         title = f"{whom} the {listed(files)} of {member.name}, and let it join"
+    if why_not_to_join(node, member) or why_to_save_both_sides(member):
+        title += ", but first save its /etc/pve"
     return _Way(title, joins.rejoin(node, member, nodes))
+
+
+def _choice(
+    node: PveNode, member: PveNode, nodes: Sequence[PveNode], *, needs_repair: bool
+) -> _Way:
+    title = f"choose whether to keep the /etc/pve of {node.name} or that of {member.name}"
+    return _Way(
+        title, joins.with_choice_of_database(node, member, nodes, needs_repair=needs_repair)
+    )
+
+
+def _newer_database(outage: _Outage) -> _Way | None:
+    """Returns what must precede any repair that lets in a node which has written to /etc/pve alone."""
+    member = reference_node(outage.nodes)
+    if member is None or not outage.keeps_node_out:
+        return None
+    for node in outage.nodes:
+        is_rival = are_rivals(node, member)
+        if node.name not in member.nodelist or not (is_rival or has_written_alone(node, member)):
+            continue
+        if node.quorate and member.quorate and not node.has_other_conf(member):
+            continue  # The gate stops the repair that would join them, and has the steps.
+        if node.has_moved_from(member):
+            return _moved_node(node, member, outage)
+        if is_rival:
+            return _choice(node, member, outage.nodes, needs_repair=True)
+        lines = joins.before_repair(sharing_database(node, member, outage.nodes), member)
+        return _Way(f"before {node.name} joins, save its /etc/pve, which is newer", lines)
+    return None
 
 
 def _is_in_conf(root: Reported) -> bool:
@@ -458,6 +492,7 @@ def _answering_peers(node: PveNode) -> Iterator[str]:
 _IN_ORDER: tuple[Callable[[_Outage], _Way | None], ...] = (
     _separate_node,
     _outsider,
+    _newer_database,
     _wrong_conf,
     _old_settings,
     _missing_nodes,

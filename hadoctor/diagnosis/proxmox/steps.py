@@ -110,7 +110,7 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
     if not survivor.quorate:
         yield (
             f"To continue without {listed(living)}, also after a new installation, cut the power there."
-            " Wait a minute, and run this again."
+            " That also stops the guests there. Wait a minute, and run this again."
         )
         return
     yield (

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.probe.files.proxmox import ha_status, is_installed, pmxcfs
+from hadoctor.collect.probe.files.proxmox import database_version, ha_status, is_installed, pmxcfs
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
+from hadoctor.diagnosis.proxmox.steps import SAVE
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import may_use_ha
-from hadoctor.phrase import listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import CONF, COROSYNC
@@ -28,21 +29,53 @@ def lost_databases(
         if (state := pmxcfs(access.world(name))) and state.is_separate:
             why = f"{name} has an /etc/pve of its own, which could replace that of the cluster"
             yield Unmet(why, _SEE_STEPS)
-    unread = [*unread, *_with_unknown_quorum(status)]
-    writers = [name for name, node in status.nodes.items() if node.quorate]
     sides: dict[frozenset[int], list[str]] = {}
-    for name in writers:
-        sides.setdefault(status.nodes[name].members, []).append(name)
+    for name, node in status.nodes.items():
+        if node.quorate:
+            sides.setdefault(node.members, []).append(name)
     if len(sides) > 1:
         *smaller, largest = (sides[members] for members in sorted(sides, key=len))
         yield _two_writers([name for names in smaller for name in names], largest, access)
-    elif unread and any(_lacks_majority(name, status, access) for name in writers):
-        why = (
-            f"/etc/pve may also have been changed on {listed(unread)}, and at a join the changes of"
-            " one side are lost"
-        )
+    elif sides:
+        (writers,) = sides.values()
+        unread = [*unread, *_with_unknown_quorum(status)]
+        arriving = dict.fromkeys((*joining, *status.running(COROSYNC)))
+        outside = [name for name in arriving if name not in writers]
+        lead = min(_lead(name, status, access) for name in writers)
+        yield from _newer_databases(outside, writers[0], access)
+        # A minority may have missed what the others wrote, even if its own database is newer by now.
+        others = list(dict.fromkeys([*outside, *unread])) if lead < 0 else unread
+        if others and lead <= 0:
+            yield _doubt(others, needs_ssh=bool(unread))
+
+
+def _newer_databases(outside: Sequence[str], writer: str, access: NodeAccess) -> Iterator[Unmet]:
+    """Yields the nodes without quorum whose database would replace that of a node with quorum."""
+    # The writer is asked last, as its version may rise meanwhile.
+    versions = {name: database_version(access.world(name)) for name in (*outside, writer)}
+    for name in outside:
+        if versions[name] > versions[writer] > 0:
+            why = f"the /etc/pve of {name} is newer than that of {writer}, and would replace it"
+            yield Unmet(why, _SEE_STEPS)
+
+
+def _doubt(others: Sequence[str], *, needs_ssh: bool) -> Unmet:
+    why = (
+        f"/etc/pve may also have been changed on {listed(others)}, and at a join the changes of"
+        " one side are lost"
+    )
+    way: tuple[str, ...]
+    if needs_ssh:
         way = (*WITH_SSH, "Otherwise, first save /etc/pve on each side.")
-        yield Unmet(why, way, needs_ssh=True, risk=why, stake=Stake.CONFIGURATION)
+    else:
+        way = (
+            "First save /etc/pve on each side:",
+            SAVE,
+            "Then, on a terminal:",
+            f"  {FIX_COMMAND}",
+        )
+    risk = f"{why}; so first save /etc/pve on each side"
+    return Unmet(why, way, needs_ssh=needs_ssh, risk=risk, stake=Stake.CONFIGURATION)
 
 
 def _with_unknown_quorum(status: ClusterStatus) -> list[str]:
@@ -51,11 +84,11 @@ def _with_unknown_quorum(status: ClusterStatus) -> list[str]:
     return [name for name in running if isinstance(status.nodes[name].quorum, Unknown)]
 
 
-def _lacks_majority(name: str, status: ClusterStatus, access: NodeAccess) -> bool:
-    """Returns whether a node may lack most of the configured votes, so that others may have quorum too."""
+def _lead(name: str, status: ClusterStatus, access: NodeAccess) -> int:
+    """Returns by how many votes the partition of a node is a majority; 0 if that is not known."""
     quorum, text = status.nodes[name].quorum, access.world(name).read(CONF)
     conf = parse_conf(text, access.targets[name]) if isinstance(text, bytes) else None
-    return conf is None or isinstance(quorum, Unknown) or quorum.lead(conf) <= 0
+    return 0 if conf is None or isinstance(quorum, Unknown) else quorum.lead(conf)
 
 
 def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAccess) -> Unmet:

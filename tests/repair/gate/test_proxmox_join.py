@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.probe.files.proxmox import DATABASE, VERSION_QUERY
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import MEMBERS
@@ -45,6 +46,40 @@ def test_a_node_with_an_etc_pve_of_its_own_does_not_join():
     [refusal] = concerns(proxmox("1|23").on("1", answers=without_cluster))
     assert "n1 has an /etc/pve of its own" in refusal.why
     assert not refusal.risk
+
+
+N1_DOWN = corosync_only("23", down="1").on("123", files={"/usr/bin/pmxcfs": b""})
+
+
+def with_databases(cluster: Cluster, *versions: int) -> Cluster:
+    for digit, version in enumerate(versions, 1):
+        answer = {" ".join(VERSION_QUERY): str(version)}
+        cluster.on(str(digit), files={f"{DATABASE}-wal": b""}, answers=answer)
+    return cluster
+
+
+@table("cluster, expected", {
+    "an older one": (with_databases(proxmox("1|23"), 80, 89, 89), ""),
+    "the same one": (with_databases(proxmox("1|23"), 89, 89, 89), ""),
+    "a newer one": (with_databases(proxmox("1|23"), 93, 89, 89), "n1 is newer than that of n2"),
+    "on the side that is let in": (with_databases(proxmox("12|3"), 89, 89, 93), "n3 is newer"),
+    "on a node that is started": (with_databases(N1_DOWN, 93, 89, 89), "n1 is newer"),
+    "on one that stays out": (with_databases(proxmox("12", down="3"), 89, 89, 93), ""),
+    "while no node has quorum": (with_databases(proxmox("1|2"), 93, 89), ""),
+    "that of the members is not known": (with_databases(proxmox("1|23"), 93), ""),
+})  # fmt: skip
+def test_the_database_of_a_node_without_quorum(cluster, expected):
+    assert_objects([concern.why for concern in concerns(cluster) if not concern.risk], expected)
+
+
+def test_a_minority_with_lowered_votes_may_have_missed_changes():
+    split = proxmox("1|2|3")
+    status = poll(split.access, list(split.nodes))
+    lowered = status.nodes["n1"]._replace(quorum=status.nodes["n1"].quorum._replace(quorate=True))
+    status = status._replace(nodes={**status.nodes, "n1": lowered})
+    [doubt] = lost_databases(split.access, status, ["n1"], [])
+    assert "also have been changed on n2 and n3" in doubt.risk
+    assert not doubt.needs_ssh
 
 
 def test_only_a_doubt_can_be_accepted():
