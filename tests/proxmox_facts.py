@@ -44,6 +44,10 @@ def pmxcfs(**fields):
     return lambda node: node["facts"]["ClusterFiles"]["pmxcfs"].update(fields)
 
 
+def database(version, guests=3):
+    return pmxcfs(database={"version": version, "guests": guests})
+
+
 def fact(name, **fields):
     return lambda node: node["facts"][name].update(fields)
 

@@ -22,6 +22,7 @@ from tests.proxmox_facts import (
     OUTAGES,
     both,
     conf,
+    database,
     diagnosed,
     fact,
     key,
@@ -520,7 +521,7 @@ def test_a_removed_node_with_a_separate_etc_pve_is_kept_out(tmp_path):
     assert "systemctl start" not in text
 
 
-OLDER, NEWER = pmxcfs(database_version=89), pmxcfs(database_version=93)
+OLDER, NEWER = database(89), database(93)
 
 
 @table("name, change, then", {
@@ -571,3 +572,33 @@ def test_without_any_quorum_the_newest_database_may_win(tmp_path):
 def test_the_key_of_a_lone_node_with_lowered_votes_is_only_one_choice(tmp_path):
     text = beside_lowered_votes(tmp_path, key("0123456789abcdef"))
     assert_in_order(text, ["choose whether", "EITHER", "On n1 and n2, set", "OR", "On n3, set"])
+
+
+def test_ha_is_paused_before_a_node_with_lowered_votes_gives_up_its_database(tmp_path):
+    cause = behind_a_firewall(tmp_path, at_version(3, 8), with_quorum(True))
+    assert_in_order("\n".join(cause.steps), ["On n3", "stop pve-ha-lrm", "stop pve-cluster"])
+
+
+def test_a_moved_node_with_lowered_votes_saves_its_database_before_the_edit(tmp_path):
+    lowered = both(with_quorum(True), fact("QuorumState", total=1))
+    text = steps(diagnosed(tmp_path, "new-address", n3=lowered))
+    assert_in_order(text, ["On n3", "/etc/pve /root/", "config.db", "--fix"])
+
+
+def test_the_last_database_with_guests_is_not_set_aside_for_an_empty_one(tmp_path):
+    assert not behind_a_firewall(tmp_path, database(6, guests=0), NEWER).steps
+
+
+def test_a_member_that_was_read_later_has_not_written_alone(tmp_path):
+    silent = both(
+        NEWER, *(replaced(name, {"unknown": "timed out"}) for name in ("RunningMap", "QuorumState"))
+    )
+    text = all_steps(diagnosed(tmp_path, "new-address", n1=OLDER, n2=silent, n3=OLDER))
+    assert "10.10.0.33" in text
+    assert "config.db" not in text
+
+
+def test_half_of_the_nodes_with_lowered_votes_may_have_the_older_database(tmp_path):
+    half, outsider = both(WITH_N4, OLDER), both(WITH_N4, NEWER)
+    text = steps(diagnosed(tmp_path, "key-copied", n1=half, n2=half, n3=outsider))
+    assert_in_order(text, ["choose whether", "guests in it: 3", "EITHER", "OR"])

@@ -9,7 +9,7 @@ from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.verify.verification import added_errors
 from hadoctor.repair.work.actions import Require, flatten
-from tests.proxmox_facts import both, conf, diagnosed, fact, hosts_of, key, pmxcfs
+from tests.proxmox_facts import both, conf, database, diagnosed, fact, hosts_of, key, pmxcfs
 
 from .decisions import fakes
 from .tables import table
@@ -21,9 +21,9 @@ ONE_VOTE = fact("QuorumState", total=1, expected=1, quorum=1)
 
 def databases(members, outsider):
     return {
-        "n1": pmxcfs(database_version=members),
+        "n1": database(members),
         "n2": None,
-        "n3": pmxcfs(database_version=outsider),
+        "n3": database(outsider),
     }
 
 

@@ -100,9 +100,7 @@ def with_choice_of_database(
 
     With `needs_repair`, another fault still keeps them apart."""
     sides = [sharing_database(first, second, nodes), sharing_database(second, first, nodes)]
-    for side in sides:
-        node, state = side[0], "writable" if side[0].quorate else "read-only"
-        yield f"On {names_of(side)}, /etc/pve is {state}, with config_version {node.version}."
+    yield from map(_describe, sides)
     yield f"A join keeps only one /etc/pve. First save the files on {names_of(chain(*sides))}:"
     yield SAVE
     yield _SAVE_COROSYNC
@@ -123,6 +121,13 @@ def with_choice_of_database(
         yield "After either way, ssh keys fail on the emptied side until the join."
         yield from _REPAIR_AGAIN
     yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
+
+
+def _describe(side: Sequence[PveNode]) -> str:
+    node, database = side[0], side[0].pmxcfs.database
+    state = "writable" if node.quorate else "read-only"
+    guests = f"; guests in it: {database.guests}" if database else ""
+    return f"On {names_of(side)}, /etc/pve is {state}, with config_version {node.version}{guests}."
 
 
 def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Steps:

@@ -120,9 +120,15 @@ class PveNode(NamedTuple):
         return any(node.label == self.name for node in interfaces.nodes_here(conf))
 
     def has_newer_database(self, other: PveNode) -> bool:
-        """Returns whether its /etc/pve is known to replace that of a node outside its partition."""
-        is_newer = self.pmxcfs.database_version > other.pmxcfs.database_version > 0
-        return is_newer and not self.is_with(other)
+        """Returns whether a join would cost a node outside its partition its /etc/pve."""
+        own = self.pmxcfs.database
+        return own is not None and own.endangers(other.pmxcfs.database) and self.is_missed_by(other)
+
+    def is_missed_by(self, other: PveNode) -> bool:
+        """Returns whether another node lists it, and does not have it as a member."""
+        listed = other.nodelist.get(self.name)
+        is_absent = listed is not None and listed.nodeid not in other.member_ids
+        return is_absent and not self.is_with(other)
 
     def has_removed(self, other: PveNode) -> bool:
         """Returns whether its cluster has removed a node. A removal raises the config_version."""
@@ -229,6 +235,8 @@ def certainly_outranks(member: PveNode, node: PveNode) -> bool:
     """Returns whether the /etc/pve of a member is the one to keep. Otherwise, only a person knows."""
     if not member.quorate or node.is_with(member):
         return member.quorate
+    if (database := member.pmxcfs.database) and database.yields_to(node.pmxcfs.database):
+        return False
     # `pvecm expected` gives quorum to any node, however old its files are.
     is_larger = len(member.member_ids) > len(node.member_ids)
     return member.lead > 0 and member.version >= node.version and (is_larger or not node.quorate)
@@ -238,8 +246,10 @@ def are_rivals(node: PveNode, member: PveNode) -> bool:
     """Returns whether a node of the cluster may just as well have the /etc/pve to keep as a member."""
     if node.is_with(member):
         return False
-    is_ahead_of_minority = member.quorate and member.lead < 0 and node.has_newer_database(member)
-    if not (node.quorate or is_ahead_of_minority) or certainly_outranks(member, node):
+    overtakes_lowered_votes = (
+        member.quorate and member.lead <= 0 and node.has_newer_database(member)
+    )
+    if not (node.quorate or overtakes_lowered_votes) or certainly_outranks(member, node):
         return False
     return node.folder in _IN_SYNC and _has_conf_of(node, member) and _has_conf_of(member, node)
 

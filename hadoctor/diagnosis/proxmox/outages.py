@@ -298,18 +298,26 @@ def _newer_database(outage: _Outage) -> _Way | None:
     member = reference_node(outage.nodes)
     if member is None or not outage.keeps_node_out:
         return None
+    # The gate stops a repair that joins two sides with quorum, but it never sees the steps for a person.
+    is_by_hand = _is_in_conf(outage.root) or bool(conditions_of(outage.root) & _OLD_SETTINGS)
     for node in outage.nodes:
         is_rival = are_rivals(node, member)
-        if node.name not in member.nodelist or not (is_rival or has_written_alone(node, member)):
+        if node.quorate and member.quorate:
+            is_due = member.name in node.nodelist and (is_by_hand or node.has_other_conf(member))
+        else:
+            is_due = is_rival or has_written_alone(node, member)
+        if not (is_due and node.is_missed_by(member)):
             continue
-        if node.quorate and member.quorate and not node.has_other_conf(member):
-            continue  # The gate stops the repair that would join them, and has the steps.
         if node.has_moved_from(member):
             return _moved_node(node, member, outage)
         if is_rival:
             return _choice(node, member, outage.nodes, needs_repair=True)
-        lines = joins.before_repair(sharing_database(node, member, outage.nodes), member)
-        return _Way(f"before {node.name} joins, save its /etc/pve, which is newer", lines)
+        side = sharing_database(node, member, outage.nodes)
+        lines = joins.before_repair(side, member)
+        return _Way(
+            f"before {node.name} joins, save its /etc/pve, which may have changes of its own",
+            lines if node.is_down else steps.with_ha_paused(lines, side, outage.nodes),
+        )
     return None
 
 

@@ -47,7 +47,25 @@ class FileState(NamedTuple):
         return f"{self.permissions} {self.owner} {self.group} {self.size} {self.path}"
 
 
-@compared("/etc/pve", other_fields=STATE, database_version=NOT_COMPARED)
+class PmxcfsDatabase(NamedTuple):
+    """The database behind /etc/pve. At a join, the one with the highest version replaces all others."""
+
+    version: int
+    """Each write raises it."""
+    guests: int
+
+    def yields_to(self, other: PmxcfsDatabase | None) -> bool:
+        """Returns whether it is older than another one, and only that has guests, as after an empty start."""
+        return (
+            other is not None and self.version < other.version and self.guests == 0 < other.guests
+        )
+
+    def endangers(self, other: PmxcfsDatabase | None) -> bool:
+        """Returns whether it would replace a database that is worth keeping."""
+        return other is not None and self.version > other.version and not other.yields_to(self)
+
+
+@compared("/etc/pve", other_fields=STATE, database=NOT_COMPARED)
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
 
@@ -69,8 +87,8 @@ class Pmxcfs(NamedTuple):
     """The members of corosync whose pmxcfs it does not see."""
     last_error: str = ""
     """The line of its log that says why it has not started."""
-    database_version: int = 0
-    """The number of writes to its database; 0 if that is not known. At a join, the highest one wins."""
+    database: PmxcfsDatabase | None = None
+    """None if it cannot be read."""
 
 
 @compared(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.probe.files.proxmox import database_version, ha_status, is_installed, pmxcfs
+from hadoctor.collect.probe.files.proxmox import database, ha_status, is_installed, pmxcfs
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.diagnosis.proxmox.steps import SAVE
 from hadoctor.facts import Unknown
@@ -16,6 +16,8 @@ from hadoctor.repair.work.actions import CONF, COROSYNC
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Stake
 
+_Sides = dict[frozenset[int], list[str]]
+"""The names of the nodes with quorum, by the members of their partition."""
 _SEE_STEPS = ("For the steps that first save it:", "  hadoctor diagnose --all")
 
 
@@ -29,10 +31,12 @@ def lost_databases(
         if (state := pmxcfs(access.world(name))) and state.is_separate:
             why = f"{name} has an /etc/pve of its own, which could replace that of the cluster"
             yield Unmet(why, _SEE_STEPS)
-    sides: dict[frozenset[int], list[str]] = {}
+    sides: _Sides = {}
     for name, node in status.nodes.items():
         if node.quorate:
             sides.setdefault(node.members, []).append(name)
+    if len(sides) > 1:
+        sides = _without_emptied(sides, access)
     if len(sides) > 1:
         *smaller, largest = (sides[members] for members in sorted(sides, key=len))
         yield _two_writers([name for names in smaller for name in names], largest, access)
@@ -49,12 +53,22 @@ def lost_databases(
             yield _doubt(others, needs_ssh=bool(unread))
 
 
+def _without_emptied(sides: _Sides, access: NodeAccess) -> _Sides:
+    """Leaves out a side that has set its database aside, and then got its quorum back."""
+    databases = {members: database(access.world(names[0])) for members, names in sides.items()}
+    return {
+        members: sides[members]
+        for members, own in databases.items()
+        if not (own and any(map(own.yields_to, databases.values())))
+    }
+
+
 def _newer_databases(outside: Sequence[str], writer: str, access: NodeAccess) -> Iterator[Unmet]:
-    """Yields the nodes without quorum whose database would replace that of a node with quorum."""
+    """Yields the nodes whose database would replace that of a node with quorum."""
     # The writer is asked last, as its version may rise meanwhile.
-    versions = {name: database_version(access.world(name)) for name in (*outside, writer)}
+    databases = {name: database(access.world(name)) for name in (*outside, writer)}
     for name in outside:
-        if versions[name] > versions[writer] > 0:
+        if (own := databases[name]) and own.endangers(databases[writer]):
             why = f"the /etc/pve of {name} is newer than that of {writer}, and would replace it"
             yield Unmet(why, _SEE_STEPS)
 

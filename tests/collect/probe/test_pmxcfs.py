@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import sqlite3
+from contextlib import closing
+
 from hadoctor.collect.probe.declarations import is_declared_command
 from hadoctor.collect.probe.files.permissions import cluster_files
-from hadoctor.collect.probe.files.proxmox import DATABASE, JOURNAL, VERSION_QUERY, ha_status, pmxcfs
+from hadoctor.collect.probe.files.proxmox import (
+    DATABASE,
+    DATABASE_QUERY,
+    JOURNAL,
+    ha_status,
+    pmxcfs,
+)
 from hadoctor.collect.probe.world import CommandResult, ProcessInfo
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, MEMBERS, PMXCFS, PROXMOX_CONF
 from tests.repair.tables import table
 
@@ -48,7 +57,7 @@ def node(text, mode=0o640, files=(PROXMOX_CONF, LOCAL_CONF), **commands):
 
 def counting(answer, files=(f"{DATABASE}-wal",)):
     return node(
-        members(), files=(PROXMOX_CONF, LOCAL_CONF, *files), **{"\0".join(VERSION_QUERY): answer}
+        members(), files=(PROXMOX_CONF, LOCAL_CONF, *files), **{"\0".join(DATABASE_QUERY): answer}
     )
 
 
@@ -58,9 +67,9 @@ def down(*lines):
 
 @table("machine, expected", {
     "sound": (node(members()), SOUND),
-    "the version of its database": (counting("93\n"), SOUND._replace(database_version=93)),
+    "its database": (counting("93|4\n"), SOUND._replace(database=PmxcfsDatabase(93, 4))),
     "the query fails": (counting((1, "", "Error: database is locked")), SOUND),
-    "no program has the database open": (counting("93\n", files=()), SOUND),
+    "no program has the database open": (counting("93|4\n", files=()), SOUND),
     "a peer is off": (node(members(0, 0), 0o440, **{QUORUM: quorum("No", 1)}), SOUND),
     "a peer votes without pmxcfs":
         (node(members(1, 0), **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(silent_peers=("n2",))),
@@ -110,4 +119,13 @@ def test_no_program_starts_without_proxmox():
 
 
 def test_a_probe_may_query_the_database():
-    assert is_declared_command(" ".join(VERSION_QUERY))
+    assert is_declared_command(" ".join(DATABASE_QUERY))
+
+
+def test_the_query_counts_the_files_of_guests():
+    names = ["corosync.conf", "100.conf", "2001.conf", "100.fw", "storage.cfg"]
+    with closing(sqlite3.connect(":memory:")) as connection:
+        connection.execute("CREATE TABLE tree (inode, version, name)")
+        connection.executemany("INSERT INTO tree VALUES (?, 7, ?)", enumerate(names, 1))
+        connection.execute("INSERT INTO tree VALUES (0, 93, '__version__')")
+        assert connection.execute(DATABASE_QUERY[-1]).fetchall() == [(93, 2)]

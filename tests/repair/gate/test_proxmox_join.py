@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.files.proxmox import DATABASE, VERSION_QUERY
+from hadoctor.collect.probe.files.proxmox import DATABASE, DATABASE_QUERY
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import MEMBERS
@@ -51,9 +51,9 @@ def test_a_node_with_an_etc_pve_of_its_own_does_not_join():
 N1_DOWN = corosync_only("23", down="1").on("123", files={"/usr/bin/pmxcfs": b""})
 
 
-def with_databases(cluster: Cluster, *versions: int) -> Cluster:
+def with_databases(cluster: Cluster, *versions: int, emptied: str = "") -> Cluster:
     for digit, version in enumerate(versions, 1):
-        answer = {" ".join(VERSION_QUERY): str(version)}
+        answer = {" ".join(DATABASE_QUERY): f"{version}|{0 if str(digit) in emptied else 3}"}
         cluster.on(str(digit), files={f"{DATABASE}-wal": b""}, answers=answer)
     return cluster
 
@@ -65,10 +65,16 @@ def with_databases(cluster: Cluster, *versions: int) -> Cluster:
     "on the side that is let in": (with_databases(proxmox("12|3"), 89, 89, 93), "n3 is newer"),
     "on a node that is started": (with_databases(N1_DOWN, 93, 89, 89), "n1 is newer"),
     "on one that stays out": (with_databases(proxmox("12", down="3"), 89, 89, 93), ""),
+    "the members have given up theirs": (with_databases(proxmox("1|23"), 93, 6, 6, emptied="23"), ""),
+    "no side has guests": (with_databases(proxmox("1|23"), 93, 6, 6, emptied="123"), "n1 is newer"),
+    "one of two writers has given up its own":
+        (with_databases(proxmox("1|2", quorum=TWO_NODE), 93, 6, emptied="2"), ""),
+    "the one without guests is newer":
+        (with_databases(proxmox("1|2", quorum=TWO_NODE), 6, 93, emptied="2"), "writable both"),
     "while no node has quorum": (with_databases(proxmox("1|2"), 93, 89), ""),
     "that of the members is not known": (with_databases(proxmox("1|23"), 93), ""),
 })  # fmt: skip
-def test_the_database_of_a_node_without_quorum(cluster, expected):
+def test_whose_database_wins(cluster, expected):
     assert_objects([concern.why for concern in concerns(cluster) if not concern.risk], expected)
 
 

@@ -7,10 +7,12 @@
 
 from __future__ import annotations
 
+import re
+
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.files.capacity import memory, storage
 from hadoctor.collect.probe.files.permissions import authkey, cluster_files
-from hadoctor.collect.probe.files.proxmox import JOURNAL, VERSION_QUERY, ha_status
+from hadoctor.collect.probe.files.proxmox import DATABASE_QUERY, JOURNAL, ha_status
 from hadoctor.facts.node.capacity import Memory, Storage
 from hadoctor.facts.node.files import Authkey, ClusterFiles
 from hadoctor.facts.node.proxmox_ve import MEMBERS, HaStatus
@@ -24,5 +26,5 @@ PROBES = (
 )
 
 
-READS = ("ha-manager status", f"cat {MEMBERS}", JOURNAL, " ".join(VERSION_QUERY))
+READS = ("ha-manager status", f"cat {MEMBERS}", JOURNAL, " ".join(map(re.escape, DATABASE_QUERY)))
 """The commands and files that these probes may read: see `declarations`."""

@@ -10,7 +10,7 @@ from hadoctor.collect.probe.corosync import quorum_state
 from hadoctor.collect.probe.failed_queries import ignoring_failures
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
 from hadoctor.facts.node.proxmox_ve import (
     LOCAL_CONF,
     MEMBERS,
@@ -22,25 +22,20 @@ from hadoctor.facts.node.proxmox_ve import (
     accepts_writes,
     config_version,
 )
-from hadoctor.facts.node.running_corosync import parse_unsigned
 
 _MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60})")
 _FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|disarmed)\b")
 """The state of fencing, in its own line or at the end of the master's."""
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
 _OFFLINE = re.compile(r'"([\w.-]{1,64})": \{ "id": (\d{1,10}), "online": 0')
+_ROW = re.compile(r"(\d{1,20})\|(\d{1,20})")
 _READ_TIMEOUT = 4.0
 _RECONNECT_SECONDS = 10
 """pmxcfs tries to reach a corosync that has just started only every six seconds."""
 DATABASE = "/var/lib/pve-cluster/config.db"
-VERSION_QUERY = (
-    "sqlite3",
-    "-readonly",
-    "-init",
-    "/dev/null",
-    DATABASE,
-    "SELECT version FROM tree WHERE inode = 0",
-)
+_GUESTS = "SELECT count(*) FROM tree WHERE name GLOB '[0-9]*.conf'"
+_SQL = f"SELECT version, ({_GUESTS}) FROM tree WHERE inode = 0"
+DATABASE_QUERY = ("sqlite3", "-readonly", "-init", "/dev/null", DATABASE, _SQL)
 JOURNAL = "journalctl --boot --unit pve-cluster --lines 50 --output cat --no-pager"
 
 
@@ -71,7 +66,7 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if isinstance(local, Unknown)
         else Pmxcfs(False, shared != local, config_version(shared), config_version(local))
     )
-    state = state._replace(database_version=database_version(world))
+    state = state._replace(database=database(world))
     stat = world.stat(PROXMOX_CONF)
     # A pmxcfs that has not reached corosync since its start names no cluster either, but is read-only.
     is_writable = not isinstance(stat, Unknown) and accepts_writes(stat.mode)
@@ -83,13 +78,13 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     return _with_members(state, members, world) if members else state
 
 
-def database_version(world: World) -> int:
-    """Returns the number by which pmxcfs chooses the newest database at a join; 0 if it is not known."""
+def database(world: World) -> PmxcfsDatabase | None:
     # The log exists while pmxcfs has the database open. Otherwise, even a reader would create it.
     if isinstance(world.stat(f"{DATABASE}-wal"), Unknown):
-        return 0
-    result = ignoring_failures(world).run(*VERSION_QUERY, limit=_READ_TIMEOUT)
-    return 0 if isinstance(result, Unknown) else parse_unsigned(result.out.strip())
+        return None
+    result = ignoring_failures(world).run(*DATABASE_QUERY, limit=_READ_TIMEOUT)
+    row = None if isinstance(result, Unknown) else _ROW.fullmatch(result.out.strip())
+    return PmxcfsDatabase(int(row[1]), int(row[2])) if row else None
 
 
 def _read_members(world: World) -> str | None:
