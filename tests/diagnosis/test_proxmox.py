@@ -602,3 +602,11 @@ def test_half_of_the_nodes_with_lowered_votes_may_have_the_older_database(tmp_pa
     half, outsider = both(WITH_N4, OLDER), both(WITH_N4, NEWER)
     text = steps(diagnosed(tmp_path, "key-copied", n1=half, n2=half, n3=outsider))
     assert_in_order(text, ["choose whether", "guests in it: 3", "EITHER", "OR"])
+
+
+def test_the_steps_go_on_after_a_side_has_given_up_its_database(tmp_path):
+    emptied = database(6, guests=0)
+    kept = both(with_quorum(True), fact("QuorumState", total=1), NEWER, HA)
+    text = steps(diagnosed(tmp_path, "new-address", n1=emptied, n2=emptied, n3=kept))
+    assert_in_order(text, ["n3", "stop pve-ha-lrm", "10.10.0.33", "stop corosync"])
+    assert "config.db" not in text

@@ -124,6 +124,11 @@ class PveNode(NamedTuple):
         own = self.pmxcfs.database
         return own is not None and own.endangers(other.pmxcfs.database) and self.is_missed_by(other)
 
+    def has_given_way_to(self, other: PveNode) -> bool:
+        """Returns whether it has started with an empty database, so that the one of another node wins."""
+        own = self.pmxcfs.database
+        return own is not None and own.yields_to(other.pmxcfs.database)
+
     def is_missed_by(self, other: PveNode) -> bool:
         """Returns whether another node lists it, and does not have it as a member."""
         listed = other.nodelist.get(self.name)
@@ -235,7 +240,7 @@ def certainly_outranks(member: PveNode, node: PveNode) -> bool:
     """Returns whether the /etc/pve of a member is the one to keep. Otherwise, only a person knows."""
     if not member.quorate or node.is_with(member):
         return member.quorate
-    if (database := member.pmxcfs.database) and database.yields_to(node.pmxcfs.database):
+    if member.has_given_way_to(node):
         return False
     # `pvecm expected` gives quorum to any node, however old its files are.
     is_larger = len(member.member_ids) > len(node.member_ids)
@@ -282,5 +287,10 @@ def ha_status_of(nodes: Sequence[PveNode]) -> HaStatus | Unknown:
 
 
 def has_watchdog(nodes: Sequence[PveNode]) -> bool:
-    """Returns whether the HA manager is active, or that is not known."""
-    return may_use_ha(ha_status_of(nodes))
+    """Returns whether the HA manager is active, or that is not known.
+
+    Each side that can write has its own answer: an emptied /etc/pve knows no HA guests."""
+    writers = (node for node in nodes if node.folder is FolderState.WRITABLE)
+    answers = (node.facts.get(HaStatus) for node in writers)
+    known = (answer for answer in answers if isinstance(answer, HaStatus))
+    return any(map(may_use_ha, (ha_status_of(nodes), *known)))

@@ -301,6 +301,8 @@ def _newer_database(outage: _Outage) -> _Way | None:
     # The gate stops a repair that joins two sides with quorum, but it never sees the steps for a person.
     is_by_hand = _is_in_conf(outage.root) or bool(conditions_of(outage.root) & _OLD_SETTINGS)
     for node in outage.nodes:
+        if node.has_given_way_to(member) or member.has_given_way_to(node):
+            continue
         is_rival = are_rivals(node, member)
         if node.quorate and member.quorate:
             is_due = member.name in node.nodelist and (is_by_hand or node.has_other_conf(member))
