@@ -230,6 +230,8 @@ def test_the_start_of_a_stopped_pair_starts_no_second_copy(lab: Lab) -> None:
     with lab.cluster(fencing=False, **KNET) as cluster:
         one, two = cluster.nodes
         address = f"{FLOATING}/24 dev eth0"
+        # This is the default. With the 4 s of the lab, a node may start the address before the other joins.
+        sh(one, "crm_attribute --name dc-deadtime --update 20s", WAIT)
 
         def starts_of_the_address(act: Callable[[], object]) -> list[str]:
             everywhere(cluster, "systemctl stop pacemaker")
