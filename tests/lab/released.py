@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from .cluster import CHECKOUT
 
 BEFORE_ONE_PLANNER = "c16e403a"
-LAST_RELEASE = "9875fc9e"
-"""This is 0.9.0."""
+LAST_RELEASE = "eb68304e"
+"""This is 0.10.0."""
 
 
 @contextmanager

@@ -50,7 +50,7 @@ def test_plan_and_approve(state, ssh, monkeypatch):
 
 
 @pytest.mark.parametrize("name", PLANS)
-@pytest.mark.parametrize("release", ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0"])
+@pytest.mark.parametrize("release", ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"])
 def test_a_plan_of_an_earlier_release_is_applied(release, name, monkeypatch):
     state, ssh = PLANS[name]
     connect_to(model := Model(state), monkeypatch)
