@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import select
 import sys
+import termios
+from contextlib import suppress
 from typing import TextIO
 
 from hadoctor.cli.progress import plain_console, progress_paused
@@ -16,13 +18,26 @@ repair back."""
 
 
 def show_prompt(prompt: str, stream: TextIO) -> None:
-    """Prints a prompt and a blank, without a line end. On a terminal, it is wrapped between words."""
+    """Discards pending terminal input, and prints a prompt and a space without a newline.
+
+    On a terminal, the prompt is wrapped between words."""
     if not stream.isatty():
+        _discard_pending_input()
         print(prompt, end=" ", file=stream, flush=True)
         return
     console = plain_console(stream)
     # The last column is for the blank. rich's own wrapping would split a word that is wider than the line.
-    console.print(wrap_text(prompt, console.width - 1), end=" ", soft_wrap=True)
+    wrapped = wrap_text(prompt, console.width - 1)
+    _discard_pending_input()
+    console.print(wrapped, end=" ", soft_wrap=True)
+
+
+def _discard_pending_input() -> None:
+    """Discards what was typed so far, because it cannot answer a prompt that the user has not seen.
+
+    The call fails if standard input is not a terminal, so answers from a pipe or a file are kept."""
+    with suppress(OSError, termios.error):
+        termios.tcflush(sys.stdin, termios.TCIFLUSH)
 
 
 def read_answer(prompt: str, stream: TextIO) -> str:
