@@ -132,7 +132,7 @@ def undo_repair(
     it may be stopped on all nodes at once. `earlier` has the outcomes of this run so far, and `later` the IDs
     that are to follow."""
     dialogue = _UndoDialogue(on)
-    ask = must_ask(dialogue, yes=yes, all_nodes=on is not None)
+    ask = must_ask(dialogue, yes=yes)
     if on is None:
         _warn_of_unfinished_runs()
         sessions = REAL_OPERATIONS.lock(
@@ -178,7 +178,7 @@ class _UndoDialogue:
         return as_typed(sh("hadoctor {}", ["diagnose", *self._node_options, *words]))
 
     def can_be_asked(self) -> bool:
-        return sys.stdin.isatty()
+        return sys.stdin.isatty() and sys.stdout.isatty()
 
     def tell_planned(self, planned: PlannedUndo, is_asked: bool) -> None:
         write_terminal(change_lines(undo_change(planned), is_asked=is_asked), sys.stdout)

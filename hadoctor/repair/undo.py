@@ -99,14 +99,11 @@ class UndoOutcome(NamedTuple):
         return is_undone and not self.regressions and not self.skipped_newer
 
 
-def must_ask(operator: Operator, *, yes: bool, all_nodes: bool) -> bool:
-    """Returns whether an undo needs a confirmation. Without a terminal and without --yes, a repair of this
-    node is undone all the same; for all nodes, this raises UsageError."""
-    if yes:
-        return False
-    if all_nodes and not operator.can_be_asked():
+def must_ask(operator: Operator, *, yes: bool) -> bool:
+    """Returns whether an undo needs a confirmation. Raises UsageError if nobody can give it."""
+    if not (yes or operator.can_be_asked()):
         raise UsageError("nothing was undone: there is no terminal to ask; use --yes")
-    return operator.can_be_asked()
+    return not yes
 
 
 class UndoRun:

@@ -97,14 +97,14 @@ def mended(cluster: Cluster, mend: Mend) -> None:
         assert again.states == [], again.ran
         if blocks:
             repaired = one.fingerprint()
-            cutting_off = one.hadoctor("undo", next(iter(done.undo_codes)))
+            cutting_off = one.hadoctor("undo", "--yes", next(iter(done.undo_codes)))
             assert (cutting_off.code, changed(repaired)) == (5, []), cutting_off
             assert "stop the cluster there first" in cutting_off.out + cutting_off.err
             for service in ("pacemaker",) * cluster.plan.pacemaker + ("corosync",):
                 one.stop(service)
                 stopped.append(service)
         for identity, code in reversed(done.undo_codes.items()):
-            undone = one.hadoctor("undo", identity)
+            undone = one.hadoctor("undo", "--yes", identity)
             assert undone.code == code, undone
         assert changed(faulty) == []
         for node, before in zip(others, peers, strict=True):

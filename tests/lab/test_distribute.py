@@ -103,7 +103,7 @@ def test_a_valid_file_needs_consent_and_can_be_restored(cluster):
     found = json.loads(said(one, *FIX, *ALLOW, "--format", "json"))["distribution"]
     assert files(one) == files(two)
     assert [step["command"] for step in found["afterwards"]] == [""]
-    assert one.hadoctor("undo", found["results"][0]["id"]).code == 0
+    assert one.hadoctor("undo", "--yes", found["results"][0]["id"]).code == 0
     assert files(one) == edited
 
 

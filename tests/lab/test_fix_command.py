@@ -47,7 +47,7 @@ def test_a_second_one_refuses(cluster: Cluster) -> None:
         assert done.code == 3
         assert "another repair or drill is running" in done.err
         assert changes(before, one.fingerprint()) == []
-        assert one.hadoctor("undo").code == 5
+        assert one.hadoctor("undo", "--yes").code == 5
     finally:
         one.sh(f"kill $(cat /tmp/pid); chmod 400 {KEY}")
 
@@ -71,7 +71,7 @@ def test_killed_and_run_again(cluster: Cluster) -> None:
     finally:
         # Everything looks fine until that run has been rolled back.
         one.sh(f"kill $(cat /tmp/pid); chmod 400 {KEY}")
-    assert "applied" in one.hadoctor("undo", "--list").out
+    assert "applied" in one.hadoctor("undo", "--yes", "--list").out
     again = one.hadoctor("diagnose", "--fix", "--yes")
     assert "rolled back, because it was interrupted: " in again.out
     assert again.code == 0
@@ -89,7 +89,7 @@ def test_a_change_of_the_cib_that_an_older_release_made_is_undone(cluster: Clust
     query = "cibadmin --query --xpath \"//rsc_location[@id='cli-prefer-app']\""
     assert one.sh(query).code != 0
     try:
-        undone = one.hadoctor("undo", identity)
+        undone = one.hadoctor("undo", "--yes", identity)
         assert undone.code == 0, undone
         assert one.sh(query).code == 0
     finally:

@@ -97,7 +97,7 @@ def test_the_work_of_an_earlier_release(release: str, is_finished: bool) -> None
         one.run("chmod", "644", KEY, check=True)
         one.run(*released, one.python, "-Bm", "hadoctor", "diagnose", "--fix", "--yes", timeout=300)
         assert one.run("stat", "-c", "%a", KEY).out == "400\n"
-        assert one.hadoctor("undo").code == 0
+        assert one.hadoctor("undo", "--yes").code == 0
         assert one.run("stat", "-c", "%a", KEY).out == "644\n"
         first = [*released, *kind.first(cluster)[2:]]
         assert struck(cluster, kind._replace(first=lambda _: first), (3, 0.0), KILL, one)[1]
@@ -105,7 +105,7 @@ def test_the_work_of_an_earlier_release(release: str, is_finished: bool) -> None
         if is_finished:
             assert desk.run(*kind.again(cluster), timeout=300).code == 0
             assert all("netmtu" in node.read(CONF) for node in cluster.nodes)
-        undone = desk.hadoctor("undo", "--on", "n1", "--yes", timeout=300)
+        undone = desk.hadoctor("undo", "--yes", "--on", "n1", "--yes", timeout=300)
         assert undone.code == 0, undone
         cluster.wait_sound(60)
         assert [(node.read(CONF), node.pid) for node in cluster.nodes] == [

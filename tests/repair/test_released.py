@@ -71,7 +71,9 @@ CASES = (
 
 @pytest.mark.parametrize("case", CASES, ids=lambda c: c.identity)
 def test_undone(case: Case, tmp_path: Path) -> None:
-    script = f"{case.repaired}; {case.look}; {HADOCTOR} undo {case.identity}; echo $?; {case.look}"
+    script = (
+        f"{case.repaired}; {case.look}; {HADOCTOR} undo --yes {case.identity}; echo $?; {case.look}"
+    )
     done = run(script, RELEASED, tmp_path)
     was, *said, code, now = done.stdout.splitlines()
     assert was != case.before
@@ -100,7 +102,7 @@ def test_units_start_at_boot_as_before(identity: str, tmp_path: Path) -> None:
         for path, one in links.items()
     ]
     looks = [f"echo {path} $(readlink {path})" for path in links]
-    script = "; ".join((*made, f"{HADOCTOR} undo {identity} >&2", *looks))
+    script = "; ".join((*made, f"{HADOCTOR} undo --yes {identity} >&2", *looks))
     done = run(script, RELEASED, tmp_path)
     expected = [f"{path} {one['before'] or ''}".strip() for path, one in links.items()]
     assert done.stdout.splitlines() == expected, done.stderr
@@ -109,7 +111,7 @@ def test_units_start_at_boot_as_before(identity: str, tmp_path: Path) -> None:
 
 def test_the_list_is_complete_and_true(tmp_path: Path) -> None:
     """A started daemon keeps running, and cleared failures stay cleared."""
-    done = run(f"{HADOCTOR} undo --list", RELEASED, tmp_path)
+    done = run(f"{HADOCTOR} undo --yes --list", RELEASED, tmp_path)
     lines = done.stdout.splitlines()
     assert [line.split()[0] for line in lines] == sorted(path.name for path in RELEASED.iterdir())
     closed = [line for line in lines if line.endswith("(cannot be undone)")]
@@ -120,7 +122,7 @@ def test_what_cannot_be_undone_is_passed_over(tmp_path: Path) -> None:
     case = CASES[0]
     for identity in (case.identity, "20261218T190233Z-1", "20261218T190250Z-1"):
         shutil.copytree(RELEASED / identity, tmp_path / "some" / identity)
-    undo = f"{HADOCTOR} undo; echo $?"
+    undo = f"{HADOCTOR} undo --yes; echo $?"
     done = run(f"{case.repaired}; {undo}; {case.look}; {undo}", tmp_path / "some", tmp_path)
     lines = done.stdout.splitlines()
     results = [line for line in lines if line.startswith("undone: ")]
@@ -135,7 +137,7 @@ def test_what_cannot_be_undone_is_passed_over(tmp_path: Path) -> None:
 def test_a_folder_in_use_stays(tmp_path: Path) -> None:
     case = next(one for one in CASES if PACEMAKER in one.look)
     use = f"touch {PACEMAKER}/blackbox/log {PACEMAKER}/cores/core"
-    undo = f"{HADOCTOR} undo {case.identity}; echo $?"
+    undo = f"{HADOCTOR} undo --yes {case.identity}; echo $?"
     done = run(f"{case.repaired}; {use}; {undo}; {case.look}", RELEASED, tmp_path)
     assert done.stdout.splitlines() == ["nothing was undone", "5", "blackbox", "cib", "cores"]
     assert "/var/lib/pacemaker/blackbox is in use" in done.stderr
@@ -155,7 +157,11 @@ LOOK = f"{CASES[0].look}; {CASES[1].look}"
 
 def test_the_second_release_with_fields_of_a_later_one(tmp_path: Path) -> None:
     later = f"""sed -i 's/"\\(title\\|path\\|code\\)":/"new": [1], &/' {JOURNAL}/*/entry.json"""
-    done = run(f"{REPAIRED}; {later}; {HADOCTOR} undo && {HADOCTOR} undo; {LOOK}", SECOND, tmp_path)
+    done = run(
+        f"{REPAIRED}; {later}; {HADOCTOR} undo --yes && {HADOCTOR} undo --yes; {LOOK}",
+        SECOND,
+        tmp_path,
+    )
     assert done.stdout.splitlines()[-2:] == ["644", "START=yes"], done
 
 
@@ -168,7 +174,7 @@ def test_the_second_release_with_fields_of_a_later_one(tmp_path: Path) -> None:
 )
 def test_an_unreadable_entry_is_named(change: str, why: str, tmp_path: Path) -> None:
     """The older repair is not undone in its place."""
-    undo = f"{HADOCTOR} undo --list; {HADOCTOR} undo; echo $?; {CASES[0].look}"
+    undo = f"{HADOCTOR} undo --yes --list; {HADOCTOR} undo --yes; echo $?; {CASES[0].look}"
     done = run(f"{REPAIRED}; (cd {JOURNAL}/{START}; {change}); {undo}", SECOND, tmp_path)
     first, second, *rest = done.stdout.splitlines()
     assert first.startswith(f"{MODE}  kept")

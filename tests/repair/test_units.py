@@ -44,7 +44,7 @@ def changed_and_undone(tmp_path: Path, action: str, unit: str, files: dict[str, 
         look,
         f"PYTHONPATH=. {HADOCTOR.split()[0]} {tmp_path}/apply.py {action} {unit}",
         look,
-        f"{HADOCTOR} undo",
+        f"{HADOCTOR} undo --yes",
         look,
     )
     done = run("\n".join(script), journal, tmp_path)

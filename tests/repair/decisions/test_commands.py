@@ -295,9 +295,11 @@ def undo(monkeypatch):
 @table(
     "state, options, typed, orders, code",
     {
-        "a script on this node": (REPAIRS, "", None, UNDONE, Exit.CLEAN),
-        "an ID": (REPAIRS, OLD, None, [f"undo n1:{OLD}"], Exit.CLEAN),
-        "two IDs": (REPAIRS, f"{NEW} {OLD}", None, [*UNDONE, f"undo n1:{OLD}"], Exit.CLEAN),
+        "a script without --yes": (REPAIRS, "", None, [], Exit.USAGE),
+        "a script with only an ID": (REPAIRS, OLD, None, [], Exit.USAGE),
+        "a script on this node": (REPAIRS, "--yes", None, UNDONE, Exit.CLEAN),
+        "an ID": (REPAIRS, f"--yes {OLD}", None, [f"undo n1:{OLD}"], Exit.CLEAN),
+        "two IDs": (REPAIRS, f"--yes {NEW} {OLD}", None, [*UNDONE, f"undo n1:{OLD}"], Exit.CLEAN),
         "the first is declined": (REPAIRS, f"{NEW} {OLD}", "n\ny\n", [], Exit.FINDINGS),
         "the answer is y": (REPAIRS, "", "y\n", UNDONE, Exit.CLEAN),
         "the answer is n": (REPAIRS, "", "n\n", [], Exit.FINDINGS),
@@ -313,26 +315,26 @@ def undo(monkeypatch):
             [],
             Exit.CHANGE_FAILED,
         ),
-        "no repairs": ({}, "", None, [], Exit.USAGE),
+        "no repairs": ({}, "--yes", None, [], Exit.USAGE),
         "another run": (
             REPAIRS | {"locked_by_another_run": True},
-            "",
+            "--yes",
             None,
             [],
             Exit.CHANGE_FAILED,
         ),
         "an objection": (
             REPAIRS | {"prediction": Prediction(objections=("no",))},
-            "",
+            "--yes",
             None,
             [],
             Exit.CHANGE_FAILED,
         ),
-        "stuck": (REPAIRS | {"answer": Status.STUCK}, "", None, UNDONE, Exit.CHANGE_FAILED),
-        "lost": (REPAIRS | {"answer": Status.LOST}, "", None, UNDONE, Exit.CHANGE_FAILED),
+        "stuck": (REPAIRS | {"answer": Status.STUCK}, "--yes", None, UNDONE, Exit.CHANGE_FAILED),
+        "lost": (REPAIRS | {"answer": Status.LOST}, "--yes", None, UNDONE, Exit.CHANGE_FAILED),
         "partly undone": (
             REPAIRS | {"why": "it keeps running"},
-            "",
+            "--yes",
             None,
             UNDONE,
             Exit.CHANGE_FAILED,
@@ -364,6 +366,13 @@ def test_an_undo(undo, state, options, typed, orders, code):
     assert ("undone: " in done.stdout) == (code == Exit.CLEAN)
 
 
+@pytest.mark.parametrize("terminal", ["stdin", "stdout"])
+def test_an_undo_needs_a_terminal_for_both_the_prompt_and_the_answer(undo, terminal):
+    cluster = FakeCluster(**REPAIRS)
+    done = undo(cluster, "", "y\n", terminals=(terminal,))
+    assert (cluster.orders, done.returncode) == ([], Exit.USAGE)
+
+
 @pytest.mark.parametrize("nodes", ["--all", "--on n1"])
 def test_an_unknown_id_leads_to_the_list_of_the_same_nodes(undo, nodes):
     assert f"hadoctor undo {nodes} --list" in undo(FakeCluster(), f"{nodes} --yes {OLD}").stderr
@@ -386,7 +395,7 @@ def test_an_unknown_id_leads_to_the_list_of_the_same_nodes(undo, nodes):
     },
 )
 def test_an_undo_says_how_it_has_ended(undo, state, said):
-    done = undo(FakeCluster(**state), NEW)
+    done = undo(FakeCluster(**state), f"--yes {NEW}")
     assert said in done.stdout + done.stderr
 
 
@@ -408,7 +417,7 @@ def test_the_undo_of_a_copy_says_what_it_means_for_the_next_start(undo, before, 
 
 
 def test_an_undo_reports_the_harm_that_it_has_done(undo):
-    done = undo(FakeCluster(**REPAIRS, losses=(OUTAGE,)), "")
+    done = undo(FakeCluster(**REPAIRS, losses=(OUTAGE,)), "--yes")
     assert done.returncode == Exit.CHANGE_FAILED
     assert OUTAGE.text in done.stderr
 
@@ -442,5 +451,5 @@ def test_only_for_a_person_an_undo_passes_over_a_mere_restart(undo, options, typ
 def test_of_the_rollouts_a_plain_undo_takes_only_a_share(undo, peers):
     job = rollout()._replace(work=rollout().work._replace(peers=peers))
     cluster = FakeCluster(runs=(stored_run(RunState.DONE, NEW, job),))
-    undo(cluster, NEW)
+    undo(cluster, f"--yes {NEW}")
     assert cluster.orders == ([f"undo {NEW}"] if peers else [])

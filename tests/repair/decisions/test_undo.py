@@ -58,23 +58,20 @@ def undo(cluster, identity=None, *, answers=None, all_nodes=True, stop=None, unr
 
 
 @table(
-    "yes, has_terminal, all_nodes, asks",
+    "yes, has_terminal, asks",
     {
-        "this node, on a terminal": (False, True, False, True),
-        "this node, in a script": (False, False, False, False),
-        "this node, with --yes": (True, True, False, False),
-        "all nodes, on a terminal": (False, True, True, True),
-        "all nodes, with --yes": (True, True, True, False),
-        "all nodes, in a script with --yes": (True, False, True, False),
+        "on a terminal": (False, True, True),
+        "on a terminal with --yes": (True, True, False),
+        "in a script with --yes": (True, False, False),
     },
 )
-def test_whether_the_user_is_asked(yes, has_terminal, all_nodes, asks):
-    assert must_ask(FakeOperator(present=has_terminal), yes=yes, all_nodes=all_nodes) is asks
+def test_whether_the_user_is_asked(yes, has_terminal, asks):
+    assert must_ask(FakeOperator(present=has_terminal), yes=yes) is asks
 
 
-def test_a_script_needs_yes_for_all_nodes():
+def test_a_script_needs_yes():
     with pytest.raises(UsageError, match="--yes"):
-        must_ask(FakeOperator(present=False), yes=False, all_nodes=True)
+        must_ask(FakeOperator(present=False), yes=False)
 
 
 @table(
