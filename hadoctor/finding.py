@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import Enum, IntEnum
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.defect import Intent
 from hadoctor.source import Span
 from hadoctor.thing import Thing
+
+_OR_ELSE = "; or else "
 
 
 class Severity(IntEnum):
@@ -70,8 +72,6 @@ class Reach(IntEnum):
     STATEMENT = 1
     REPORTED_STATEMENTS = 2
     FILE = 3
-    PLACES = REPORTED_STATEMENTS
-    """The name in 0.2, which callers of `hadoctor.check()` may use."""
 
 
 class Applicability(Enum):
@@ -102,107 +102,50 @@ class Fix(NamedTuple):
     title: str
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
+    with_all_nodes: str = ""
+    """The title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
+    evidence: str = ""
+    """What speaks for the edits of a guided fix, if they leave no value to fill in."""
+    choices: tuple[str, ...] = ()
+    """The alternatives that `title` joins, if it offers several."""
+    cleanup_ending: str = ""
+    """The end of `title`, if that advises the cleanup of a resource."""
 
     @property
     def alternatives(self) -> tuple[str, ...]:
-        """Returns the ways that `title` offers. Most titles have only one."""
-        return (self.title,)
-
-    @property
-    def with_all_nodes(self) -> str:
-        """Returns the title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
-        return ""
-
-    @property
-    def evidence(self) -> str:
-        """Returns what speaks for the edits of a guided fix, if they leave no value to fill in."""
-        return ""
+        """Returns the alternatives that `title` offers. Most titles have only one. So does a title that was
+        changed, because it may hide a secret that `choices` still has."""
+        is_unchanged = self.choices and self.title == _OR_ELSE.join(self.choices)
+        return self.choices if is_unchanged else (self.title,)
 
     @property
     def before_cleanup(self) -> str:
-        """Returns what a person must do first, if `title` ends with the cleanup of a resource."""
-        return ""
-
-
-class _FixWithCleanup(Fix):
-    """A fix that has `before_cleanup`. That is cut from the title, in which secrets get masked."""
-
-    ending: str = ""
-
-    @property
-    def before_cleanup(self) -> str:
-        return self.title.removesuffix(self.ending) if self.title.endswith(self.ending) else ""
-
-    def _replace(self, **fields: Any) -> _FixWithCleanup:
-        fix = super()._replace(**fields)
-        fix.ending = self.ending
-        return fix
-
-
-class _FixWithEvidence(Fix):
-    """A fix that has `evidence`."""
-
-    evidence: str = ""
-
-    def _replace(self, **fields: Any) -> _FixWithEvidence:
-        fix = super()._replace(**fields)
-        fix.evidence = self.evidence
-        return fix
-
-
-class _FixWithTwoTitles(Fix):
-    """A fix that has `with_all_nodes`. That is not a field, as callers may unpack a fix into three values."""
-
-    with_all_nodes: str = ""
-
-    def _replace(self, **fields: Any) -> _FixWithTwoTitles:
-        fix = super()._replace(**fields)
-        fix.with_all_nodes = self.with_all_nodes
-        return fix
-
-
-class _FixWithAlternatives(Fix):
-    """A fix whose title joins several ways."""
-
-    alternatives: tuple[str, ...] = ()
-
-    def _replace(self, **fields: Any) -> _FixWithAlternatives:
-        fix = super()._replace(**fields)
-        # A new title may hide a secret that the single ways still have.
-        fix.alternatives = self.alternatives if fix.title == self.title else (fix.title,)
-        return fix
+        """Returns what a person must do first, if `title` ends with the cleanup of a resource. It is cut
+        from the title, in which secrets get masked."""
+        has_cleanup = self.cleanup_ending and self.title.endswith(self.cleanup_ending)
+        return self.title.removesuffix(self.cleanup_ending) if has_cleanup else ""
 
 
 def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
     """Returns a fix that is probably right. `diagnose --fix` shows the evidence and asks; no option applies
     it."""
-    fix = _FixWithEvidence(title, tuple(edits), Applicability.GUIDED)
-    fix.evidence = evidence
-    return fix
+    return Fix(title, tuple(edits), Applicability.GUIDED, evidence=evidence)
 
 
 def cure_and_cleanup(cure: str, cleanup: str) -> Fix:
     """Returns the fix of a failed resource. `diagnose --fix` offers the command `cleanup` by itself."""
     ending = f"; then: {cleanup}"
-    fix = _FixWithCleanup(cure + ending, (), Applicability.GUIDED)
-    fix.ending = ending
-    return fix
+    return Fix(cure + ending, (), Applicability.GUIDED, cleanup_ending=ending)
 
 
 def guided_choice(*alternatives: str) -> Fix:
     """Returns a fix without edits that offers the user several ways."""
-    fix = _FixWithAlternatives("; or else ".join(alternatives), (), Applicability.GUIDED)
-    fix.alternatives = alternatives
-    return fix
+    return Fix(_OR_ELSE.join(alternatives), (), Applicability.GUIDED, choices=alternatives)
 
 
 def guided(title: str, *, with_all_nodes: str = "") -> Fix:
     """Returns a fix without edits, whose title tells the user what to do."""
-    if not with_all_nodes:
-        return Fix(title, (), Applicability.GUIDED)
-    fix = _FixWithTwoTitles(title, (), Applicability.GUIDED)
-    fix.with_all_nodes = with_all_nodes
-    return fix
+    return Fix(title, (), Applicability.GUIDED, with_all_nodes)
 
 
 class Note(NamedTuple):

@@ -281,14 +281,13 @@ def rule(
     may_cause: Condition = Condition.NONE,
     clues: Selector = (),
     depends_only_on: Reach = Reach.FILE,
-    reach: Reach | None = None,
     finds: Condition = Condition.NONE,
     traits: Trait = Trait.NONE,
     in_files: Check | None = None,
 ) -> Callable[[Check], Rule]:
     """Returns a decorator that turns a check function into a rule. The function's annotations must be
     types, not strings. The arguments are documented as fields of Rule. `depends_only_on` sets the field
-    `reach`; site rules may still use that name for it."""
+    `reach`."""
 
     def make(check: Check) -> Rule:
         needs, optional = fact_kinds(check.__annotations__)
@@ -314,7 +313,7 @@ def rule(
             causes=causes,
             may_cause=may_cause,
             clues=clues,
-            reach=depends_only_on if reach is None else reach,
+            reach=depends_only_on,
             finds=finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
             reports=reports or FindingKind.usual_for(severity),
             traits=traits,

@@ -15,7 +15,6 @@ from hadoctor.model.pacemaker.services import set_site_services
 from hadoctor.repair.on_node import system_log
 from tests.generated import EXPLORE, rounds
 from tests.no_idling import no_idling  # noqa: F401 pytest finds fixtures by name
-from tests.no_old_names import without_earlier_old_names  # noqa: F401 pytest finds fixtures by name
 from tests.no_process import pytest_runtest_call, pytest_runtest_setup  # noqa: F401 hooks
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
 from tests.remembered import remembered_scheduler  # noqa: F401 pytest finds fixtures by name

@@ -11,7 +11,7 @@ from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.target import DEFAULT_TARGETS
-from tests.api_shape import FIXTURES
+from tests.distributions import FIXTURES
 
 OUTAGES = FIXTURES / "proxmox-outages"
 GUEST = {"services": [{"id": "vm:100", "node": "n1", "state": "started"}]}

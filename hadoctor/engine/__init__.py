@@ -2,7 +2,7 @@
 `results` and `diagnosis_results` define the report and its parts.
 
 `registry` selects and loads the rules. `site_rules` loads a team's own, `site_trust` decides if they may run,
-and `site_pages` tests them. `old_names` and `old_answers` keep those of earlier releases working.
+and `site_pages` tests them.
 
 `config` reads hadoctor.toml, which has the `settings`.
 `inputs` reads what is to be checked, and `buffer` an editor's unsaved text.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from hadoctor.engine.registry import SITE_PACKAGE
 from hadoctor.facts import NODE_FACTS_PREFIX, Facts, Unknown
 from hadoctor.finding import Finding, Unchecked, guided
 from hadoctor.rule import Rule
@@ -70,7 +71,8 @@ def apply_rule(rule: Rule, facts: Facts) -> Iterator[Answer]:
     except Exception as error:  # a broken rule must not stop the others
         if is_out_of_memory(error):
             raise MemoryError from error
-        yield RuleCrash(describe_exception(error))
+        is_site_rule = rule.module.startswith(SITE_PACKAGE)
+        yield RuleCrash(describe_site_error(error) if is_site_rule else describe_exception(error))
 
 
 def _truncate_finding(finding: Finding) -> Finding:
@@ -122,3 +124,15 @@ def describe_exception(error: Exception) -> str:
         place = f" ({code.co_filename.rpartition('/')[2]}:{trace.tb_lineno})"
         trace = trace.tb_next
     return f"{type(error).__name__}: {error}{place}"
+
+
+def describe_site_error(error: Exception) -> str:
+    """Describes an exception in a site rule. If the rule may use a name that hadoctor no longer has, the
+    line points to the names that stay."""
+    is_unknown_argument = isinstance(error, TypeError) and "keyword argument" in str(error)
+    if isinstance(error, ImportError | AttributeError) or is_unknown_argument:
+        return (
+            f"{describe_exception(error)}. For the names that site rules can use, see the table"
+            " 'Names that you can rely on' in docs/site-rules.md"
+        )
+    return describe_exception(error)

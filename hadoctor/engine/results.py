@@ -35,11 +35,8 @@ class Skipped(NamedTuple):
     """If the rule had too many findings to list them all: how severe they are."""
     gap: Missing | None = None
     """Why a fact that the rule reads is incomplete, if that is the reason."""
-
-
-class Inapplicable(Skipped):
-    """A rule for which the input has nothing to check. `Skipped` is a public tuple, and so cannot get a field
-    for this."""
+    is_inapplicable: bool = False
+    """Whether the input has nothing that the rule could check."""
 
 
 class Broken(NamedTuple):
@@ -230,23 +227,6 @@ class Report(NamedTuple):
     @property
     def uncounted_findings(self) -> tuple[Reported, ...]:
         return self.uncounted.findings if self.uncounted else ()
-
-    @property
-    def mixed(self) -> bool:
-        """Returns whether inputs were checked against different releases of a program. This property is part
-        of the API of `hadoctor.check()`."""
-        different = {(program, target.release) for program, target in self.releases}
-        return len(different) > len(dict(self.releases))
-
-    # An earlier release had these two fields. `hadoctor.check()` always left them empty.
-
-    @property
-    def bundles(self) -> None:
-        return None
-
-    @property
-    def caveats(self) -> tuple[str, ...]:
-        return ()
 
     @property
     def unreadable(self) -> tuple[Input, ...]:

@@ -10,7 +10,7 @@ from hadoctor.engine.answer_cache import AnswerCache
 from hadoctor.engine.apply_rule import CUT_OFF, Answer, applies, apply_rule
 from hadoctor.engine.duplicates import sort_key
 from hadoctor.engine.registry import RuleSelection
-from hadoctor.engine.results import Broken, Inapplicable, Skipped
+from hadoctor.engine.results import Broken, Skipped
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group
@@ -120,8 +120,10 @@ class RuleRunner:
                 )
                 # The gap is recorded after the loop.
                 if answer != gap:
-                    kind = Inapplicable if answer in NOTHING_TO_CHECK else Skipped
-                    into.skipped.append(kind(rule.code, rule.name, answer.why, name, None, cut_off))
+                    skipped = Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
+                    into.skipped.append(
+                        skipped._replace(is_inapplicable=answer in NOTHING_TO_CHECK)
+                    )
                 completed = False
             elif site_rule := self.rules.site_rules.get(rule.code):
                 why = f"site rule failed on {name}: {answer.error}"

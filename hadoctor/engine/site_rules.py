@@ -14,9 +14,8 @@ from pathlib import Path
 from types import ModuleType
 
 from hadoctor.condition import Condition
-from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_exception
+from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_site_error
 from hadoctor.engine.config import NAMED_BY_OPTION, Config, find_config, node_settings_path
-from hadoctor.engine.old_names import install_old_names
 from hadoctor.engine.registry import SITE_PACKAGE, SiteRule
 from hadoctor.engine.site_trust import why_services_untrusted, why_unsafe, why_untrusted
 from hadoctor.facts import NODE_FACTS_PREFIX
@@ -139,7 +138,6 @@ def load_rule_folders(
     for name in [name for name in sys.modules if name.startswith(f"{SITE_PACKAGE}.")]:
         del sys.modules[name]
     invalidate_caches()
-    install_old_names()
     # The rules become attributes of the package, where `registry.rule_of` looks for them.
     rules_by_code = vars(_register_package(SITE_PACKAGE))
     results: list[SiteRule | Input] = []
@@ -201,7 +199,7 @@ def _load_unless_broken(
             raise _NotARuleError(f"another rule has the code {loaded.rule.code}")
     except Exception as error:
         is_expected = isinstance(error, _NotARuleError | SyntaxError)
-        why = str(error) if is_expected else describe_exception(error)
+        why = str(error) if is_expected else describe_site_error(error)
         return Input(str(path), "rule", f"site rule not loaded: {why}")
     return loaded
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.migrations import with_links_from_sockets
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.drbd_ports import with_links_from_sockets
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import ReplicaReports

@@ -18,7 +18,7 @@ all rules that need it.
   adds what only a comparison shows.
 * `logs` reads logs.
 * `serialize` and `wire` convert facts and messages to JSON and back, with `stored_names` and
-  `stored_unknown`."""
+  `stored_unknown`. `migrations` fills in what older saved facts lack."""
 
 from __future__ import annotations
 

@@ -7,18 +7,6 @@ from typing import Any
 
 from hadoctor.facts import Missing, Unknown
 
-_KIND_BY_ENDING = {
-    "does not exist": Missing.NO_FILE,
-    "is not a regular file": Missing.NOT_A_FILE,
-    "is a directory": Missing.NOT_A_FILE,
-    "needs root to be read": Missing.NO_PERMISSION,
-    "is not installed": Missing.NOT_INSTALLED,
-    "did not answer": Missing.NO_ANSWER,
-}
-_BUSY_WORDS = ("TRY_AGAIN", "error 6", "timed out")
-"""Words in the errors of corosync's tools that mean that the daemon is too busy to answer. Error 6 is
-CS_ERR_TRY_AGAIN."""
-
 
 def dump_unknown(unknown: Unknown) -> dict[str, str]:
     return {"unknown": unknown.why, "kind": unknown.kind.value}
@@ -31,18 +19,9 @@ def load_unknown(data: Any) -> Unknown | None:
         return None
     why = str(data["unknown"])
     if "kind" not in data:
-        return Unknown(why, _infer_kind(why))
+        # Imported here, because it needs modules that are not sent to the nodes.
+        from hadoctor.facts.migrations import infer_missing_kind
+
+        return Unknown(why, infer_missing_kind(why))
     known = {kind.value: kind for kind in Missing}
     return Unknown(why, known.get(str(data["kind"]), Missing.OTHER))
-
-
-def _infer_kind(why: str) -> Missing:
-    """Infers the kind from the text of the reason. Facts saved by the earliest releases of hadoctor have no
-    `kind`, but their texts are known and never change."""
-    for ending, kind in _KIND_BY_ENDING.items():
-        if why.endswith(ending):
-            return kind
-    busy = why.startswith("corosync-") and any(word in why for word in _BUSY_WORDS)
-    if busy or " did not answer in " in why:
-        return Missing.NO_ANSWER
-    return Missing.NO_PERMISSION if why.endswith("(not asked as root)") else Missing.OTHER

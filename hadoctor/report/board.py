@@ -20,7 +20,6 @@ from hadoctor.diagnosis.urgency import (
     shown_severity,
 )
 from hadoctor.engine.registry import rule_of
-from hadoctor.engine.results import Inapplicable
 from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity, guided_choice
@@ -403,7 +402,7 @@ def _hidden_parts(
         yield "details"
     if infos and not report.causes:
         yield plural(infos, "info finding")
-    if unchecked := sum(not isinstance(skip, Inapplicable) for skip in report.skipped):
+    if unchecked := sum(not skip.is_inapplicable for skip in report.skipped):
         yield plural(unchecked, "unchecked item")
 
 

@@ -128,6 +128,23 @@ def test_a_broken_rule_costs_one_line(cli, old, new):
 
 
 @pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("hadoctor.model.corosync", "hadoctor.model.symptoms"),
+        ("import Corosync", "import Corosync, count_votes"),
+        ("corosync.entry", "corosync.entri"),
+        ("Severity.WARNING", "Severity.WARNING, reach=0"),
+    ],
+)
+def test_a_removed_name_points_to_the_table_of_names(cli, old, new):
+    put(FILE, RULE.replace(old, new))
+    done = cli(CHECK)
+    assert done.code == 3
+    assert "'Names that you can rely on' in docs/site-rules.md" in " ".join(done.out.split())
+    assert "\n## Names that you can rely on\n" in MANUAL
+
+
+@pytest.mark.parametrize(
     ("old", "new", "said"),
     [
         ("< 5000", "< 10", "Bad example 1: no finding"),

@@ -8,8 +8,8 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from hadoctor.report import FORMATS
-from tests.api_shape import FIXTURES
 from tests.cli.here import hadoctor
+from tests.distributions import FIXTURES
 
 HOSTILE = "\x1b]0;x\x07\x9b2J\u202e<svg/onload=x>]]>"
 CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u202e]")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.qnetd_host import qnetd_node
-from hadoctor.model.vote_counting import UNKNOWN_NODE_ID, count_votes
+from hadoctor.model.vote_counting import configured_votes, listed_member, quorum_without
 from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.target import COROSYNC_TARGETS
 from tests.scheduler.plan.votes import conf, device, read, table
@@ -123,93 +123,98 @@ def test_the_ids_are_read_as_by_strtol(text, ids):
     assert tie_breaker_ids(text) == ids
 
 
+def count(file, staying, *, started_with=None, has_device_vote=False):
+    """Counts the votes of the nodes with the IDs in `staying`, after all others have left."""
+    members = [listed_member(node, has_device_vote) for node in file.nodes]
+    cluster = configured_votes(file, started_with)._replace(members=tuple(members))
+    leaving = [member.name for member in members if int(member.name[1:]) not in staying]
+    return quorum_without(cluster, leaving)
+
+
 @table(
     {
-        "nobody": ((0, 3, 2), {}, 3),
-        "two of three": ((2, 3, 2), {"node_votes": 2}, 3),
-        "two of four": ((2, 4, 3), {"node_votes": 2}, 4),
-        "more than expected": ((5, 2, 3), {"node_votes": 5}, 5, "expected_votes: 2"),
-        "two_node, alone": ((1, 2, 1), {"node_votes": 1, "members": 1}, 2, TWO_NODE),
-        "two_node, two members": ((2, 4, 1), {"node_votes": 2, "members": 2}, 4, TWO_NODE),
-        "two_node, three members": ((3, 4, 3), {"node_votes": 3, "members": 3}, 4, TWO_NODE),
-        "two_node, a tie breaker": ((2, 2, 2), {"node_votes": 2}, 2, TWO_NODE, TIE_BREAKER),
-        "ffsplit votes": ((2, 3, 2), {"node_votes": 1, "has_device_vote": True}, 2, FFSPLIT),
-        "ffsplit does not vote": ((1, 3, 2), {"node_votes": 1}, 2, FFSPLIT),
-        "lms votes": ((4, 7, 4), {"node_votes": 1, "has_device_vote": True}, 4, LMS),
-        "lms does not vote": ((3, 7, 4), {"node_votes": 3}, 4, LMS),
-        "a device with no vote": (
-            (1, 2, 2),
-            {"node_votes": 1, "has_device_vote": True},
-            2,
-            device("lms", votes=0),
-        ),
-        "there is no device": ((1, 2, 2), {"node_votes": 1, "has_device_vote": True}, 2),
-        "votes without a model": (
-            (1, 2, 2),
-            {"node_votes": 1, "has_device_vote": True},
-            2,
-            "device {\nvotes: 1\n}",
-        ),
-        "expected_votes includes the device": (
-            (2, 3, 2),
-            {"node_votes": 1, "has_device_vote": True},
-            2,
-            FFSPLIT,
-            "expected_votes: 3",
-        ),
+        "nobody": ((0, 3, 2), 0, False, 3),
+        "two of three": ((2, 3, 2), 2, False, 3),
+        "two of four": ((2, 4, 3), 2, False, 4),
+        "more than expected": ((5, 2, 3), 5, False, 5, "expected_votes: 2"),
+        "two_node, alone": ((1, 2, 1), 1, False, 2, TWO_NODE),
+        "two_node, two members": ((2, 4, 1), 2, False, 4, TWO_NODE),
+        "two_node, three members": ((3, 4, 3), 3, False, 4, TWO_NODE),
+        "two_node, a tie breaker": ((2, 2, 2), 2, False, 2, TWO_NODE, TIE_BREAKER),
+        "ffsplit votes": ((2, 3, 2), 1, True, 2, FFSPLIT),
+        "ffsplit does not vote": ((1, 3, 2), 1, False, 2, FFSPLIT),
+        "lms votes": ((4, 7, 4), 1, True, 4, LMS),
+        "lms does not vote": ((3, 7, 4), 3, False, 4, LMS),
+        "a device with no vote": ((1, 2, 2), 1, True, 2, device("lms", votes=0)),
+        "there is no device": ((1, 2, 2), 1, True, 2),
+        "votes without a model": ((1, 2, 2), 1, True, 2, "device {\nvotes: 1\n}"),
+        "expected_votes includes the device": ((2, 3, 2), 1, True, 2, FFSPLIT, "expected_votes: 3"),
     }
 )
 def test_a_partition_has_expects_and_needs(row):
-    counted, partition, *settings = row
-    assert count_votes(conf(*settings), **partition)[:3] == counted
+    counted, size, has_device_vote, *settings = row
+    quorum = count(conf(*settings), range(1, size + 1), has_device_vote=has_device_vote)
+    assert (quorum.votes, quorum.expected, quorum.needed) == counted
 
 
 @table(
     {
-        "half": (1, 2, 4, TIE_BREAKER),
-        "one more": (None, 3, 4, TIE_BREAKER),
-        "one less": (None, 1, 4, TIE_BREAKER),
-        "it is off": (None, 2, 4),
-        "lowest": (1, 2, 4, breaker("lowest")),
-        "highest": (4, 2, 4, breaker("highest")),
-        "the first of a list": (3, 2, 4, breaker("3 2")),
-        "the first that is a node": (2, 2, 4, breaker("9 2")),
-        "none is a node": (9, 2, 4, breaker("9 8")),
-        "odd votes drop it": (None, 2, 5, TIE_BREAKER),
-        "odd votes with wait_for_all": (1, 2, 5, TIE_BREAKER, WAIT),
+        "half": (True, {1, 2}, 4, TIE_BREAKER),
+        "the other half": (False, {3, 4}, 4, TIE_BREAKER),
+        "one more": (True, {2, 3, 4}, 4, TIE_BREAKER),
+        "one less": (False, {1}, 4, TIE_BREAKER),
+        "it is off": (False, {1, 2}, 4),
+        "lowest": (True, {1, 3}, 4, breaker("lowest")),
+        "highest": (True, {2, 4}, 4, breaker("highest")),
+        "not the highest": (False, {1, 3}, 4, breaker("highest")),
+        "the first of a list": (True, {3, 4}, 4, breaker("3 2")),
+        "the second of a list": (False, {1, 2}, 4, breaker("3 2")),
+        "the first that is a node": (True, {2, 3}, 4, breaker("9 2")),
+        "none is a node": (False, {1, 2}, 4, breaker("9 8")),
+        "odd votes drop it": (False, {1, 2}, 5, TIE_BREAKER),
+        "odd votes with wait_for_all": (False, {1, 2}, 5, TIE_BREAKER, WAIT),
     }
 )
 def test_the_tie_breaker(row):
-    assert count_votes(conf(*row[2:]), row[1]).tie_breaker == row[0]
+    quorate, staying, *settings = row
+    assert count(conf(*settings), staying).quorate is quorate
 
 
 def test_a_tie_without_node_ids():
-    assert count_votes(conf(2, TIE_BREAKER, without="nodeid"), 1).tie_breaker == UNKNOWN_NODE_ID
+    quorum = count(conf(2, TIE_BREAKER, without="nodeid"), {1})
+    assert quorum.quorate is None
+    assert "unknown which node breaks it" in quorum.why_unknown
 
 
 @table(
     {
-        "a node is added": ((4, 3, None), [3], [4]),
-        "a node is removed": ((3, 2, None), [4], [3]),
-        "tracking keeps the higher number": ((4, 3, None), [4, TRACKING], [3, TRACKING]),
-        "tracking follows a higher number": ((5, 3, None), [4, TRACKING], [5, TRACKING]),
+        "a node is added": ((4, 3, False), [3], [4]),
+        "a node is removed": ((3, 2, True), [4], [3]),
+        "tracking keeps the higher number": ((4, 3, False), [4, TRACKING], [3, TRACKING]),
+        "tracking follows a higher number": ((5, 3, False), [4, TRACKING], [5, TRACKING]),
         "expected_votes applies despite tracking": (
-            (7, 4, None),
+            (7, 4, False),
             [3, TRACKING],
             [3, TRACKING, "expected_votes: 7"],
         ),
-        "a new tie breaker has no effect": ((4, 3, None), [4], [4, TIE_BREAKER]),
-        "a removed tie breaker stays": ((4, 3, 4), [4, breaker("highest")], [4]),
-        "its choice stays": ((4, 3, 4), [4, breaker("highest")], [4, breaker("lowest")]),
-        "highest follows the nodes": ((4, 3, 4), [2, breaker("highest")], [4, breaker("highest")]),
-        "a removed node stays listed": ((4, 3, 6), [6, breaker("6 1")], [4, breaker("6 1")]),
-        "two_node is turned on": ((2, 1, None), [2], [2, TWO_NODE]),
-        "the old tie breaker prevents that": ((2, 2, None), [2, TIE_BREAKER], [2, TWO_NODE]),
+        "a new tie breaker has no effect": ((4, 3, False), [4], [4, breaker("highest")]),
+        "a removed tie breaker stays": ((4, 3, True), [4, breaker("highest")], [4]),
+        "its choice stays": ((4, 3, True), [4, breaker("highest")], [4, breaker("lowest")]),
+        "highest follows the nodes": (
+            (4, 3, True),
+            [2, breaker("highest")],
+            [4, breaker("highest")],
+        ),
+        "a removed node breaks no tie": ((4, 3, False), [6, breaker("6 1")], [4, breaker("6 1")]),
+        "two_node is turned on": ((2, 1, True), [2], [2, TWO_NODE]),
+        "the old tie breaker prevents that": ((2, 2, True), [2, TIE_BREAKER], [2, TWO_NODE]),
     }
 )
-def test_two_votes_after_a_reload(row):
+def test_the_last_two_nodes_after_a_reload(row):
     counted, started, reloaded = row
-    assert count_votes(conf(*reloaded), 2, started_with=conf(*started))[1:] == counted
+    last = reloaded[0]
+    quorum = count(conf(*reloaded), {last - 1, last}, started_with=conf(*started))
+    assert (quorum.expected, quorum.needed, quorum.quorate) == counted
 
 
 @pytest.mark.parametrize(

@@ -130,7 +130,6 @@ def test_passwords_and_replacements_need_the_editor(change):
         ("rhel", "4.6", False, Shell.CRM),
         ("debian", None, True, Shell.PCS),
         ("rhel", None, False, Shell.NONE),
-        ("rhel", None, None, Shell.PCS),
     ],
 )
 def test_the_installed_shell(system, crmsh, pcs, shell):

@@ -15,14 +15,13 @@ from hadoctor.collect.probe.changes.search import find_setting_origins
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.trouble import has_hidden_setting
 from hadoctor.collect.snapshots import Snapshots, make_member
-from hadoctor.defect import STOP_INTENTS
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Missing, Unknown, serialize
 from hadoctor.facts.logs.events import read_events
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.node.changes import FORGOTTEN_AFTER, Changes, Origin
+from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Process, Stack
@@ -257,10 +256,3 @@ def test_a_time_out_of_range_in_saved_facts():
     changes = Changes(now=NOW, origins=(Origin("corosync.service", 9e18),))
     looked = alone(NodeSnapshot("n1", NOW, {}, {Stack: Stack(), Changes: changes}))
     assert "an unknown time" in shown(looked, "RUN017")[0]
-
-
-def test_site_rules_can_still_ask_whether_a_setting_is_forgotten():
-    stop = STOP_INTENTS["corosync"]
-    changes = Changes((), origins=(Origin(stop.key, 0.0),), now=FORGOTTEN_AFTER)
-    assert not changes.is_forgotten(stop)
-    assert changes._replace(now=FORGOTTEN_AFTER + 1).is_forgotten(stop)

@@ -29,6 +29,7 @@ from hadoctor.facts.input_facts import (
     ServiceFiles,
 )
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.migrations import migrated
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.facts.templates import Template
@@ -81,16 +82,17 @@ def _subjects(
     node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
 ) -> Iterator[Subject | Input]:
     # The node's own subject comes last, so that it also gets the facts of both configurations.
+    conf = _configuration(node, CONF, targets, prefix, readers)
+    corosync = conf.facts.get(Corosync) if isinstance(conf, Subject) else None
     known: dict[type, Any] = {
-        **node.facts,
+        **migrated(node.facts, corosync),
         CollectionTime: CollectionTime(node.collected_at),
         NodeSnapshot: node,
     }
     known.update(_companion_facts(node, targets, prefix))
-    conf = _configuration(node, CONF, targets, prefix, readers)
     if isinstance(conf, Subject):
         yield conf._replace(facts=conf.facts.merged(Facts(known)))
-        known.setdefault(Corosync, conf.facts.get(Corosync))
+        known.setdefault(Corosync, corosync)
         known.setdefault(CorosyncFile, conf.facts.get(CorosyncFile))
     elif conf is not None:
         yield conf

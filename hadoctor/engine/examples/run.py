@@ -14,9 +14,11 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
+from hadoctor.facts.migrations import migrated
 from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.simulation import Simulation
 from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.model.corosync import Corosync
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.formats import FACTS
 
@@ -48,6 +50,8 @@ def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | In
     """Returns the subjects with the node's facts added, followed by the node itself."""
     kinds = {kind.__name__: kind for kind in (*saved_kinds(), Simulation)}
     known = {kinds[name]: _load_fact(kinds[name], data) for name, data in json.loads(text).items()}
+    first = subjects[0] if subjects else None
+    known = migrated(known, first.facts.get(Corosync) if isinstance(first, Subject) else None)
     node = Facts(known)
     inputs: list[Subject | Input] = []
     for subject in subjects:

@@ -154,9 +154,3 @@ class Changes(NamedTuple):
 
     def origin(self, intent: Intent) -> Origin | None:
         return next((origin for origin in self.origins if origin.key == intent.key), None)
-
-    def is_forgotten(self, intent: Intent) -> bool:
-        """Returns whether the intent is known to be older than a day, so that somebody has probably
-        forgotten to end it. Only site rules use this: a repair asks, however old the intent is."""
-        origin = self.origin(intent)
-        return origin is not None and self.now - origin.time > FORGOTTEN_AFTER

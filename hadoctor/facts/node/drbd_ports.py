@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.command import joined, sh
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.drbd_status import Drbd, DrbdLink
 from hadoctor.facts.node.firewall import Firewall, FirewallUnits
-from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.accept_rules import (
     AcceptRule,
@@ -24,9 +23,6 @@ from hadoctor.model.firewall.packets import EPHEMERAL, Direction, Packet, single
 from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import setting_text
-
-_USUAL_PORTS = range(7000, 8000)
-"""DRBD's guide counts up from 7788, and LINSTOR from 7000."""
 
 
 class ClosedDrbdPort(NamedTuple):
@@ -93,26 +89,3 @@ def _how_to_open(obstacle: FirewallObstacle, rules: RuleSet, units: FirewallUnit
     commands = joined(" && ", dict.fromkeys(sh("{}", rule.add_command) for rule in openings))
     saving = "" if any(rule.permanent for rule in openings) else ", also in the rules for a reboot"
     return f"open the port for DRBD's peer alone{saving}: {commands}"
-
-
-def with_links_from_sockets(facts: Facts, cluster: Sequence[Facts]) -> Facts:
-    """Makes up for a configuration that was not read, as in the facts of hadoctor 0.8. While DRBD waits for a
-    peer, it listens on one address, and the peer is another node in that network."""
-    drbd, running = facts.get(Drbd), facts.get(RunningServices)
-    if isinstance(drbd, Unknown) or isinstance(running, Unknown) or drbd.links is not None:
-        return facts
-    states = {peer.connection for resource in drbd.resources for peer in resource.peers}
-    if states.isdisjoint(("WFConnection", "Connecting")):
-        return facts
-    known = {listener for service in running.services for listener in service.listeners}
-    others = [other.get(Interfaces) for other in cluster if other is not facts]
-    links = (
-        DrbdLink("", socket.address, socket.port, "", str(peer.literal), socket.port)
-        for socket in running.all_listeners or ()
-        if socket.protocol == "tcp" and socket.port in _USUAL_PORTS and socket not in known
-        if isinstance(own := parse(socket.address), IpLiteral)
-        for interfaces in others
-        if isinstance(interfaces, Interfaces)
-        for peer in interfaces.in_network_of(own)[:1]
-    )
-    return facts.with_({Drbd: drbd._replace(links=tuple(links) or None)})

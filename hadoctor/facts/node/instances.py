@@ -92,10 +92,6 @@ def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
     )
 
 
-Copies = Instances
-"""Another name for `Instances`, kept because a team's own rules may import it."""
-
-
 def can_start_resources(cluster: ClusterState) -> bool:
     """Returns whether the cluster could start resources, and is not already doing so."""
     has_usable_node = any(

@@ -42,10 +42,7 @@ class MeasuredPaths(NamedTuple):
             return conf
         keys = {} if isinstance(running, Unknown) else running.keys
         token = parse_unsigned(keys.get("runtime.config.totem.token")) or conf.timers.token
-        # Facts saved by older releases of hadoctor lack `Ping.node`, so it is filled in from the nodelist.
-        names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
-        named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
-        return MeasuredPaths(pings._replace(pings=tuple(named)), conf, token)
+        return MeasuredPaths(pings, conf, token)
 
     def is_slow(self, ping: Ping) -> bool:
         """Returns whether the round trip takes more than a tenth of the token timeout."""

@@ -157,8 +157,7 @@ class Service(NamedTuple):
     unmet_condition: bool = False
     """Whether systemd skipped its last start because of a `Condition…` setting."""
     failed_requirements: tuple[str, ...] = ()
-    """The required units that have failed. `blockers` has more details, but is missing from facts that
-    hadoctor 0.2 saved."""
+    """The required units that have failed. It is only stored; use `blockers`."""
     signal: str = ""
     """The signal that ended its process, such as SEGV."""
     failed_command: str = ""
@@ -224,8 +223,7 @@ class Service(NamedTuple):
         """Returns which other unit keeps systemd from starting this one, as a phrase such as "requires X,
         which has failed"; empty if there is none."""
         if not self.blockers:
-            failed = ", ".join(self.failed_requirements)
-            return failed and f"requires {failed}, which has failed"
+            return ""
         *between, last = self.blockers
         through = f" (through {', '.join(step.unit for step in between)})" if between else ""
         if self.queued:
@@ -241,8 +239,7 @@ class Service(NamedTuple):
 
     def is_blocked(self, also_started: Collection[str]) -> bool:
         """Returns whether its start would hang or fail, even if these units are started with it."""
-        causes = [step.unit for step in self.blockers[-1:]] or self.failed_requirements
-        return self.queued or any(unit not in also_started for unit in causes)
+        return self.queued or any(step.unit not in also_started for step in self.blockers[-1:])
 
     @property
     def exited_fatally(self) -> bool:

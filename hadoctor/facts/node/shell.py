@@ -296,9 +296,6 @@ def shell_of(identity: Identity | Unknown) -> Shell:
     if identity.pcs and identity.pcs_knows_hosts:
         return Shell.PCS
     default = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
-    # Facts saved by an older hadoctor do not say whether pcs is installed. It is then assumed where it is
-    # the default.
-    has_pcs = default is Shell.PCS if identity.pcs is None else identity.pcs
     if identity.crmsh is None:
-        return Shell.PCS if has_pcs else Shell.NONE
+        return Shell.PCS if identity.pcs else Shell.NONE
     return default if identity.pcs else Shell.CRM

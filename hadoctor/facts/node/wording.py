@@ -30,7 +30,3 @@ def evidence(name: str, text: str = "") -> Span:
     comes from, and `text` is the relevant line."""
     source = Evidence(name, text.encode("utf-8", "replace"))
     return Span(source, 0, len(source.data))
-
-
-said = evidence
-"""Another name for `evidence`, kept because a team's own rules may import it."""

@@ -83,11 +83,6 @@ class ConstraintGraphs:
         """Returns the graph of the colocations with a score of INFINITY."""
         return colocation_graph(self._pacemaker)
 
-    @cached_property
-    def positive_colocations(self) -> Graph:
-        """Returns the graph of the colocations with any score above 0."""
-        return colocation_graph(self._pacemaker, 1)
-
 
 def starts_before(graph: Graph, first: Resource, second: Resource) -> bool | None:
     """Returns whether `first` starts or is promoted before `second`; None if the search takes too long."""
@@ -260,12 +255,3 @@ def _is_unpromoted_or_stopped(role: str | None) -> bool:
 
 def is_promoted(role: str | None) -> bool:
     return (role or "").lower() in PROMOTED_ROLES
-
-
-def member_resources(pacemaker: Pacemaker, member: ConstraintMember) -> tuple[Resource, ...]:
-    """Returns the resources that a member of a constraint refers to. A resource in a clone stands for the
-    clone."""
-    resolved = make_name_resolver(pacemaker)(member.name)
-    return tuple(
-        resource.clone if resource.clone is not None else resource for resource in resolved
-    )

@@ -425,7 +425,3 @@ CONFIG_FILES = {
     for name in (*entry.agents, *entry.units)
     if entry.compared
 }
-SERVICE_ALIASES = {
-    unit: entry.agents[0] for entry in _BUILT_IN for unit in entry.units if entry.agents
-}
-"""The agent that runs the same service as a unit. Only site rules use this; see `old_names.txt`."""

@@ -192,15 +192,12 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         return advice + then_start
     if unit is not None and unit.active_state == "activating" and unit.sub_state != "auto-restart":
         return sh("wait, or see what it is doing: systemctl status -- {}", name)
-    if unit is not None and unit.failed_requirements:
-        # The cause is in the journal of the unit that it requires, so the advice below names that.
-        name = unit.failed_requirements[0]
-    elif unit is not None and error_lines(unit.last_lines):
+    if unit is not None and error_lines(unit.last_lines):
         return (
             sh("correct what it logged (not tested again; more: journalctl -u {} -n 20)", name)
             + then_start
         )
-    elif unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
+    if unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
         return f"start it: {start_command(start)}"
     return sh("see why it has failed: journalctl -u {} -n 20", name) + then_start
 
