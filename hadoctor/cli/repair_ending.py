@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import log_lines
@@ -26,13 +26,15 @@ from hadoctor.repair.remainder import (
     failed_nodes,
     has_problem,
     is_left_alone,
-    is_only_advice,
     needs_all_steps,
     planned_copies,
     remainder_of,
     remaining_failures,
     remaining_outages,
+    serious_causes,
+    unconfirmed_services,
 )
+from hadoctor.repair.verify.disabled_units import units_to_enable
 from hadoctor.report import jobs
 from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.diagnosis import short_causes, short_report_lines
@@ -44,6 +46,8 @@ from hadoctor.report.services import state_sentences, unexamined_remark
 from hadoctor.report.text import Advice, Lines, Piece, indented_line, plural
 
 NEEDS_A_PERSON = "it needs a terminal or an approved plan"
+_MAX_SERIOUS_CAUSES = 3
+"""The ending lists this many of the serious causes that remain, and counts the others."""
 
 
 def print_ending(
@@ -70,6 +74,8 @@ def print_ending(
     has_offer = bool(outcome.last_plan.jobs or remainder.to_follow or choices)
     _show_diagnosis(outcome, diagnosis, dialogue, way, has_offer=has_offer)
     before = next(iter(outcome.diagnoses_before), None)
+    earlier = (item.snapshots for item in outcome.diagnoses_before)
+    to_enable = units_to_enable(earlier, diagnosis.snapshots)
     ending = Ending(
         details=(*choices, *_steps_by_hand(outcome, remainder, way, planner, dialogue)),
         log=()
@@ -77,14 +83,15 @@ def print_ending(
         else tuple(log_lines(outcome, remainder, diagnosis, dialogue, exit_code)),
         state=(
             *_what_was_changed(outcome, diagnosis, dialogue),
-            *_state(outcome, diagnosis, before),
+            *_state(outcome, diagnosis, before, lasts=not to_enable),
         ),
         remarks=(
             *(_still_wrong(outcome, diagnosis, dialogue) if is_brief else ()),
+            *_how_to_enable(to_enable),
             *_remarks(outcome, remainder, way, planner, dialogue),
         ),
         undo=undo_line(outcome, dialogue),
-        later=tuple(_what_can_wait(outcome, diagnosis, dialogue)) if is_brief else (),
+        later=tuple(_other_findings(outcome, diagnosis, dialogue)) if is_brief else (),
         steps=way.steps,
     )
     if outages := remaining_outages(outcome, diagnosis):
@@ -171,15 +178,29 @@ def _what_was_changed(
         yield "plain", "Nothing was changed."
 
 
-def _state(outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | None) -> list[Piece]:
+def _state(
+    outcome: RepairOutcome, diagnosis: Diagnosis, before: Diagnosis | None, *, lasts: bool
+) -> list[Piece]:
     # A cluster that has lost its resources would pass for a working one.
     is_changed: Piece = "error", "The cluster is not as before."
     if remaining_outages(outcome, diagnosis):
         return [is_changed]
+    unconfirmed = unconfirmed_services(outcome)
     if outcome.is_worse:
         is_down = bool(service_overview(diagnosis.snapshots).outages)
-        return [*(state_sentences(diagnosis, before) if is_down else ()), is_changed]
-    return state_sentences(diagnosis, before, _intended_standby(outcome, diagnosis))
+        sentences = state_sentences(diagnosis, before, unconfirmed=unconfirmed) if is_down else []
+        return [*sentences, is_changed]
+    problem = _intended_standby(outcome, diagnosis)
+    return state_sentences(diagnosis, before, problem, unconfirmed=unconfirmed, lasts=lasts)
+
+
+def _how_to_enable(to_enable: Mapping[str, tuple[str, ...]]) -> Iterator[str]:
+    """Says that the next boot will stop the cluster on these nodes again, and how to prevent that."""
+    for units in dict.fromkeys(to_enable.values()):
+        nodes = listed(node for node in to_enable if to_enable[node] == units)
+        verb = "are" if units[1:] else "is"
+        yield f"{listed(units)} {verb} disabled on {nodes}, and will be down again after the next boot."
+        yield Advice(f"To prevent that, run on {nodes}: {sh('systemctl enable {}', units)}")
 
 
 def _intended_standby(outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
@@ -324,7 +345,7 @@ def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator
         yield f"approved, but not done{place}: {change.title}: {why}"
 
 
-def _what_can_wait(
+def _other_findings(
     outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> Iterator[str]:
     """Yields what else is wrong, unless a problem lasts, from which that would only distract."""
@@ -332,15 +353,19 @@ def _what_can_wait(
     is_urgent = any(is_current_problem(cause.findings) for cause in causes)
     if not outcome.results or outcome.failed or is_urgent:
         return
-    rest = [cause.finding for cause in causes if cause.finding not in remaining_failures(diagnosis)]
-    errors = [item for item in rest if not is_only_advice(item)]
-    if errors:
-        more = f" (and {plural(len(errors) - 1, 'more error')})" if errors[1:] else ""
-        yield f"also wrong: {errors[0].finding.message}{more}"
-    if advice := len(rest) - len(errors):
-        yield Advice(f"{plural(advice, 'recommendation')} can wait: {dialogue.diagnose_command()}")
-    elif errors:
-        yield Advice(f"to see what to do about it: {dialogue.diagnose_command()}")
+    rest = [cause for cause in causes if cause.finding not in remaining_failures(diagnosis)]
+    serious = serious_causes(rest)
+    for cause in serious[:_MAX_SERIOUS_CAUSES]:
+        yield f"also wrong: {cause.finding.finding.message}"
+    if unlisted := serious[_MAX_SERIOUS_CAUSES:]:
+        yield f"also wrong: {plural(len(unlisted), 'more problem')}"
+    command = dialogue.diagnose_command()
+    recommendations = plural(len(rest) - len(serious), "recommendation")
+    if serious:
+        more = f", and {recommendations}" if rest != serious else ""
+        yield Advice(f"to see what to do about that{more}: {command}")
+    elif rest:
+        yield Advice(f"{recommendations} can wait: {command}")
 
 
 def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:

@@ -31,14 +31,16 @@ def log_lines(
         nodes = f"each of {listed(cause.nodes)}" if cause.nodes[1:] else listed(cause.nodes)
         place = f" on {nodes}" if cause.nodes and dialogue.names_nodes else ""
         yield f"was wrong{place}: {cause.message}"
-    if remainder.later_codes:
-        command = dialogue.diagnose_command("--fix", "--select", ",".join(remainder.later_codes))
-        yield f"for later: {_first_of(remainder.later_defects)}"
-        yield Advice(f"to repair that: {command}")
     if remainder.unrepaired:
         is_past = when_of(remainder.unrepaired[0]) is When.PAST
         label = "reported about the past" if is_past else "still found"
         yield f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}"
+    if remainder.later_defects:
+        yield f"for later: {_first_of(remainder.later_defects)}"
+    if remainder.later_codes:
+        command = dialogue.diagnose_command("--fix", "--select", ",".join(remainder.later_codes))
+        label = "to repair that" if remainder.later_defects else "to repair what is left"
+        yield Advice(f"{label}: {command}")
     if exit_code and (outcome.failed or not outcome.why_no_changes):
         yield f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
 
@@ -85,7 +87,7 @@ def _why_not_clean(
     if has_worked(outcome, diagnosis):
         if all(map(is_only_advice, left)):
             return "recommendations remain, but the repair has worked"
-        return "another error remains, but the repair has worked"
+        return "another problem remains, but the repair has worked"
     codes = list(dict.fromkeys(item.code for item in left))
     return f"{listed(codes)} {'is' if len(codes) == 1 else 'are'} still found"
 

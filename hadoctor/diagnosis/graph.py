@@ -10,6 +10,7 @@ from operator import or_
 from typing import NamedTuple
 
 from hadoctor.condition import Condition
+from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.engine.registry import rule_files, rule_of
 from hadoctor.facts.node.votequorum import KeptVote
 from hadoctor.facts.subject import FLEET, PEERS
@@ -167,6 +168,14 @@ def conditions_of(reported: Reported) -> Condition:
     """Returns all that a finding shows, causes or finds."""
     role, rule = causal_role(reported), rule_of(reported.code)
     return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
+
+
+def endangers_takeover(reported: Reported) -> bool:
+    """Returns whether a finding says that a service may not work after a failover. `plan --stop` refers to
+    `diagnose` for these, so only an outage may hide them."""
+    return isinstance(reported.finding.data, DifferingSettings | NeedsNode) or bool(
+        conditions_of(reported) & Condition.STANDBY_UNREACHABLE
+    )
 
 
 def prevents_fencing(reported: Reported, role: CausalRole) -> bool:

@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from hadoctor import thing
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import Failure, without_instance_number
+from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
+from hadoctor.phrase import listed
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.copies import why_unverified
@@ -38,7 +40,14 @@ from hadoctor.repair.plan.planners.failures import FAILURE_CODES
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.repair.verify.retries import MAX_WATCH, Retry, happens_soon
+from hadoctor.repair.verify.new_starts import (
+    MonitorResult,
+    NewStart,
+    find_new_starts,
+    latest_starts,
+    watch_starts,
+)
+from hadoctor.repair.verify.retries import Retry
 from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import Execute, Rollout, flatten
@@ -68,7 +77,7 @@ rollback, which would not make up for them, but only disrupt the services again.
 class JobRun:
     """The execution of one job. It records the state of the cluster when it is created, and leaves the
     planner with a new diagnosis. `addresses_to_announce` are those for which the user allows a
-    gratuitous ARP."""
+    gratuitous ARP. `earlier_results` are those of this run, and `is_last` says that no other job is open."""
 
     def __init__(
         self,
@@ -78,6 +87,9 @@ class JobRun:
         operator: RepairOperator,
         operations: Operations,
         addresses_to_announce: Collection[str] = (),
+        *,
+        earlier_results: Sequence[JobResult] = (),
+        is_last: bool = True,
     ) -> None:
         self._job = job
         self._sessions = sessions
@@ -90,8 +102,11 @@ class JobRun:
         self._snapshots_before = planner.diagnosis.snapshots
         self._addresses_to_announce = addresses_to_announce
         self._retry = Retry(job, self._snapshots_before)
-        self._is_watched = False
-        """Whether the new start of a resource has passed the monitor that had failed."""
+        self._is_last = is_last
+        starts = latest_starts(start for result in earlier_results for start in result.starts)
+        self._postponed_starts = [start for start in starts if start.can_be_watched]
+        """The starts that earlier jobs have not watched, because another service was still down."""
+        self._watched_starts: tuple[NewStart, ...] = ()
         self._restorable: tuple[LiveLoss, ...] = ()
         self._has_announced = False
         self._lock_out = ""
@@ -225,7 +240,8 @@ class JobRun:
                 is_hopeless=lambda: bool(self._new_failures()),
                 is_patient=self._job.is_trial,
             )
-            why = why or self._watch_new_start()
+            if not why and self._job.cleanups:
+                why = self._watch_new_starts()
         except RefusedError as error:
             return str(error)
         if why:
@@ -249,23 +265,38 @@ class JobRun:
             return None
         return ResumedMonitors(self._snapshots_before, self._planner.diagnosis.snapshots)
 
-    def _watch_new_start(self) -> str:
-        """A program may die soon after its start, which only its monitor shows. Returns that failure."""
-        seconds = self._retry.monitor_interval(self._planner.diagnosis.snapshots)
-        if not 0 < seconds <= MAX_WATCH:
+    def _new_starts(self) -> tuple[NewStart, ...]:
+        cleaned_up = {cleanup.resource for cleanup in self._job.cleanups}
+        now = self._planner.diagnosis.snapshots
+        return find_new_starts(self._snapshots_before, now, cleaned_up)
+
+    def _watch_new_starts(self) -> str:
+        """Waits for the next monitors of the retried services. Returns what has failed, or an empty string.
+
+        If another job may restore a service that is still down, that job comes first and does the waiting."""
+        now = self._planner.diagnosis.snapshots
+        view = best_member_view(now)
+        starts = latest_starts((*self._postponed_starts, *self._new_starts()))
+        watched = [start for start in starts if start.can_be_watched]
+        if not (view and watched) or (service_overview(now).outages and not self._is_last):
             return ""
-        self._tell(f"watching {self._retry.resource} until its next monitor, for {seconds:g} s")
-        earlier = len(self._new_failures())
-
-        def has_failed() -> bool:
-            answer = self._operations.poll(self._sessions.access, self._nodes).pacemaker()
-            return bool(answer and self._retry.failures_in(answer[1].cluster)[earlier:])
-
-        if not happens_soon(has_failed, seconds):
-            self._is_watched = True
+        names = listed(start.resource for start in watched)
+        seconds = max(start.interval for start in watched)
+        self._tell(f"waiting {seconds:g} s for the next monitor of {names}")
+        self._watched_starts = watch_starts(starts, view.state, self._poll_status)
+        failed = [
+            start.resource
+            for start in self._watched_starts
+            if start.monitor is MonitorResult.FAILED
+        ]
+        if not failed:
             return ""
         self._planner.diagnose_again()
-        return f"{self._retry.resource} has failed again"
+        return f"{listed(failed)} failed soon after the start"
+
+    def _poll_status(self) -> ClusterState | None:
+        answer = self._operations.poll(self._sessions.access, self._nodes).pacemaker()
+        return answer[1].cluster if answer else None
 
     def _force_new_connections(self) -> str:
         """Tests ssh where the job could have locked it out. Returns what has failed, or an empty string."""
@@ -429,8 +460,15 @@ class JobRun:
             result = self._after_failed_job(result)
         if result.has_changed and self._job.cleanups:
             now = self._planner.diagnosis.snapshots
-            result = result._replace(retry=self._retry.result(now, is_watched=self._is_watched))
-        return self._with_announcements(self._with_outages(result))
+            result = result._replace(retry=self._retry.result(now))
+        return self._with_new_starts(self._with_announcements(self._with_outages(result)))
+
+    def _with_new_starts(self, result: JobResult) -> JobResult:
+        """Any other job than a cleanup is only watched after it is kept, because a rollback would not help
+        a service that keeps failing."""
+        if result.verified and not self._job.cleanups:
+            self._watch_new_starts()
+        return result._replace(starts=latest_starts((*self._new_starts(), *self._watched_starts)))
 
     def _with_announcements(self, result: JobResult) -> JobResult:
         """Announces once more when the cluster has settled, as a copy may have gone only then."""

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.graph import endangers_takeover
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import ServiceState, service_overview
-from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.diagnosis.urgency import is_current_problem, when_of
 from hadoctor.engine.diagnosis_results import Cause
-from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.finding import FindingKind, Reported, Severity
+from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.choose.transfer import Transfer
@@ -23,10 +23,12 @@ from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.missing_nodes import is_search
+from hadoctor.repair.verify.new_starts import MonitorResult, latest_starts
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import WITH_SSH
+from hadoctor.rule import When
 
 _AGAIN = ("Then repair again here:", f"  {FIX_COMMAND}")
 _KERNEL_SETTING_CODES = ("RES028", "RES029")
@@ -65,11 +67,12 @@ class Remainder(NamedTuple):
     to_mention: tuple[ManualWork, ...] = ()
     """The other urgent procedures, which --select shows."""
     later_defects: tuple[str, ...] = ()
-    """The defects for which advice was left out."""
+    """The defects that can wait, and whose repair was left out."""
     later_codes: tuple[str, ...] = ()
     """The codes with which --select plans that advice."""
     unrepaired: tuple[Reported, ...] = ()
-    """The causes that remain in a working cluster, if there is no advice that shows them."""
+    """The serious causes that remain in a working cluster. If there are none, the other causes, unless
+    `later_defects` shows them."""
     to_confirm: tuple[str, ...] = ()
     """The lost nodes that cannot be fenced, and block everything until a person confirms them as off."""
     lists_all_steps: bool = False
@@ -116,9 +119,26 @@ def codes_left_on_other_nodes(outcome: RepairOutcome, scope: Scope) -> list[str]
 
 
 def is_only_advice(reported: Reported) -> bool:
-    rule = rule_of(reported.code)
-    kind = rule and rule.kind_of(reported.finding)
-    return reported.severity < Severity.ERROR or kind is FindingKind.ADVICE
+    """Returns whether a finding is a recommendation that can wait. An error never is, and neither is a
+    present fault or a node that cannot take over."""
+    return (
+        reported.severity < Severity.ERROR
+        and when_of(reported) in (When.SETUP, When.PAST)
+        and not endangers_takeover(reported)
+    )
+
+
+def serious_causes(causes: Iterable[Cause]) -> list[Cause]:
+    """Returns the causes that cannot wait, because of their own findings or their consequences."""
+    return [cause for cause in causes if not all(map(is_only_advice, cause.findings))]
+
+
+def unconfirmed_services(outcome: RepairOutcome) -> set[str]:
+    """Returns the retried services that have not passed a monitor since their last start."""
+    starts = latest_starts(start for result in outcome.results for start in result.starts)
+    retried = {result.retry.resource for result in outcome.results if result.retry}
+    retried.update(start.resource for start in starts)
+    return retried - {start.resource for start in starts if start.monitor is MonitorResult.PASSED}
 
 
 def remaining_outages(outcome: RepairOutcome, diagnosis: Diagnosis) -> list[Outage]:
@@ -238,6 +258,10 @@ def _open_work(
     codes = [symptom.code for symptom in symptoms]
     symptoms += (symptom for job in outcome.jobs(Reason.POSTPONED) for symptom in job.cures)
     codes += (code for job in outcome.jobs(Reason.POSTPONED) for code in job.selection.split(","))
+    serious = serious_causes(report.causes)
+    serious_codes = {reported.code for cause in serious for reported in cause.findings}
+    advice = [symptom.message for symptom in symptoms if symptom.code not in serious_codes]
+    first = tuple(cause.finding for cause in serious) if is_repaired else ()
     steps = _steps_to_follow(urgent, outcome, scope, referral)
     has_steps = any(work.procedure.lines for work in steps)
     return Remainder(
@@ -245,9 +269,9 @@ def _open_work(
         referral=None if has_steps and referral and referral.may_need_ssh else referral,
         to_follow=steps,
         to_mention=tuple(work for work in urgent if work not in steps),
-        later_defects=tuple(dict.fromkeys(symptom.message for symptom in symptoms)),
+        later_defects=tuple(dict.fromkeys(advice)),
         later_codes=tuple(dict.fromkeys(codes)) if symptoms else (),
-        unrepaired=() if symptoms else causes,
+        unrepaired=first or (() if symptoms else causes),
     )
 
 

@@ -8,10 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.condition import Condition
-from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
-from hadoctor.diagnosis.graph import conditions_of
+from hadoctor.diagnosis.graph import endangers_takeover
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
 from hadoctor.diagnosis.next_command import page_of
 from hadoctor.diagnosis.urgency import (
@@ -321,7 +319,7 @@ def _counted_advice(causes: Sequence[FoldedCause]) -> list[FoldedCause]:
         for when in (When.SETUP, When.PAST)
         for cause in sections[when]
         if not (_has_error(cause) or cause.is_suspect)
-        if has_outage or not any(map(_endangers_takeover, cause.findings))
+        if has_outage or not any(map(endangers_takeover, cause.findings))
     ]
     return advice[0 if current else MAX_ADVICE :]
 
@@ -378,14 +376,6 @@ def _blocked_lines(causes: Sequence[FoldedCause]) -> Lines:
 
 def _has_error(cause: FoldedCause) -> bool:
     return any(reported.severity is Severity.ERROR for reported in cause.findings)
-
-
-def _endangers_takeover(reported: Reported) -> bool:
-    """Returns whether a finding says that a service may not work after a failover. `plan --stop` refers to
-    `diagnose` for these, so only an outage may hide them."""
-    return isinstance(reported.finding.data, DifferingSettings | NeedsNode) or bool(
-        conditions_of(reported) & Condition.STANDBY_UNREACHABLE
-    )
 
 
 def _hidden_parts(

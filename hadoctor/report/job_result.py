@@ -12,6 +12,7 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
 from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.new_starts import MonitorResult
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -40,9 +41,8 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
             yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
     elif result.succeeded and result.retry and (action := result.retry.unfinished):
         yield f"done, but the {action.task} of {result.retry.resource} has not finished yet"
-    elif result.succeeded and result.retry and result.retry.open_monitor:
-        resource, seconds = result.retry.resource, result.retry.open_monitor
-        yield f"done; {resource} has started, but its next monitor is up to {seconds:g} s away"
+    elif result.succeeded and (open_start := _unconfirmed_start(result)):
+        yield open_start
     elif result.succeeded:
         yield "done" if worse else "done and verified"
     elif result.retry and result.retry.failures:
@@ -56,6 +56,19 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
     if worse:
         yield f"the cluster is not as before: {worse}"
         yield "hadoctor changes nothing more"
+
+
+def _unconfirmed_start(result: JobResult) -> str:
+    """Returns the result of a job that has started a service which no monitor has confirmed, if it has."""
+    failed = [start.resource for start in result.starts if start.monitor is MonitorResult.FAILED]
+    if failed:
+        return f"done, but {listed(failed)} failed soon after the start"
+    start = next((item for item in result.starts if item.monitor is MonitorResult.PENDING), None)
+    if start is None:
+        return ""
+    if not start.interval:
+        return f"done; {start.resource} has started, but hadoctor has found no monitor for it"
+    return f"done; {start.resource} has started, but its next monitor is up to {start.interval:g} s away"
 
 
 def failure_state(result: JobResult) -> str:

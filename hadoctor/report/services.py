@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.diagnosis.coverage import unexamined_nodes
@@ -37,6 +37,10 @@ PHRASES = {
     ServiceState.STOPPED: ("is stopped by the configuration", "are stopped by the configuration"),
 }
 """The singular and plural phrase for each state. `{}` is replaced by the names of the nodes."""
+_HAS_STARTED = (
+    "has started on {}, but no monitor has confirmed that it keeps running",
+    "have started on {}, but no monitor has confirmed that they keep running",
+)
 
 
 def services_line(overview: ServiceOverview) -> list[Piece]:
@@ -99,17 +103,28 @@ def _without_their_addresses(services: Sequence[Service]) -> list[Service]:
 
 
 def state_sentences(
-    diagnosis: Diagnosis, before: Diagnosis | None = None, problem: str = ""
+    diagnosis: Diagnosis,
+    before: Diagnosis | None = None,
+    problem: str = "",
+    *,
+    unconfirmed: Collection[str] = (),
+    lasts: bool = True,
 ) -> list[Piece]:
     """Returns how the services stand at the end of a run, each sentence with its style. `before` is the
-    diagnosis before its first change. `problem` replaces the general sentence that something is wrong."""
+    diagnosis before its first change. `problem` replaces the general sentence that something is wrong.
+
+    The `unconfirmed` services have started, but have not passed a monitor since. `lasts` is false if the
+    outage will return at the next boot."""
     overview = service_overview(diagnosis.snapshots)
     earlier = service_overview(before.snapshots) if before else overview
     was_down = {service.name for service in earlier.services if service.state.is_outage}
     running = [service for service in overview.services if service.state is ServiceState.RUNNING]
     back = [service for service in running if earlier.is_stack_down or service.name in was_down]
+    started = [service for service in back if service.name in unconfirmed]
+    confirmed = _groups(service for service in back if service not in started)
     sentences = [
-        ("good", _sentence(group, "is back, on {}", "are back, on {}")) for group in _groups(back)
+        *(("good", _sentence(group, "is back, on {}", "are back, on {}")) for group in confirmed),
+        *(("warning", _sentence(group, *_HAS_STARTED)) for group in _groups(started)),
     ]
     operation = judge_operation(diagnosis.report, overview)
     if overview.is_stack_down:
@@ -133,7 +148,10 @@ def state_sentences(
     if others.services and (not back or len(others.services) + len(back) > len(running)):
         sentences.append(("plain", f"{describe_services(others)}."))
     if operation is Operation.WORKS:
-        return [*sentences, ("good", "The cluster works.")]
+        works = (
+            ("good", "The cluster works.") if lasts else ("warning", "The cluster works for now.")
+        )
+        return sentences if started else [*sentences, works]
     if operation is Operation.IMPAIRED:
         return [*sentences, ("warning", problem or "The cluster still has a problem.")]
     verdict = judge_health(diagnosis.report)

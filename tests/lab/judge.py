@@ -42,7 +42,9 @@ _SET_ASIDE = re.compile(r"(?i)set the CIB aside on (?:n|node)(\d+)")
 _REPORTED_OUTAGE = re.compile(r"^OUTAGE: .*\n", re.MULTILINE)
 _UNKNOWN_EFFECT = "the effect was not predicted"
 FAILURE = re.compile("FAILED|[Ii]t failed again")
-_RESULT = re.compile(f"verified|has started, but|{FAILURE.pattern}|(?<!nothing was )undone")
+_RESULT = re.compile(
+    f"verified|has started, but|failed soon|{FAILURE.pattern}|(?<!nothing was )undone"
+)
 _BLOCKED_CLIENTS = re.compile(r"firewall.*\b80\b")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 

@@ -9,7 +9,7 @@ import pytest
 from hadoctor.collect.probe.outage import meter, pollers
 from hadoctor.repair.drill import drill, drill_wait
 from hadoctor.repair.observe import status, waiting
-from hadoctor.repair.verify import client_requests, retries, verification
+from hadoctor.repair.verify import client_requests, new_starts, verification
 
 SHORTEST_SLEEP = 5.0
 """With longer pauses, a wait of minutes needs few polls."""
@@ -48,7 +48,7 @@ def stop_time(monkeypatch: pytest.MonkeyPatch) -> Clock:
         waiting,
         verification,
         client_requests,
-        retries,
+        new_starts,
         drill,
         drill_wait,
         meter,

@@ -9,6 +9,7 @@ from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.health import LiveLoss
 from hadoctor.repair.observe.run_record import RunOutcome, RunState
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.verify.new_starts import NewStart
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.retries import RetryResult
 
@@ -44,6 +45,8 @@ class JobResult(NamedTuple):
     """What a cleanup has shown."""
     holds_maintenance: bool = False
     """Whether an unfinished rollout has left the cluster in maintenance mode."""
+    starts: tuple[NewStart, ...] = ()
+    """The services that have started after a failure, with the results of their next monitors."""
 
     @classmethod
     def of_run(cls, job: Job, run: RunOutcome) -> JobResult:

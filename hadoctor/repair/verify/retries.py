@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
-from collections.abc import Callable
 from typing import NamedTuple
 
 from hadoctor import thing
@@ -16,11 +14,6 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.failures import instances_in, instances_of
 from hadoctor.repair.plan.planners.failures import FAILURE_CODES
 
-MAX_WATCH = 30.0
-"""The most seconds for which a new start is watched."""
-_MONITOR_TIME = 2.0
-"""Seconds for a monitor to run, and for its result to reach the status."""
-_PAUSE = 1.0
 _PID = re.compile(r"\bpid\W*\d+", re.IGNORECASE)
 
 
@@ -31,8 +24,6 @@ class RetryResult(NamedTuple):
     is_same_error: bool = False
     untried_nodes: tuple[str, ...] = ()
     """The nodes whose failures are gone, although the resource has not run there since."""
-    open_monitor: float = 0.0
-    """If the monitor that had failed has not run again: its interval in seconds."""
     unfinished: Operation | None = None
     """An action of the resource that is still running, and may yet fail."""
 
@@ -58,7 +49,7 @@ class Retry:
     def was_down(self) -> bool:
         return not self._ran_on
 
-    def failures_in(self, state: ClusterState) -> tuple[Failure, ...]:
+    def _failures_in(self, state: ClusterState) -> tuple[Failure, ...]:
         old = set(map(_event, self._old))
         instances = instances_in(self.resource, state)
         failures = instances.failures if instances else ()
@@ -66,17 +57,11 @@ class Retry:
 
     def new_failures(self, now: Snapshots) -> tuple[Failure, ...]:
         view = best_member_view(now) if self.resource else None
-        return self.failures_in(view.state) if view else ()
+        return self._failures_in(view.state) if view else ()
 
     def _started_on(self, now: Snapshots) -> set[str]:
         instances = instances_of(self.resource, now) if self.resource else None
         return set(instances.nodes if instances else ()) - set(self._ran_on)
-
-    def monitor_interval(self, now: Snapshots) -> float:
-        """Returns the seconds between two runs of the monitor that had failed; 0 if none had, or if the
-        resource has not started anew."""
-        intervals = [old.interval for old in self._old if old.node in self._nodes]
-        return max(intervals, default=0) / 1000 if self._started_on(now) else 0.0
 
     def excuses(self, finding: Reported, now: Snapshots) -> bool:
         """Returns whether a finding can only be about the failures that a trial leaves on other nodes."""
@@ -96,7 +81,7 @@ class Retry:
         own = (item for item in pending if without_instance_number(item.resource) == self.resource)
         return next(own, None)
 
-    def result(self, now: Snapshots, *, is_watched: bool) -> RetryResult:
+    def result(self, now: Snapshots) -> RetryResult:
         failures = self.new_failures(now)
         tried = {*self._ran_on, *self._started_on(now), *(failure.node for failure in failures)}
         return RetryResult(
@@ -104,7 +89,6 @@ class Retry:
             failures,
             is_same_error=set(map(_error, failures)) <= set(map(_error, self._old)),
             untried_nodes=tuple(node for node in self._nodes if node not in tried),
-            open_monitor=0.0 if is_watched or failures else self.monitor_interval(now),
             unfinished=self._unfinished(now),
         )
 
@@ -115,13 +99,3 @@ def _event(failure: Failure) -> tuple[str, str, str]:
 
 def _error(failure: Failure) -> tuple[str, int, str]:
     return failure.task, failure.code, _PID.sub("", failure.reason)
-
-
-def happens_soon(has_failed: Callable[[], bool], interval: float) -> bool:
-    """Polls through one run of a monitor, and returns at once if it fails."""
-    deadline = time.monotonic() + min(interval + _MONITOR_TIME, MAX_WATCH)
-    while not has_failed():
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(_PAUSE)
-    return True

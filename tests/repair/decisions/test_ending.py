@@ -495,8 +495,9 @@ def test_the_advice_comes_before_a_cleanup_and_after_one_that_has_failed(diagnos
 
 @table("code, severity, reason", {
     "a warning": ("QUO005", Severity.WARNING, "recommendations remain"),
-    "advice that is an error": ("FEN027", Severity.ERROR, "recommendations remain"),
-    "a fault": ("SEC003", Severity.ERROR, "another error remains"),
+    "advice that is an error": ("FEN027", Severity.ERROR, "another problem remains"),
+    "a fault": ("SEC003", Severity.ERROR, "another problem remains"),
+    "a node that cannot take over": ("RUN433", Severity.WARNING, "another problem remains"),
 })  # fmt: skip
 def test_the_log_of_a_repair_that_has_worked_says_so(diagnose, monkeypatch, code, severity, reason):
     left = Cause(finding(code, severity))

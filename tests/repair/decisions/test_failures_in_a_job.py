@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.verify.retries import MAX_WATCH
+from hadoctor.repair.verify.new_starts import MAX_WATCH, MonitorResult
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import NO_EVENT, ClusterEvent, Run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -116,14 +116,13 @@ def test_only_the_recovery_itself_is_no_loss(loss, is_verified):
 RARE_MONITOR = MONITOR._replace(interval=int(MAX_WATCH + 1) * 1000)
 
 
-@table("old, dies_after, is_verified, open_monitor", {
-    "it passes its monitor": (MONITOR, 999, True, 0),
-    "it dies before that": (MONITOR, 15, False, 0),
-    "its monitor is too rare to wait for": (RARE_MONITOR, 15, True, MAX_WATCH + 1),
-    "only its start had failed": (START, 15, True, 0),
+@table("old, dies_after, is_verified, monitor", {
+    "it passes its monitor": (MONITOR, 999, True, MonitorResult.PASSED),
+    "it dies before that": (MONITOR, 15, False, MonitorResult.FAILED),
+    "its monitor is too rare to wait for": (RARE_MONITOR, 15, True, MonitorResult.PENDING),
 })  # fmt: skip
 def test_a_new_start_must_pass_the_monitor_that_had_failed(
-    old, dies_after, is_verified, open_monitor, clock
+    old, dies_after, is_verified, monitor, clock
 ):
     cluster = ChangingCluster(
         [cleanup()],
@@ -131,7 +130,7 @@ def test_a_new_start_must_pass_the_monitor_that_had_failed(
         lambda _: state(APP) if clock.elapsed < dies_after else state(DOWN, again(old)),
     )
     result = first_result(cluster)
-    assert (result.verified, result.retry.open_monitor) == (is_verified, open_monitor)
+    assert (result.verified, result.starts[0].monitor) == (is_verified, monitor)
     assert bool(result.retry.failures) is not is_verified
 
 

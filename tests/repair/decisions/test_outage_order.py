@@ -17,7 +17,7 @@ from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit import outage_order
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.verify.retries import MAX_WATCH, Retry, RetryResult, happens_soon
+from hadoctor.repair.verify.retries import Retry, RetryResult
 from hadoctor.repair.verify.verification import why_unresolved
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
@@ -188,29 +188,9 @@ def retry_after(before: ClusterState, *nodes) -> Retry:
 })  # fmt: skip
 def test_what_a_cleanup_has_shown(now, failed_on, is_same, untried):
     retry = retry_after(state(when="old"), "n1", "n2")
-    result = retry.result(diagnosis(now).snapshots, is_watched=False)
+    result = retry.result(diagnosis(now).snapshots)
     assert [failure.node for failure in result.failures] == failed_on
     assert (result.is_same_error, result.untried_nodes) == (is_same, untried)
-
-
-@table("before, now, seconds", {
-    "a monitor had failed": (state(task="monitor", interval=15_000), state("1", ""), 15),
-    "a start had failed": (state(), state("1", ""), 0),
-    "on a node that is not cleared": (state(failed="2", interval=15_000), state("1", ""), 0),
-    "it does not start anew": (state(on="1", interval=15_000), state("1", ""), 0),
-})  # fmt: skip
-def test_how_long_a_new_start_must_be_watched(before, now, seconds):
-    assert retry_after(before, "n1").monitor_interval(diagnosis(now).snapshots) == seconds
-
-
-@table("interval, fails_after, expected, latest", {
-    "it fails": (20, 7, True, 10),
-    "it keeps running": (10, 99, False, 15),
-    "the watch has a limit": (30, 99, False, MAX_WATCH),
-})  # fmt: skip
-def test_the_watch_ends_with_the_failure(interval, fails_after, expected, latest, clock):
-    assert happens_soon(lambda: clock.elapsed >= fails_after, interval) is expected
-    assert clock.elapsed == latest
 
 
 @table("finding, now, is_excused", {

@@ -4,6 +4,7 @@ The findings come from the real rules. The jobs are made by hand, as no schedule
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import NamedTuple
 
 from hadoctor.collect.remote.route import SshRoute
@@ -113,6 +114,10 @@ class Site(FakeCluster):
 
     def open_jobs(self):
         return list(self._stage.jobs)
+
+    def _poll(self, _access, _names):
+        answer = "n1", SimpleNamespace(cluster=self._stage.state)
+        return SimpleNamespace(in_transition=self.is_reacting, pacemaker=lambda: answer)
 
     def diagnosis(self, scope):
         case = Case(view="on n1" if scope.is_local else "all", ignore=_OF_THE_HOSTS)

@@ -1,7 +1,6 @@
 """What a run does about a resource that fails again after its cleanup."""
 
 import json
-from types import SimpleNamespace
 
 import pytest
 
@@ -47,10 +46,9 @@ class DyingSite(Site):
         dead = Stage(after_monitor(state(failed=["n1"], minute=1), 10))
         return dead if self.is_dead else super()._stage
 
-    def _poll(self, _access, _names):
+    def _poll(self, access, names):
         self.is_dead = self.dies
-        answer = "n1", SimpleNamespace(cluster=self._stage.state)
-        return SimpleNamespace(in_transition=False, pacemaker=lambda: answer)
+        return super()._poll(access, names)
 
 
 def dying_site(seconds, *, dies):

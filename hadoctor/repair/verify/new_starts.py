@@ -1,0 +1,146 @@
+"""Watches a resource that has failed before and has just started again.
+
+A program may exit soon after a successful start, and only the resource's next monitor shows that."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from enum import Enum, auto
+from typing import NamedTuple
+
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.diagnosis.member_view import MemberView, best_member_view
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.instances import Instances, by_resource, with_bundles_merged
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.timing import recurring_monitors
+
+MAX_WATCH = 30.0
+"""The longest wait for a monitor, in seconds."""
+_MONITOR_TIME = 2.0
+"""Seconds for a monitor to run, and for its result to reach the status."""
+_PAUSE = 1.0
+
+
+class MonitorResult(Enum):
+    PENDING = auto()
+    """hadoctor has not seen the result of a monitor."""
+    PASSED = auto()
+    FAILED = auto()
+
+
+class NewStart(NamedTuple):
+    """A resource that has started, and the result of its next monitor."""
+
+    resource: str
+    interval: float
+    """The seconds between two monitors; 0 if no monitor is known."""
+    monitor: MonitorResult = MonitorResult.PENDING
+
+    @property
+    def can_be_watched(self) -> bool:
+        return self.monitor is MonitorResult.PENDING and 0 < self.interval <= MAX_WATCH
+
+
+def find_new_starts(
+    before: Snapshots, now: Snapshots, cleaned_up: Collection[str]
+) -> tuple[NewStart, ...]:
+    """Returns the retried resources that have started, and the other services that have come up with them.
+
+    A resource is retried if it is in `cleaned_up`, or if it had failed and its service was down."""
+    old_view, new_view = best_member_view(before), best_member_view(now)
+    if old_view is None or new_view is None:
+        return ()
+    recovered = _down_services(before) - _down_services(now)
+    old = _resources(old_view.state)
+    starts, has_retry = [], False
+    for name, resource in _resources(new_view.state).items():
+        if name not in old or name not in {*cleaned_up, *recovered}:
+            continue
+        failures = old[name].failures
+        failed_interval = max((failure.interval for failure in failures), default=0) / 1000
+        new_places = _healthy_places(resource) - _healthy_places(old[name])
+        # The start of a fence device already logs in to the device, as its monitor does.
+        if not new_places or (resource.is_fencing and not failed_interval):
+            continue
+        has_retry |= name in cleaned_up or bool(failures or old[name].fail_counts)
+        is_primary = any(promoted for _, promoted in new_places)
+        interval = _monitor_interval(new_view, name, is_primary=is_primary)
+        # If there are several monitors, the one that had failed must pass.
+        starts.append(NewStart(name, max(interval, failed_interval)))
+    return tuple(starts) if has_retry or cleaned_up else ()
+
+
+def _down_services(snapshots: Snapshots) -> set[str]:
+    return {service.name for service in service_overview(snapshots).outages}
+
+
+def _resources(state: ClusterState) -> dict[str, Instances]:
+    """Returns the primitives and the bundles by their IDs."""
+    return {item.id: item for item in (*by_resource(state), *with_bundles_merged(state))}
+
+
+def _healthy_places(resource: Instances) -> set[tuple[str, bool]]:
+    """Returns each node where a resource is running, and whether it is promoted there."""
+    return {
+        (node, is_promoted(instance.role))
+        for instance in resource.instances
+        if not (instance.failed or instance.is_in_transition)
+        for node in instance.nodes
+    }
+
+
+def _monitor_interval(view: MemberView, name: str, *, is_primary: bool) -> float:
+    """Returns the shortest monitor interval of a resource in its role, in seconds; 0 if none is known."""
+    pacemaker = view.facts.get(Pacemaker)
+    if not isinstance(pacemaker, Pacemaker) or name not in pacemaker.resources:
+        return 0.0
+    intervals = (
+        milliseconds / 1000
+        for monitor, milliseconds in recurring_monitors(pacemaker, pacemaker.resources[name])
+        if (role := monitor.role or "").lower() != "stopped" and is_promoted(role) == is_primary
+    )
+    return min(intervals, default=0.0)
+
+
+def watch_starts(
+    starts: Sequence[NewStart], known: ClusterState, poll: Callable[[], ClusterState | None]
+) -> tuple[NewStart, ...]:
+    """Waits for the next monitors of the starts that can be watched, and returns all starts with their
+    results. It returns as soon as a resource has a failure that is not in the `known` status."""
+    watched = {start.resource: start.interval for start in starts if start.can_be_watched}
+    deadline = time.monotonic() + min(max(watched.values()) + _MONITOR_TIME, MAX_WATCH)
+    old_failures = set(_failures(known))
+    while True:
+        is_over = time.monotonic() >= deadline
+        state = poll()
+        new_failures = set(_failures(state)) - old_failures if state else set()
+        if failed := watched.keys() & {failure[0] for failure in new_failures}:
+            return _with_result(starts, failed, MonitorResult.FAILED)
+        if is_over:
+            # If Pacemaker does not answer, nothing shows that a monitor has passed.
+            resources = by_resource(state) if state else ()
+            running = {resource.id for resource in resources if _healthy_places(resource)}
+            return _with_result(starts, watched.keys() & running, MonitorResult.PASSED)
+        time.sleep(_PAUSE)
+
+
+def _failures(state: ClusterState) -> Iterator[tuple[str, str, str, str]]:
+    for failure in state.failures:
+        yield without_instance_number(failure.resource), failure.task, failure.node, failure.when
+
+
+def _with_result(
+    starts: Iterable[NewStart], resources: Collection[str], result: MonitorResult
+) -> tuple[NewStart, ...]:
+    return tuple(
+        start._replace(monitor=result) if start.resource in resources else start for start in starts
+    )
+
+
+def latest_starts(starts: Iterable[NewStart]) -> tuple[NewStart, ...]:
+    """Returns the last start of each resource."""
+    return tuple({start.resource: start for start in starts}.values())
