@@ -296,7 +296,14 @@ class RepairLoop:
         with self._showing_progress():
             addresses = self._agenda.addresses_to_announce(job)
             job_run = JobRun(
-                job, sessions, self._planner, self._operator, self._operations, addresses
+                job,
+                sessions,
+                self._planner,
+                self._operator,
+                self._operations,
+                addresses,
+                earlier_results=self._results,
+                is_last=not self._open_jobs(),
             )
             if interrupted:
                 result = job_run.resume(interrupted)

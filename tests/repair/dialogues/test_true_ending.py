@@ -9,11 +9,14 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.finding import Severity
+from hadoctor.repair.work.cleanups import forced_cleanup
+from hadoctor.repair.work.step import EDITS_CIB, Run
+from hadoctor.thing import resources
 from tests.repair.decisions.fakes import FakePlanner, finding, repair
 from tests.repair.fake_clock import fake_clock
 from tests.repair.tables import table
 
-from .site import Site, Stage, cleanup, end_of_standby, starts, state
+from .site import Site, Stage, cleanup, end_of_standby, job_of, starts, state
 from .test_dialogues import screen
 
 __all__ = ["fake_clock"]
@@ -97,6 +100,31 @@ def test_such_a_start_is_a_success_in_json_too(monkeypatch):
     summary = json.loads(shown[shown.index("{") : shown.rindex("}") + 1])
     (result,) = summary["results"]
     assert (summary["works"], result["state"], result["why"]) == (True, "kept", None)
+
+
+def without_address(status):
+    """Returns a status in which the start of nginx-ip has failed."""
+    stopped = (
+        item._replace(role="Stopped", nodes=()) if item.id == "nginx-ip" else item
+        for item in status.resources
+    )
+    failure = Failure("nginx-ip", "start", "n1", 1)
+    return status._replace(resources=tuple(stopped), failures=(*status.failures, failure))
+
+
+def test_the_wait_for_a_monitor_does_not_delay_the_retry_of_another_service(monkeypatch):
+    steps = (Run(forced_cleanup("nginx-ip", "n1"), EDITS_CIB),)
+    second = job_of("retry nginx-ip", "RUN044", steps, starts("n1"), resources("nginx-ip"))
+    site = Site(
+        Stage(without_address(DOWN), (RETRY, second)),
+        Stage(without_address(RUNNING), (second,)),
+        Stage(RUNNING),
+    )
+    shown = output(monkeypatch, site, SCRIPT)
+    before_second, _, rest = shown.partition("change 1:")
+    assert "waiting" not in before_second
+    assert "waiting 30 s for the next monitor of nginx and nginx-ip" in rest
+    assert "nginx-ip and nginx are back, on n1. The cluster works." in rest
 
 
 class BootedSite(Site):
