@@ -33,7 +33,7 @@ class Severity(IntEnum):
 class FindingKind(Enum):
     """Whether a finding has to be corrected. Its severity says how much is at stake.
 
-    MISTAKE: the configuration cannot work as written. This fails the hook in any file.
+    MISTAKE: the configuration cannot work as written. This fails a check in any file.
     ADVICE: it works as written, and may be meant."""
 
     MISTAKE = "mistake"
@@ -212,7 +212,7 @@ class Finding(NamedTuple):
     kind: FindingKind | None = None
     """Overrides the kind that the rule reports. The engine fills it in: see `Rule.kind_of`."""
     is_in_optional_input: bool = False
-    """Whether it is in a kind of file that only counts on request. The engine fills it in."""
+    """Whether it is in a file that is checked apart from the plain configurations. The engine fills it in."""
 
     def quoting(self, program: str, log_text: str) -> Finding:
         """Returns this finding with a program's log text appended to its message. It still counts as the

@@ -96,8 +96,8 @@ def check(
         typer.Option(
             "--count",
             metavar="KINDS",
-            help="In folders, also let the findings in these files affect the exit code: scripts,"
-            " playbooks, configurations, documents, templates or all; comma-separated.",
+            help="In directories, also fail on the advice in these files, and let --fix change them:"
+            " scripts, playbooks, configurations, documents, templates or all; comma-separated.",
         ),
     ] = None,
     exit_zero: Annotated[

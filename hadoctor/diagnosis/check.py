@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.collect.inputs.counting import COUNTED_BY_CHECK
 from hadoctor.collect.inputs.git_index import untouched_by_commit
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.dropped_input import notable_gaps
@@ -18,7 +19,7 @@ from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import HOST, Subject
-from hadoctor.facts.subject_streams import split_uncounted, with_parts
+from hadoctor.facts.subject_streams import split_optional, with_parts
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -54,18 +55,17 @@ def check_inputs(
         from hadoctor.engine.names_across_files import NamesAcrossFiles
 
         items = tuple(map(NamesAcrossFiles(items).with_misspellings, items))
-    counted = tuple(split_uncounted(items, uncounted))
+    counted = tuple(split_optional(items, uncounted))
     subjects = tuple(item for item in with_parts(counted) if isinstance(item, Subject))
     verdicts = None
     if steps.simulate_node_losses:
         from hadoctor.diagnosis.verdicts import with_verdicts
 
         counted, verdicts = with_verdicts(counted)
-        if steps.is_hook:
-            simulated, further = with_verdicts(uncounted)
-            uncounted = [item for item in simulated if isinstance(item, Subject)]
-            # Most of these files are fragments, which the report lists among the skipped checks.
-            verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
+        simulated, further = with_verdicts(uncounted)
+        uncounted = [item for item in simulated if isinstance(item, Subject)]
+        # Most of the other files are fragments, which the report lists among the skipped checks.
+        verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
 
     beside = host_subjects(
         subjects,
@@ -76,6 +76,8 @@ def check_inputs(
     hosts = (*inputs.setups, *beside)
     if any(host.scope == HOST for host in hosts):
         on_final_findings = None  # A finding about the host may replace one about its file.
+    if any(subject.file_kind not in ("", *inputs.counted_kinds) for subject in subjects):
+        on_final_findings = None  # The advice about notes is set apart at the end.
     report = pipeline.run(
         counted,
         rules,
@@ -100,11 +102,12 @@ def check_inputs(
 
         report = report._replace(verdicts=with_present_state(verdicts, report))
     if steps.baseline:
-        # A baseline is shared with `check DIR`, for which the advice in `scripts_and_notes` counts.
-        new = steps.baseline.apply(divided(report, is_hook=steps.is_hook), inputs.given_names)
+        # The hook shares its baseline with `check DIRECTORY`, for which more advice counts.
+        recorded = divided(report, inputs.kind_by_path, {*inputs.counted_kinds, *COUNTED_BY_CHECK})
+        new = steps.baseline.apply(recorded, inputs.given_names)
         findings = (*new.findings, *new.uncounted_findings)
         report = report._replace(findings=findings, baseline=new.baseline)
-    report = divided(report, is_hook=steps.is_hook, scripts_and_notes=inputs.scripts_and_notes)
+    report = divided(report, inputs.kind_by_path, inputs.counted_kinds)
     if steps.is_hook:
         untouched = untouched_by_commit(_paths_in(report))
         report = report._replace(
@@ -141,5 +144,10 @@ def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) 
         subjects=subjects,
         unread=inputs.unread,
         searched=inputs.has_folder,
+        unfixed_kinds=tuple(
+            (item.input.path, item.file_kind)
+            for item in inputs.items
+            if isinstance(item, Subject) and item.optional_notations
+        ),
         failed_actions=tuple(failed_actions(subjects)),
     )

@@ -79,8 +79,7 @@ class Config(NamedTuple):
     """Settings files above the inputs that are not used, with the reason."""
     unknown_keys: tuple[str, ...] = ()
     counted_kinds: tuple[str, ...] = ()
-    """The setting `count`. By default, the findings in some kinds of files that are found in a folder
-    (`folders.COUNTABLE_KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
+    """The setting `count`: further `COUNTABLE_KINDS` whose advice affects the exit code."""
     services: Mapping[str, Any] = {}
     """The site's entries for the catalogue of services, not yet validated. They may have passwords."""
     unused_requests: tuple[tuple[str, str], ...] = ()

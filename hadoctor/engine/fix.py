@@ -18,7 +18,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection, has_trait, is_selected, rule_of
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
+from hadoctor.facts.subject_streams import mark_optional, split_optional
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
 from hadoctor.rule import Trait
 from hadoctor.source import decode_for_display
@@ -43,18 +43,18 @@ def make_checker(
     companion_folder: str | None = None,
     kind: str = "",
     settings: Settings = Settings(),  # noqa: B008 an immutable value
-    uncounted_notations: frozenset[str] = frozenset(),
+    optional_notations: frozenset[str] = frozenset(),
     search_root: str | None = None,
 ) -> Check:
     """Returns a function that checks a text as if it were at `path`.
 
     The report leaves out what must not be fixed: findings that `settings` ignores, and findings in
-    `uncounted_notations`. `kind` is the text's language, which no fix changes. The other parameters are those
+    `optional_notations`. `kind` is the text's language, which no fix changes. The other parameters are those
     of `Subject`."""
 
     def check(text: bytes) -> Report:
         subject = from_bytes(path, text, targets, companion_folder, kind, search_root)
-        counted = split_uncounted([mark_uncounted(subject, uncounted_notations)], [])
+        counted = split_optional([mark_optional(subject, optional_notations)], [])
         return run(counted, rules, targets, settings)
 
     return check

@@ -23,7 +23,7 @@ from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.proxmox_ve import PMXCFS, Proxmox
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
-from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
+from hadoctor.facts.subject_streams import split_optional
 from hadoctor.finding import Applicability, Reported, Severity, guided
 from hadoctor.rule import Trait
 from hadoctor.target import DEFAULT_TARGETS, Targets
@@ -116,8 +116,8 @@ class Fixer:
         afterwards."""
         if isinstance(subject, Input) or subject.source is None or subject.saved_facts_path:
             return subject
-        # A file whose findings do not affect the exit code, such as a document in a folder, is not fixed.
-        if not any(split_uncounted([subject], [])):
+        # An optional file, such as a document in a directory, is not fixed.
+        if not any(split_optional([subject], [])):
             return subject
         path, kind = subject.source.name, subject.input.kind
         data = subject.original_bytes or subject.source.file.data
@@ -150,7 +150,11 @@ class Fixer:
         after = from_bytes(
             path, fixed.data, self.targets, subject.companion_folder, kind, subject.search_root
         )
-        return mark_uncounted(after, subject.uncounted_notations)
+        if isinstance(after, Input):
+            return after
+        return after._replace(
+            file_kind=subject.file_kind, optional_notations=subject.optional_notations
+        )
 
     def _fix_text(self, subject: Subject, path: str, data: bytes) -> Fixed:
         check = make_checker(
@@ -160,7 +164,7 @@ class Fixer:
             subject.companion_folder,
             subject.input.kind,
             self.settings,
-            subject.uncounted_notations,
+            subject.optional_notations,
             subject.search_root,
         )
         lowest = Severity.INFO if self._fixes_infos(subject.input.kind) else Severity.WARNING

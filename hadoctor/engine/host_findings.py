@@ -33,7 +33,7 @@ def add_host_results(total: Results, hosts: Sequence[Subject], runner: RuleRunne
                 _about_this_node(item, host, is_in_file=location_key(item) in in_file)
                 for item in results.findings
             ]
-        elif host.uncounted_notations:
+        elif host.optional_notations:
             results.findings = list(map(as_optional, results.findings))
         # A file never proves that a host is sound, and the rules of a corosync.conf are counted already.
         results.passed_count = 0
@@ -94,7 +94,7 @@ def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     counted, uncounted = list(report.inputs), list(optional.inputs)
     are_only_inputs = not (counted or uncounted)
     for host in hosts:
-        inputs, path = uncounted if host.uncounted_notations else counted, host.input.path
+        inputs, path = uncounted if host.optional_notations else counted, host.input.path
         is_listed = are_only_inputs or host.search_root is None or path in faulty
         if host.scope != HOST and is_listed and all(item.path != path for item in inputs):
             inputs.append(host.input)

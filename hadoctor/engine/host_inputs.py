@@ -43,7 +43,7 @@ def host_subjects(
                 Input(key.source.name, SETUP),
                 Facts({HostSetup: HostSetup(key=copy)}),
                 scope=KEY,
-                uncounted_notations=frozenset(() if is_installed or counts_keys else (SETUP,)),
+                optional_notations=frozenset(() if is_installed or counts_keys else (SETUP,)),
                 search_root=conf.companion_folder,
             )
 

@@ -17,7 +17,7 @@ from hadoctor.collect.inputs.files import (
     subjects_at_paths,
     subjects_in_text,
 )
-from hadoctor.collect.inputs.folder_search import SearchOptions, scripts_and_notes
+from hadoctor.collect.inputs.folder_search import SearchOptions
 from hadoctor.collect.inputs.host_setup import setup_subjects
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
@@ -39,14 +39,20 @@ class Inputs(NamedTuple):
     """The files and folders that were asked for, and the names of texts."""
     unread: tuple[Unread, ...] = ()
     has_folder: bool = False
-    scripts_and_notes: frozenset[str] = frozenset()
-    """In a hook: the paths of the counted files in which only mistakes fail a commit."""
+    counted_kinds: frozenset[str] = frozenset()
+    """The kinds of found files whose advice affects the exit code."""
     setups: tuple[Subject, ...] = ()
     """The files that open corosync's ports or set the mode of its key."""
     counts_keys: bool = False
     """Whether a key beside a configuration affects the exit code in any folder."""
     unread_additions: tuple[Source, ...] = ()
     """The texts of the files in `unread` that may add something to a cluster."""
+
+    @property
+    def kind_by_path(self) -> dict[str, str]:
+        """Returns the `Subject.file_kind` of each input."""
+        subjects = (item for item in (*self.setups, *self.items) if isinstance(item, Subject))
+        return {subject.input.path: subject.file_kind for subject in subjects}
 
     def with_unread_additions(self, search: SearchOptions) -> Inputs:
         additions = unread_additions(self.unread, search.root_by_path)
@@ -57,12 +63,8 @@ class Inputs(NamedTuple):
         setups, too_large = setup_subjects(
             search.root_by_path, self.items, search.counted_kinds, texts
         )
-        recognised = {(setup.input.path, "unknown") for setup in setups}
-        items = [
-            item
-            for item in self.items
-            if isinstance(item, Subject) or (item.path, item.kind) not in recognised
-        ]
+        paths = {setup.input.path for setup in setups}
+        items = [item for item in self.items if not _has_turned_out_readable(item, paths)]
         # A file that is refused anyway gets the limit as its reason.
         unread = {file.path: file for file in too_large}
         for at, item in enumerate(items):
@@ -72,7 +74,8 @@ class Inputs(NamedTuple):
             items=tuple(items),
             unread=(*self.unread, *unread.values()),
             setups=(*self.setups, *setups),
-            counts_keys=self.counts_keys or CONFIGURATIONS in search.counted_kinds,
+            counts_keys=self.counts_keys or CONFIGURATIONS in search.requested_kinds,
+            counted_kinds=self.counted_kinds | search.counted_kinds,
         )
 
     def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
@@ -81,6 +84,14 @@ class Inputs(NamedTuple):
             items=(*self.items, *(without_other_text(item, targets, data) for item in items)),
             given_names=(*self.given_names, name),
         ).with_setups(SearchOptions(), Source(name, data))
+
+
+def _has_turned_out_readable(item: Subject | Input, read_paths: Collection[str]) -> bool:
+    """Returns whether an input had no configuration, but is or contains one of the files that were read."""
+    if isinstance(item, Subject) or item.kind not in ("unknown", "folder"):
+        return False
+    prefix = os.path.join(os.path.abspath(item.path), "")
+    return any(f"{os.path.abspath(path)}{os.sep}".startswith(prefix) for path in read_paths)
 
 
 def without_other_text(
@@ -103,7 +114,7 @@ def without_other_text(
 def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str]) -> Inputs:
     """Reads files and folders for another program, each exactly as it is given."""
     unread: list[Unread] = []
-    search = SearchOptions(counted_kinds=counted_kinds, named_paths=paths)
+    search = SearchOptions(requested_kinds=counted_kinds, named_paths=paths)
     with shared_reads():
         items = tuple(
             without_other_text(item, targets)
@@ -158,6 +169,5 @@ def read_arguments(
                 texts.append(Source(stdin_name, data))
                 items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
     names = tuple(stdin_name if path == "-" else path for path in paths)
-    lenient = frozenset(scripts_and_notes(items, counted_kinds) if is_pre_commit_hook else ())
-    inputs = Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)
+    inputs = Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)))
     return inputs.with_unread_additions(search).with_setups(search, *texts)

@@ -53,8 +53,8 @@ def run(
     """Checks all inputs.
 
     `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
-    several nodes share is reported once for each of them. `optional` are the inputs that only count on
-    request. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
+    several nodes share is reported once for each of them. `optional` are the inputs that are checked
+    apart. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
     `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
     `hosts` are the subjects of the scopes HOST, SETUP and KEY. `Inputs` explains `unread_additions`.
     For `routes` and `why_arguments`, see `with_reasons`."""

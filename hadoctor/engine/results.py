@@ -176,7 +176,7 @@ class Report(NamedTuple):
     """For nodes: their warnings and errors by cause, the likeliest first. `findings` has the same
     ones in this order, and then all others."""
     uncounted: Report | None = None
-    """The report on the files whose findings do not affect the exit code, if there are any."""
+    """The report on the advice that does not affect the exit code, if there is any."""
     searched: bool = False
     """Whether a folder was searched for inputs."""
     comparisons: tuple[Comparison, ...] = ()
@@ -207,6 +207,8 @@ class Report(NamedTuple):
     """The gaps that the report for people shows with `dropped`. Other formats have them in `skipped`."""
     is_nothing_staged: bool = False
     """In a hook: whether it runs without a commit, as with `pre-commit run --all-files`."""
+    unfixed_kinds: tuple[tuple[str, str], ...] = ()
+    """The found files that `--fix` leaves alone, each with the value of `--count` that would include it."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -104,8 +104,11 @@ class Subject(NamedTuple):
     example_key: str = ""
     """If the input is part of an example in a document or a folder of templates: a key for that example. The
     input is never paired with inputs from outside its example."""
-    uncounted_notations: frozenset[str] = frozenset()
-    """The notations in this file whose findings are reported, but do not affect the exit code."""
+    optional_notations: frozenset[str] = frozenset()
+    """The notations in this file that are not compared with the plain configurations, and that `--fix` leaves
+    alone."""
+    file_kind: str = ""
+    """One of `COUNTABLE_KINDS` for a file that a search has found, unless it is a plain configuration."""
     excerpt: bool = False
     """Whether any lines of it may be missing."""
     complete_for: tuple[str, ...] = ()

@@ -1,7 +1,7 @@
 """Filters the stream of the subjects of a run.
 
-A configuration is *uncounted* if its findings are reported, but do not affect the exit code. That is
-the default for some kinds of files that are found by searching a folder, such as documents."""
+A configuration is *optional* if it is checked apart from the plain configurations, and not fixed. That is the
+default for some kinds of files that are found by searching a directory, such as documents."""
 
 from __future__ import annotations
 
@@ -20,23 +20,23 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
             yield from subject.parts
 
 
-def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
-    """Returns the subject, marked so that findings in these notations do not affect the exit code."""
-    return subject._replace(uncounted_notations=kinds) if isinstance(subject, Subject) else subject
+def mark_optional(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
+    """Returns the subject, with these notations marked as optional."""
+    return subject._replace(optional_notations=kinds) if isinstance(subject, Subject) else subject
 
 
-def split_uncounted(
+def split_optional(
     subjects: Iterable[Subject | Input], aside: list[Subject]
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations whose findings affect the exit code, and appends the others to `aside`."""
+    """Appends the optional configurations to `aside`, and yields the others."""
     for subject in subjects:
-        if isinstance(subject, Input) or not subject.uncounted_notations:
+        if isinstance(subject, Input) or not subject.optional_notations:
             yield subject
             continue
         parts = (subject, *subject.parts)
         remarks = tuple(remark for part in parts for remark in part.suppression_comments)
-        counted = [part for part in parts if part.input.kind not in subject.uncounted_notations]
-        uncounted = [part for part in parts if part.input.kind in subject.uncounted_notations]
+        counted = [part for part in parts if part.input.kind not in subject.optional_notations]
+        uncounted = [part for part in parts if part.input.kind in subject.optional_notations]
         if any(part.scope == COROSYNC for part in counted):
             # The file's corosync.conf stays with the counted parts. The uncounted ones become an example of
             # their own, so that they are not paired with the corosync.conf of another file.

@@ -155,8 +155,8 @@ def _report_lines(
         uncounted_in_full = 0
     else:
         uncounted_in_full = _count_full_entries(visible_uncounted, options.columns, ())
-    sections = _uncounted_sections(visible_uncounted, other_advice_stops_commit=bool(advice))
-    yield from _section_lines(sections, uncounted_in_full, options.columns, ())
+    heading = "advice that does not stop the commit:" if advice else "advice:"
+    yield from _section_lines({heading: visible_uncounted}, uncounted_in_full, options.columns, ())
     if old_advice_line:
         yield [HANG, ("plain", old_advice_line)]
     yield from _gap_lines(report, options)
@@ -200,16 +200,6 @@ def _unreadable_lines(report: Report) -> Iterator[list[Piece]]:
 
 def _visible(entries: Iterable[ShownFinding], *, infos: bool) -> list[ShownFinding]:
     return [entry for entry in entries if infos or not _is_info(entry)]
-
-
-def _uncounted_sections(
-    entries: Sequence[ShownFinding], *, other_advice_stops_commit: bool
-) -> dict[str, list[ShownFinding]]:
-    """Returns the findings that do not affect the exit code, by their heading."""
-    mistakes = [entry for entry in entries if is_mistake(entry.reported)]
-    advice = [entry for entry in entries if not is_mistake(entry.reported)]
-    heading = "advice that does not stop the commit:" if other_advice_stops_commit else "advice:"
-    return {"mistakes that only fail the hook:": mistakes, heading: advice}
 
 
 def _gap_lines(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
-from hadoctor.engine.hook import is_mistake
 from hadoctor.facts.subject import SETUP
 from hadoctor.finding import Applicability, Severity
 from hadoctor.phrase import listed
@@ -74,7 +73,7 @@ def summary(
         yield from _uncounted_lines(
             report, report.uncounted, uncounted, omits_old_advice=omits_old_advice
         )
-    fixes = _describe_fixes(shown, fixable_files(report))
+    fixes = _describe_fixes(shown, report)
     if fixes:
         yield [HANG, ("dim", fixes)]
     if report.suppressed:
@@ -146,13 +145,14 @@ def _uncounted_lines(
     omits_old_advice: bool,
 ) -> Iterator[list[Piece]]:
     if shown and report.host.is_examined and not uncounted.inputs:
-        advice = _kinds(0, len(shown))
+        advice = _pieces_of_advice(shown)
         yield [HANG, ("plain", f"{advice} about this node, without effect on the exit code")]
     elif shown:
-        mistakes = sum(is_mistake(entry.reported) for entry in shown)
-        kinds = _kinds(mistakes, len(shown) - mistakes)
         files = plural(len({entry.file for entry in shown}), "file")
-        yield [HANG, ("plain", f"{kinds} in {files} (to fail on these: --count all)")]
+        yield [
+            HANG,
+            ("plain", f"{_pieces_of_advice(shown)} in {files} (to fail on these: --count all)"),
+        ]
     elif paths := fixable_files(uncounted) - fixable_files(report):
         other = "other " if omits_old_advice else ""
         files = plural(len(paths), "further file" if report.inputs else "file")
@@ -167,12 +167,8 @@ def commit_line(mistakes: int, advice: int) -> str:
     return f"{findings} {'stops' if total == 1 else 'stop'} the commit"
 
 
-def _kinds(mistakes: int, advice: int) -> str:
-    """Returns text such as `1 mistake and 2 pieces of advice`."""
-    parts = [plural(mistakes, "mistake")] if mistakes else []
-    if advice:
-        parts.append(f"{plural(advice, 'piece')} of advice")
-    return " and ".join(parts)
+def _pieces_of_advice(entries: Sequence[ShownFinding]) -> str:
+    return f"{plural(len(entries), 'piece')} of advice"
 
 
 def failed_actions(report: Report) -> Iterator[str]:
@@ -281,16 +277,26 @@ def fixable_files(report: Report) -> frozenset[str]:
     return frozenset(i.path for i in report.inputs if not i.path.startswith(node_prefixes))
 
 
-def _describe_fixes(shown: Sequence[ShownFinding], fixable: frozenset[str]) -> str:
+def _describe_fixes(shown: Sequence[ShownFinding], report: Report) -> str:
     """Returns a line that says how many of the shown findings can be fixed, and how."""
     safe = unsafe = 0
     option = "--fix"
+    fixable, unfixed_kinds = fixable_files(report), dict(report.unfixed_kinds)
     for entry in shown:
         kind = fix_applicability(entry.reported, fixable)
         safe += kind is Applicability.SAFE
         unsafe += kind is Applicability.UNSAFE
         if kind and entry.reported.severity is Severity.INFO:
             option = "--fix -v"
+    needed_kinds = {
+        unfixed_kinds[path]
+        for reported in report.findings
+        if (path := reported.finding.at.source.name) in unfixed_kinds
+        and reported.severity > Severity.INFO
+        and fix_applicability(reported, fixable)
+    }
+    if needed_kinds:
+        option += f" --count {','.join(sorted(needed_kinds))}"
     parts = [f"{safe} can be fixed with {option}"] if safe else []
     if unsafe:
         parts.append(f"{unsafe} {'more' if safe else 'can be fixed'} with {option} --unsafe-fixes")

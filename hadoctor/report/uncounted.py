@@ -1,12 +1,11 @@
-"""Describes the findings that are shown, but do not affect the exit code. They are in files such as
-documents and scripts that a search of a folder found; `--count` makes them count."""
+"""Describes the advice that is shown, but does not affect the exit code. It is in files such as documents
+and templates that a search of a directory found; `--count` makes it count."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Severity
 from hadoctor.report.text import plural
 
@@ -17,8 +16,7 @@ if TYPE_CHECKING:
 
 def uncounted_message(reported: Reported) -> str:
     """Returns the message with its kind, for formats that must not show it as an error or warning."""
-    kind = "a mistake that fails the hook" if is_mistake(reported) else "advice"
-    return f"{reported.finding.message} ({kind})"
+    return f"{reported.finding.message} (advice)"
 
 
 def uncounted_as_infos(report: Report) -> Iterator[Reported]:

@@ -110,9 +110,9 @@ def test_what_is_not_checked_is_not_fixed(write):
     assert "cidr_netmask" in (folder / "a.txt").read_text()
 
 
-def test_test_data_is_read_only_if_there_is_nothing_else(write):
+def test_test_data_is_only_read_if_its_directory_is_named(write):
     folder = write({"tests/corosync.conf": "totem {\n"})
-    assert codes(folder)
+    assert not codes(folder)
     write({"test/corosync.conf": GOOD})
     report = hadoctor.check(str(folder))
     assert [one.path for one in report.inputs] == [str(folder / "test/corosync.conf")]

@@ -369,9 +369,9 @@ def test_a_mistake_has_one_severity_in_every_kind_of_run(mistake, write, cli):
         assert cli(f"check {where} --fail-on=error")[0] == 1, where
 
 
-def test_a_plain_search_does_not_fail_for_a_script_next_to_a_configuration(write):
+def test_a_plain_search_fails_for_a_script_next_to_a_configuration(write):
     folder = write({"setup.sh": WHOLE + SIBLING, "db/corosync.conf": GOOD})
-    assert (check(folder, ".").returncode, stoppers(folder)) == (0, {"CON001"})
+    assert (check(folder, ".").returncode, stoppers(folder)) == (1, {"CON001"})
 
 
 def test_the_report_says_what_stops_the_commit(write):

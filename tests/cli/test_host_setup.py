@@ -79,10 +79,14 @@ CASES = [
 @pytest.mark.parametrize(("files", "expected"), CASES)
 def test_steps(write, files, expected):
     report = hadoctor.check(str(write({"corosync.conf": CONF, **files})))
-    found = (f"{item.code} {item.kind.value}" for item in report.uncounted_findings)
+    counted = [item for item in report.findings if item.within(("FW", "SEC003"))]
+    found = (f"{item.code} {item.kind.value}" for item in (*counted, *report.uncounted_findings))
     assert ", ".join(found) == expected
     assert (report.broken, report.unused) == ((), ())
-    assert not any(item.within(("FW", "SEC003")) for item in report.findings)
+    # Only the advice about documents and about a copy of the key is without effect.
+    for item in report.uncounted_findings:
+        assert item.kind.value == "advice"
+        assert not item.finding.at.source.name.endswith((".sh", ".yml"))
 
 
 @pytest.mark.real

@@ -29,4 +29,5 @@ def test_without_a_problem_it_says_so(cli, write):
 
 def test_a_file_with_advice_is_not_called_the_other_file(cli, write):
     write(FILES["the same file"])
-    assert "no other errors or warnings in 1 file" in cli("check --select FW,PCM002 .").out
+    done = cli("check --select FW,PCM002 --pre-commit setup.sh")
+    assert ("1 piece of advice in 1 file" in done.out, "other file" in done.out) == (True, False)

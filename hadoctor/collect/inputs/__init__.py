@@ -2,7 +2,7 @@
 
 * `files` is the entry point for files, folders and standard input.
 * `folder_search` walks through a folder, `classify` chooses its files, and `counting` says whose
-  findings affect the exit code.
+  advice affects the exit code.
 * `file_content` reads the bytes, within `size_limits`. `unpack` decompresses them, with `archive` and
   `compression`.
 * `notations` identifies the notation of a text, with `pcs_output`; `unsupported` recognises wrong

@@ -11,13 +11,13 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded, notations, unsupported
 from hadoctor.collect.inputs.counting import (
-    ALWAYS_COUNTED,
     CONFIGURATIONS,
     DOCUMENTS,
+    PLAIN_NOTATIONS,
     PLAYBOOKS,
     SCRIPTS,
     TEMPLATE_FILES,
-    was_read_by_0_1,
+    has_one_plain_notation,
 )
 from hadoctor.collect.inputs.file_content import head_of, os_error_text
 from hadoctor.collect.inputs.local_files import is_local_conf
@@ -72,12 +72,12 @@ _PLAIN_COPY = (
     r"(?i)(?:~|\.(?:bak|old|orig|save|saved|example|sample|dist|rpm\w+|dpkg-\w+|ucf-\w+|sw[a-p]|tmp)"
     r"|[.-]\d{6}[\w.:-]*)$"
 )
-"""The names of backup copies, which no release of hadoctor has read."""
+"""The names of backup copies, which are not even opened."""
 COPY_NAME = (
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
 )
-"""The names of `_PLAIN_COPY`, and further names of copies that release 0.1 may have read."""
+"""The names of `_PLAIN_COPY`, and further names that suggest a copy."""
 _TEST_PATH = (
     r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
     r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
@@ -113,11 +113,10 @@ class ChosenFile(NamedTuple):
     """A file to read."""
 
     path: str
-    optional_kind: str = ""
-    """One of `COUNTABLE_KINDS` if its findings normally affect the exit code only with `--count`; empty if
-    they always do."""
+    file_kind: str = ""
+    """One of `COUNTABLE_KINDS`; empty if the file has one plain notation and is no template."""
     notation: str = ""
-    """The notation in which release 0.1 read it, if it did."""
+    """Its notation, if it has one plain notation."""
     is_certainly_configuration: bool = True
     """False if it may only mention a cluster."""
     may_only_quote: bool = False
@@ -210,7 +209,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
     only_begins_like_conf = name.startswith(CONF) and name != CONF
     notation = "" if only_begins_like_conf else notations.notation_by_name(name)
-    if notation in ALWAYS_COUNTED:
+    if notation in PLAIN_NOTATIONS:
         return _classify_certain_name(file, name, notation)
     if re.search(_LIKELY_NAME, name):
         return _classify_likely_name(file, name)
@@ -292,7 +291,7 @@ def _classify_by_content(
     if unsupported.is_packed(head) or (b"\0" in head and not has_usual_name):
         return None
     kind = notations.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
-    is_plain = was_read_by_0_1(name, kind, head[:_HEAD_SIZE])
+    is_plain = has_one_plain_notation(name, kind, head[:_HEAD_SIZE])
     # In a file such as node1.conf, the lines of another language are damage.
     may_contain = not is_plain or has_language_name(name)
     if may_contain and (why := describe_contained(Source(name, head))):

@@ -1,8 +1,8 @@
-"""Defines which findings in a folder affect the exit code ("count").
+"""Defines the kinds of files that a search of a directory finds, and in which of them advice affects the
+exit code ("counts"). A mistake counts in every file.
 
-Release 0.1 of hadoctor read only plain configurations with usual names, and crm commands. A pipeline
-that passes with it must not fail because of other files, so their findings count only if the user asks
-for that with `--count`."""
+A *plain configuration* has a usual name and a single notation. It belongs to none of these kinds, and its
+advice always counts."""
 
 from __future__ import annotations
 
@@ -16,45 +16,43 @@ from hadoctor.facts.subject import Certainty, Subject
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"
 CONFIGURATIONS = "configurations"
-"""Configurations with an unusual name, or in a notation that release 0.1 did not read."""
+"""Configurations with an unusual name, excerpts, and the commands or the output of pcs."""
 DOCUMENTS = "documents"
 TEMPLATE_FILES = "templates"
 COUNTABLE_KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, TEMPLATE_FILES)
 """The kinds of files that `--count` accepts."""
-COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
-"""The kinds that count without `--count` in a folder in which release 0.1 found nothing. That release
-failed on such a folder, so no passing pipeline can break."""
+COUNTED_BY_CHECK = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
+"""The kinds whose advice counts without `--count`, except in the hook."""
 
-ALWAYS_COUNTED = (CONF, CRM, CIB, FACTS)
-"""The notations that release 0.1 read, whose findings therefore affect the exit code without `--count`."""
+PLAIN_NOTATIONS = (CONF, CRM, CIB, FACTS)
 
-_SKIPPED_BY_0_1 = (
+_PCS_TEXT = (
     rb"(?m)^[ \t]*(?:(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
     rb"|Resource: \S+ \(class=|Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:|Cluster Properties:"
     rb"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:)"
 )
-"""The signs of pcs commands and of the output of pcs. Release 0.1 skipped such files."""
+"""The signs of pcs commands and of the output of pcs."""
 
 
-def was_read_by_0_1(name: str, kind: str, head: bytes) -> bool:
-    """Returns whether release 0.1 read a file that is found by its content. This must never accept more
-    files than that release did, as their findings would begin to count."""
-    if kind not in ALWAYS_COUNTED or (name.lower().endswith(".sh") and kind != CRM):
+def has_one_plain_notation(name: str, kind: str, head: bytes) -> bool:
+    """Returns whether a file in the notation `kind` has no other. `--fix` changes such a file without being
+    told to, so a shell script only qualifies if all its cluster commands are those of crm."""
+    if kind not in PLAIN_NOTATIONS or (name.lower().endswith(".sh") and kind != CRM):
         return False
     if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
         return False
     may_be_pcs = any(sign in head for sign in (b"pcs ", b"(class=", b"Cluster ", b" Constraints:"))
-    return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_SKIPPED_BY_0_1, head))
+    return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_PCS_TEXT, head))
 
 
-def optional_kind_of(subject: Subject) -> str:
-    """Returns SCRIPTS or DOCUMENTS for a file that release 0.1 read, such as a `.sh` or `.txt` file with crm
-    commands. Returns nothing for a corosync.conf, a crm file or a CIB, unless it is an excerpt."""
+def kind_of_plain_file(subject: Subject) -> str:
+    """Returns the kind of a file with one plain notation: it may be a `.sh` file with crm commands, notes
+    in a `.txt` file, or an excerpt. Returns an empty string for a plain configuration."""
     name, source = os.path.basename(subject.input.path), subject.source
     if source is None:
         return ""
     if notation_by_name(name) and not name.endswith(".sh"):
-        return DOCUMENTS if subject.certainty is Certainty.EXAMPLE else ""
+        return CONFIGURATIONS if subject.certainty is Certainty.EXAMPLE else ""
     if is_script(source.file):
         return SCRIPTS
     has_commands = re.search(r"(?m)^[^#\n=]{0,80}\bcrm(?: -\S+)* conf|\bcrm\(\w", source.file.text)
@@ -68,9 +66,8 @@ def notations_in(subject: Subject) -> frozenset[str]:
     return frozenset(part.input.kind for part in (subject, *subject.parts))
 
 
-def uncounted_notations(subject: Subject, counted_notation: str) -> frozenset[str]:
-    """Returns the notations in a file whose findings do not affect the exit code: all but the one in
-    which release 0.1 read the file. Only a file with embedded configurations has any."""
+def other_notations(subject: Subject, main_notation: str) -> frozenset[str]:
+    """Returns the further notations in a file. Only a file with embedded configurations has any."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
-    return notations_in(subject) - {counted_notation}
+    return notations_in(subject) - {main_notation}

@@ -1,5 +1,4 @@
-"""Searches a folder for configurations, reads them, and marks those whose findings do not affect the exit
-code.
+"""Searches a folder for configurations, reads them, and marks each with its kind.
 
 To recognise a file, it reads the first 64 KiB. It reads all of a document, shell script or playbook.
 `host_setup` has its own limit.
@@ -23,12 +22,12 @@ from hadoctor.collect.inputs.classify import (
 )
 from hadoctor.collect.inputs.counting import (
     CONFIGURATIONS,
-    COUNTED_IF_ALONE,
+    COUNTED_BY_CHECK,
     SCRIPTS,
     TEMPLATE_FILES,
+    kind_of_plain_file,
     notations_in,
-    optional_kind_of,
-    uncounted_notations,
+    other_notations,
 )
 from hadoctor.collect.inputs.file_content import os_error_text
 from hadoctor.collect.inputs.git_index import GIT
@@ -36,7 +35,6 @@ from hadoctor.collect.inputs.host_setup import may_have_steps, setup_content
 from hadoctor.collect.inputs.notations import CONF, CONTINUATION, CRM, notation_by_name
 from hadoctor.collect.inputs.unsupported import ONLY_QUOTES, PROGRAM_SUFFIXES
 from hadoctor.facts.subject import Certainty, Input, Subject
-from hadoctor.facts.subject_streams import mark_uncounted
 
 
 @dataclass(frozen=True)
@@ -46,13 +44,19 @@ class SearchOptions:
     is_pre_commit_hook: bool = False
     """Whether only the files that Git tracks are read, and a file that is passed is treated as one that a
     search has found."""
-    counted_kinds: Collection[str] = ()
-    """The further kinds of files whose findings affect the exit code, as chosen with `--count`."""
+    requested_kinds: Collection[str] = ()
+    """The kinds of files that `--count` adds."""
     named_paths: Collection[str] = ()
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
     root_by_path: dict[str, str | None] = field(default_factory=dict)
     """Collects the files that were named, and the found ones that may set up a cluster or a host. Each
     has its `Subject.search_root`."""
+
+    @property
+    def counted_kinds(self) -> frozenset[str]:
+        """Returns the kinds of files whose advice affects the exit code."""
+        by_default = () if self.is_pre_commit_hook else COUNTED_BY_CHECK
+        return frozenset((*by_default, *self.requested_kinds))
 
     @cached_property
     def named_files(self) -> set[str]:
@@ -134,20 +138,6 @@ def search_path(
         yield Input(path, "folder", f"no cluster configuration in this folder{which}")
 
 
-def scripts_and_notes(
-    items: Iterable[Subject | Input], counted_kinds: Collection[str]
-) -> Iterator[str]:
-    """Yields the paths of the scripts and notes that count only because release 0.1 read them."""
-    for item in items:
-        if isinstance(item, Input) or item.search_root is None:
-            continue
-        kind = optional_kind_of(item)
-        if kind and kind not in counted_kinds:
-            chosen = classify_file(item.input.path)
-            if isinstance(chosen, ChosenFile) and not chosen.optional_kind:
-                yield item.input.path
-
-
 def _is_configuration(subject: Subject | Input) -> bool:
     return (subject.input if isinstance(subject, Subject) else subject).kind != "uidgid.d"
 
@@ -159,57 +149,41 @@ def _read_selected(
     unread: list[Unread],
     search: SearchOptions,
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations in `files`, and adds the skipped files to `unread`.
-
-    The files that always count come first. Then come those with an `optional_kind`, which count on request;
-    the kinds in `COUNTED_IF_ALONE` also count if the folder has no file of the first group. Probable copies
-    and test data are read last, and only if nothing else was found."""
-
+    """Yields the configurations in `files`, and adds the skipped files to `unread`. The files with one plain
+    notation come first."""
     named = search.named_files
-    optional, unlikely, programs = [], {}, []
-    nothing_read = True
-    # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files affect the exit code
-    # without `--count` only if that release would not have read any file here. In a hook they never
-    # count in full: only their mistakes fail a commit.
-    has_no_file_of_release_0_1 = not search.is_pre_commit_hook
+    others, programs = [], []
+    has_plain_file = False
     for file in files:
         chosen = _classify_and_record(file, root, search) if isinstance(file, str) else file
         if chosen is None:
             if isinstance(file, str) and file.endswith(PROGRAM_SUFFIXES):
                 programs.append(file)
             continue
-        if _was_read_by_release_0_1(chosen):
-            has_no_file_of_release_0_1 = False
+        has_plain_file = has_plain_file or _looks_plain(chosen)
         if isinstance(chosen, Unread):
             unread.append(chosen)
         elif isinstance(chosen, Input):
             yield chosen
         elif named and os.path.realpath(chosen.path) in named:
-            nothing_read = False
             yield from read(chosen.path, None)
         elif why := skip_reason(chosen.path, root):
-            unlikely[chosen] = why
-        elif chosen.optional_kind:
-            optional.append(chosen)
+            if chosen.is_certainly_configuration:
+                unread.append(Unread(chosen.path, why))
+        elif chosen.file_kind:
+            others.append(chosen)
         else:
-            for subject in _read_counted(chosen, read(chosen.path, root), unread, search):
-                nothing_read = nothing_read and not _is_configuration(subject)
-                yield subject
-    kinds = {
-        *search.counted_kinds,
-        *(COUNTED_IF_ALONE if has_no_file_of_release_0_1 else ()),
-    }
-    for chosen in optional:
-        for subject in _read_optional(
-            chosen, read(chosen.path, root), unread, counts=chosen.optional_kind in kinds
-        ):
-            nothing_read = False
-            yield subject
-    for chosen, why in unlikely.items():
-        if nothing_read and not chosen.optional_kind:
-            yield from _read_unlikely(chosen, read(chosen.path, root), unread, search)
-        elif chosen.is_certainly_configuration:
-            unread.append(Unread(chosen.path, why))
+            yield from _read_plain(chosen, read(chosen.path, root), unread, search)
+    # Other files are only compared with a plain configuration, and fixed with it, on request.
+    main_kinds = search.requested_kinds if has_plain_file else search.counted_kinds
+    for chosen in others:
+        counts = chosen.file_kind in search.counted_kinds
+        for item in _read_other(chosen, read(chosen.path, root), unread, counts=counts):
+            if isinstance(item, Input):
+                yield item
+                continue
+            optional = frozenset() if chosen.file_kind in main_kinds else notations_in(item)
+            yield item._replace(file_kind=chosen.file_kind, optional_notations=optional)
     unread += unread_programs(programs, root)
 
 
@@ -224,71 +198,52 @@ def _classify_and_record(file: str, root: str, search: SearchOptions) -> ChosenF
     return chosen
 
 
-def _read_counted(
+def _read_plain(
     chosen: ChosenFile,
     subjects: Iterable[Subject | Input],
     unread: list[Unread],
     search: SearchOptions,
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations of a file that always counts."""
+    """Yields the configurations of a file with one plain notation."""
     for subject in subjects:
         if isinstance(subject, Subject) and _quotes_conf(subject):
             why = "notes with a corosync.conf; give it by name to check it"
             unread.append(Unread(chosen.path, why))
-        elif isinstance(subject, Input) and _is_script_for_the_list(subject, search):
-            if subject.error != ONLY_QUOTES:
-                unread.append(Unread(subject.path, subject.error))
-        else:
-            yield _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
+        elif isinstance(subject, Subject):
+            yield _mark_plain(_mark_alternative(subject, chosen), chosen, search)
+        elif subject.kind != "unknown" or not subject.path.endswith(".sh"):
+            yield subject
+        elif subject.error != ONLY_QUOTES:
+            # The script runs crm in a way that hadoctor does not support.
+            unread.append(Unread(subject.path, subject.error))
 
 
-def _is_script_for_the_list(item: Input, search: SearchOptions) -> bool:
-    """Returns whether a hook passes this script with crm commands, none of which was read. Only a mistake
-    in a script stops a commit."""
-    is_lenient = search.is_pre_commit_hook and SCRIPTS not in search.counted_kinds
-    return is_lenient and item.kind == "unknown" and item.path.endswith(".sh")
-
-
-def _read_unlikely(
-    chosen: ChosenFile,
-    subjects: Iterable[Subject | Input],
-    unread: list[Unread],
-    search: SearchOptions,
-) -> Iterator[Subject | Input]:
-    """Reads a probable copy or test data in a folder that has nothing else. Such a folder passed with
-    hadoctor 0.1, and must not fail for having no configuration."""
-    if search.is_pre_commit_hook:
-        return _read_optional(chosen, subjects, unread, counts=False)
-    return _read_counted(chosen, subjects, unread, search)
-
-
-def _was_read_by_release_0_1(file: ChosenFile | Unread | Input) -> bool:
-    """Returns whether release 0.1 of hadoctor read this file, or tried to. A check of its folder may then
-    have passed, if only with a baseline, and further kinds of files must not make it fail now."""
+def _looks_plain(file: ChosenFile | Unread | Input) -> bool:
+    """Returns whether a file has one plain notation, or the name of a corosync.conf or of crm text."""
     if isinstance(file, ChosenFile):
         return bool(file.notation)
     name = os.path.basename(file.path)
     return name == CONF or notation_by_name(name) == CRM
 
 
-def _mark_alternative(subject: Subject | Input, chosen: ChosenFile) -> Subject | Input:
+def _mark_alternative(subject: Subject, chosen: ChosenFile) -> Subject:
     """Marks a file such as `conf_templates/udpu.conf` as a separate example: such files are alternatives,
     not the copies of several nodes."""
     folder, name = os.path.split(chosen.path)
     is_choice = folder.endswith("templates") and chosen.notation == CONF and CONF not in name
-    if isinstance(subject, Subject) and is_choice:
-        return subject._replace(example_key=chosen.path)
-    return subject
+    return subject._replace(example_key=chosen.path) if is_choice else subject
 
 
-def _mark_uncounted_parts(
-    subject: Subject | Input, chosen: ChosenFile, search: SearchOptions
-) -> Subject | Input:
-    """Handles a file that always counts, but also has embedded configurations in other notations, such as pcs
-    commands in a crm script. These are marked as not counting."""
-    if isinstance(subject, Input) or subject.saved_facts_path or SCRIPTS in search.counted_kinds:
+def _mark_plain(subject: Subject, chosen: ChosenFile, search: SearchOptions) -> Subject:
+    """Marks a file that has turned out to be a script or notes. Embedded configurations in other notations,
+    such as pcs commands behind ssh in a crm script, are treated as scripts."""
+    if subject.saved_facts_path:
         return subject
-    return mark_uncounted(subject, uncounted_notations(subject, chosen.notation))
+    embedded = other_notations(subject, chosen.notation)
+    return subject._replace(
+        file_kind=kind_of_plain_file(subject) or (SCRIPTS if embedded else ""),
+        optional_notations=frozenset() if SCRIPTS in search.requested_kinds else embedded,
+    )
 
 
 def _quotes_conf(subject: Subject) -> bool:
@@ -330,22 +285,22 @@ def _is_notes(subject: Subject) -> bool:
 
 def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
     """Returns whether only some lines suggest that the whole file is crm text."""
-    if chosen.optional_kind != TEMPLATE_FILES:
-        return chosen.optional_kind == CONFIGURATIONS
+    if chosen.file_kind != TEMPLATE_FILES:
+        return chosen.file_kind == CONFIGURATIONS
     is_whole_file = subject.source is not None and subject.source.file is subject.source
     return is_whole_file and not notation_by_name(
         os.path.splitext(os.path.basename(chosen.path))[0]
     )
 
 
-def _read_optional(
+def _read_other(
     chosen: ChosenFile,
     file_subjects: Iterable[Subject | Input],
     unread: list[Unread],
     *,
     counts: bool,
 ) -> Iterator[Subject | Input]:
-    """Yields the configurations of a file that counts only on request, and lists in `unread` those that
+    """Yields the configurations of a file that has a `file_kind`, and lists in `unread` those that
     cannot be checked."""
     for subject in file_subjects:
         if (
@@ -354,9 +309,7 @@ def _read_optional(
             and _is_notes(subject)
         ):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
-        elif isinstance(subject, Subject):
-            yield subject if counts else mark_uncounted(subject, notations_in(subject))
-        elif counts and subject.kind != "unknown":
+        elif isinstance(subject, Subject) or (counts and subject.kind != "unknown"):
             yield subject
         elif (
             subject.kind != "unknown"

@@ -38,7 +38,7 @@ UNREAD = {
     "checks/corosync.conf": (b'# smoke test\ncheck "up" systemctl is-active corosync\n', "named"),
     "checks/smoke.crm": (b"#!/bin/sh\nping -c1 192.0.2.1\n", "named"),
 }
-UNCOUNTED = {
+NOT_PLAIN = {
     "corosync.conf.j2": TEMPLATE,
     "salt/corosync.conf": TEMPLATE,
     "resources.txt": b"primitive vip IPaddr2 params ip={{ vip }}\n",
@@ -63,16 +63,14 @@ UNRELATED = {
 
 def test_a_folder(tmp_path: Path) -> None:
     unread = {name: data for name, (data, _) in UNREAD.items()}
-    for name, data in {**READ, **unread, **UNCOUNTED, **UNRELATED}.items():
+    for name, data in {**READ, **unread, **NOT_PLAIN, **UNRELATED}.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_bytes(data)
     report = check([str(tmp_path)])
-    assert {i.path.removeprefix(f"{tmp_path}/").partition(":")[0] for i in report.inputs} == set(
-        READ
-    )
+    inputs = (*report.inputs, *report.uncounted.inputs)
+    read = {item.path.removeprefix(f"{tmp_path}/").partition(":")[0] for item in inputs}
+    assert read == {*READ, *NOT_PLAIN}
     assert not report.unreadable
-    aside = {os.path.relpath(one.path, tmp_path) for one in report.uncounted.inputs}
-    assert aside == UNCOUNTED.keys()
     said = {os.path.relpath(one.path, tmp_path): one.why for one in report.unread}
     assert said.keys() == UNREAD.keys()
     for name, (_, word) in UNREAD.items():

@@ -42,8 +42,9 @@ def subjects_of(
                 Facts({HostSetup: setup}),
                 scope=SETUP if setup.cluster_openings else KEY,
                 suppression_comments=file.comments,
-                uncounted_notations=frozenset(() if counts else (SETUP,)),
+                optional_notations=frozenset(() if counts else (SETUP,)),
                 search_root=root,
+                file_kind="" if root is None else file.kind,
             )
 
 
