@@ -56,7 +56,7 @@ class AuthkeyFile(NamedTuple):
     is_encrypted: bool = False
     """Whether it starts like an encrypted file (age, sops, ansible-vault, git-crypt, PGP)."""
     in_git: bool | None = False
-    """Whether it is in a Git working tree and not ignored there; None if uncertain."""
+    """Whether Git has it or would add it; None if uncertain."""
     mode: int = 0
 
     @property
@@ -70,7 +70,7 @@ class SecretsFile(NamedTuple):
     """The file of a Pacemaker configuration, which may contain secrets."""
 
     in_git: bool | None
-    """Whether it is in a Git working tree and not ignored there; None if uncertain."""
+    """Whether Git has it or would add it; None if uncertain."""
 
 
 class DefaultsFile(NamedTuple):

@@ -1,6 +1,6 @@
 """# SEC015 secret-in-cib
 
-A configuration with a password is in a Git working tree and not in .gitignore.
+Git has a configuration with a password, or would add it.
 
 ## Why
 

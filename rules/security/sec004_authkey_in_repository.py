@@ -1,13 +1,13 @@
 """# SEC004 authkey-in-repository
 
-The key of the cluster is in a Git working tree and not in .gitignore.
+Git has the key of the cluster, or would add it.
 
 ## Why
 
 Anyone with a copy of the repository can read the traffic of the cluster and join it. A commit that removes
 the file leaves it in the history: replace a published key on all nodes. Encrypted files (age, sops,
-ansible-vault, git-crypt, PGP) are not reported. If the patterns or filters of the repository leave the
-question open, it is listed as not checked.
+ansible-vault, git-crypt, PGP) are not reported. A key that is committed is reported even if it is
+in .gitignore. If Git cannot be asked, or has a filter for the file, the key is listed as not checked.
 
 ## When to ignore it
 
@@ -63,11 +63,13 @@ def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) ->
     if isinstance(authkey, Unknown) or authkey.is_encrypted or not authkey.size:
         return
     if authkey.in_git is None:
-        yield Unchecked("whether Git ignores the key file", authkey.source.whole)
+        yield Unchecked("whether Git has the key file or would add it", authkey.source.whole)
     elif authkey.in_git:
         yield Finding(
-            "authkey is in a Git working tree and not ignored",
+            "Git has the authkey or would add it",
             at=authkey.source.whole,
             why="anyone with access to the repository can read cluster traffic and join the cluster",
-            fix=guided("ignore it, remove it from the history, and create a new key"),
+            fix=guided(
+                "add it to .gitignore, remove it from Git and its history, and create a new key"
+            ),
         )

@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -100,8 +101,7 @@ def test_the_default_of_pcs(cli, options, expected):
     ],
 )
 def test_passwords_for_a_demonstration(cli, password, expected):
-    Path(".git").mkdir()
-    Path(".git/HEAD").write_text("ref: refs/heads/main\n")
+    subprocess.run(["git", "init", "--quiet"], check=True)
     text = DEVICE.format("fence_ipmilan", f"password={password}")
     assert severities(cli, "cluster.crm", text, "SEC015") == expected
 

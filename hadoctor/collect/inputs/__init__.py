@@ -19,7 +19,7 @@
 * `quotations` chooses what a report shows of such a file, from its `passages`.
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
-  `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is
+  `cib_names` and `git_index` add what its folder shows, and `partial_configs` marks what is
   incomplete. `other_scripts` reads the scripts near an input. `repeated_commands` says which
   duplicate pcs commands are not alternatives.
 * `snapshot` holds everything known about one node. `node_subjects` prepares it for the rules,

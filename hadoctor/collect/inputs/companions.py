@@ -6,7 +6,7 @@ from __future__ import annotations
 import os
 
 from hadoctor.collect.inputs.file_content import os_error_text, read_bytes
-from hadoctor.collect.inputs.git_ignore import would_git_add
+from hadoctor.collect.inputs.git_index import is_in_git
 from hadoctor.facts import Unknown, interfaces
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.input_facts import AuthkeyFile, DefaultsFile, ServiceFiles
@@ -77,9 +77,7 @@ def _read_authkey(path: str) -> AuthkeyFile:
         return AuthkeyFile(Source(path, b""), 0, in_git=None)
     # sops marks each encrypted value, rather than the beginning of the file.
     is_encrypted = head.startswith(ENCRYPTED_PREFIXES) or b"ENC[AES256_GCM," in head
-    # Git stores only the name of a symbolic link's target, so a link cannot put the key into the
-    # repository.
-    in_git = not os.path.islink(path) and would_git_add(path)
+    in_git = is_in_git(path)
     return AuthkeyFile(Source(path, b""), stat.st_size, is_encrypted, in_git, stat.st_mode & 0o777)
 
 

@@ -374,11 +374,11 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
         subject = partial_if_continued(subject, folder)
     known = sbd_beside(folder)
     if subject.source is not None and mentions_secret(subject.source.data):
-        from hadoctor.collect.inputs.git_ignore import would_git_add
+        from hadoctor.collect.inputs.git_index import is_in_git
         from hadoctor.facts.input_facts import SecretsFile
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
-        known[SecretsFile] = SecretsFile(not os.path.islink(path) and would_git_add(path))
+        known[SecretsFile] = SecretsFile(is_in_git(path))
     # If the folder has a corosync.conf or a template for one, that file may be missing from the run.
     # `facts/pairing.py` then pairs this configuration with the corosync.conf of another folder only if their
     # cluster names agree.

@@ -30,7 +30,7 @@ from hadoctor.collect.inputs.counting import (
     other_notations,
 )
 from hadoctor.collect.inputs.file_content import os_error_text
-from hadoctor.collect.inputs.git_index import GIT
+from hadoctor.collect.inputs.git_index import run_git
 from hadoctor.collect.inputs.host_setup import may_have_steps, setup_content
 from hadoctor.collect.inputs.notations import CONF, CONTINUATION, CRM, notation_by_name
 from hadoctor.collect.inputs.unsupported import ONLY_QUOTES, PROGRAM_SUFFIXES
@@ -91,11 +91,8 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
 
 def tracked_files(path: str) -> Iterator[str | Input]:
     """Yields the files of `walk` that Git tracks, or would after the next commit."""
-    import subprocess
-
-    command = (*GIT, "--literal-pathspecs", "ls-files", "-z", "--", path)
     try:
-        process = subprocess.run(command, capture_output=True, check=False)
+        process = run_git("--literal-pathspecs", "ls-files", "-z", "--", path)
     except OSError as error:
         yield Input(path, "folder", f"git: {os_error_text(error)}")
         return

@@ -19,7 +19,7 @@ An example is a fenced block under *Bad* or *Good*:
   corosync.conf is `bases/n1-n2.conf`.
 * ```` ```file NAME ```` is a file in the same folder. If NAME ends in corosync.conf, .crm or cib.xml, it is
   another configuration, checked in the same run. ```` ```file NAME with=two-nodes ```` begins an example
-  whose corosync.conf is that base.
+  whose corosync.conf is that base. The file `.git/HEAD` makes the folder a Git repository.
 
 Blocks without text between them belong to one example."""
 

@@ -33,6 +33,10 @@ def run_example(example: Example, rules: RuleSelection, folder: Path | None) -> 
         path = folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
+        if name == ".git/HEAD":
+            # Git accepts a repository only if it also has these directories.
+            for directory in ("objects", "refs"):
+                (path.parent / directory).mkdir(exist_ok=True)
     if example.peers:
         return run(saved_node_subjects(example.text, example.peers), rules)
     data, targets = example.text.encode("utf-8", "surrogateescape"), example.targets

@@ -1,110 +1,108 @@
-"""Whether Git would add a file, compared with Git itself if it is installed."""
+"""Whether Git has a file or would add it, and that a repository cannot make Git run a program."""
 
-from __future__ import annotations
-
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
 
 from hadoctor.collect.inputs.files import subjects_at_paths
-from hadoctor.collect.inputs.git_ignore import would_git_add
+from hadoctor.collect.inputs.folder_search import tracked_files
+from hadoctor.collect.inputs.git_index import is_in_git, untouched_by_commit
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULT_TARGETS
 
-NAME = Path("etc", "corosync", "authkey")
-PATTERNS = {
-    "authkey": False,
-    "/authkey": True,
-    "etc/corosync/authkey": False,
-    "/etc/*/authkey": False,
-    "etc/authkey": True,
-    "**/authkey": False,
-    "etc/**": False,
-    "etc/**/authkey": False,
-    "corosync/": False,
-    "authkey/": True,
-    "*key": False,
-    "auth[a-z]ey": False,
-    "# authkey": True,
-    "*\n!authkey": False,
-    "authkey\n!authkey": True,
-    "*.key": True,
-    "etc/*\n!etc/corosync": True,
-    "auth\\key": None,
-    "x\\y": True,
-    "authkey  ": False,
-    "": True,
-}
+KEY = "etc/corosync/authkey"
 
 
-def tree(root: Path, ignore: str, *, git: bool = True) -> Path:
-    file = root / NAME
-    file.parent.mkdir(parents=True, exist_ok=True)
-    file.write_text("not a real key")
-    (root / ".gitignore").write_text(ignore + "\n")
-    if git and not (root / ".git").exists():
-        (root / ".git").mkdir()
-    return file
+def git(*arguments):
+    identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
+    done = subprocess.run(["git", *identity, *arguments], check=True, capture_output=True)
+    return done.stdout.decode().strip()
 
 
-@pytest.mark.parametrize("pattern", PATTERNS)
-def test_patterns(pattern: str, tmp_path: Path) -> None:
-    assert would_git_add(str(tree(tmp_path, pattern))) is PATTERNS[pattern]
+@pytest.fixture(autouse=True)
+def repository(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    git("init")
+    Path(KEY).parent.mkdir(parents=True)
+    Path(KEY).write_text("not a real key")
 
 
-def test_no_work_tree(tmp_path: Path) -> None:
-    assert would_git_add(str(tree(tmp_path, "", git=False))) is False
-
-
-def test_a_deeper_file_is_stronger(tmp_path: Path) -> None:
-    file = tree(tmp_path, "authkey")
-    (file.parent / ".gitignore").write_text("!authkey\n")
-    assert would_git_add(str(file)) is True
-
-
-def test_the_repository_has_patterns_of_its_own(tmp_path: Path) -> None:
-    file = tree(tmp_path, "")
-    (tmp_path / ".git" / "info").mkdir()
-    (tmp_path / ".git" / "info" / "exclude").write_text("authkey\n")
-    assert would_git_add(str(file)) is False
-
-
-def test_a_filter_may_encrypt(tmp_path: Path) -> None:
-    file = tree(tmp_path, "")
-    (tmp_path / ".gitattributes").write_text("authkey filter=git-crypt diff=git-crypt\n")
-    assert would_git_add(str(file)) is None
-
-
-WORD = st.sampled_from(["etc", "corosync", "authkey", "*", "**", "a*", "auth?ey", "x", "[a-e]*"])
-LINE = st.builds(
-    lambda no, front, words, back: no + front + "/".join(words) + back,
-    st.sampled_from(["", "", "!"]),
-    st.sampled_from(["", "/"]),
-    st.lists(WORD, min_size=1, max_size=4),
-    st.sampled_from(["", "/"]),
+@pytest.mark.parametrize(
+    ("file", "patterns", "expected"),
+    [
+        (".gitignore", "", True),
+        (".gitignore", "authkey", False),
+        (".gitignore", "auth\\key", False),
+        (".gitignore", "authkey\n!authkey", True),
+        (".git/info/exclude", "corosync/", False),
+        (".gitattributes", "authkey filter=git-crypt", None),
+        (".gitattributes", "*.iso filter=lfs", True),
+    ],
 )
+def test_a_key_that_is_not_committed(file, patterns, expected):
+    Path(file).write_text(patterns + "\n")
+    assert is_in_git(KEY) is expected
 
 
-@pytest.mark.real
-@pytest.mark.skipif(shutil.which("git") is None, reason="no git")
-@settings(
-    max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
-)
-@given(lines=st.lists(LINE, max_size=4))
-def test_agrees_with_git(lines: list[str], tmp_path: Path) -> None:
-    if not (tmp_path / ".git").exists():
-        subprocess.run(["git", "init", "-q", str(tmp_path)], check=True)
-    file = tree(tmp_path, "\n".join(lines))
-    ours = would_git_add(str(file))
-    theirs = subprocess.run(["git", "-C", str(tmp_path), "check-ignore", "-q", str(NAME)])
-    assert ours is None or ours is (theirs.returncode == 1), lines
+def test_a_committed_key_is_in_git_even_if_it_is_ignored():
+    git("add", KEY)
+    git("commit", "-m", "add the key")
+    Path(".gitignore").write_text("authkey\netc/\n")
+    assert is_in_git(KEY) is True
+
+
+def test_a_key_outside_a_working_tree():
+    Path(".git").rename("former")
+    assert is_in_git(KEY) is False
+
+
+def test_a_link_to_a_key():
+    Path("authkey").symlink_to(KEY)
+    assert is_in_git("authkey") is False
+
+
+def test_without_git_the_answer_is_unknown(monkeypatch, tmp_path):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert is_in_git(KEY) is None
+
+
+def test_a_hook_asks_the_repository_that_has_the_file(monkeypatch, tmp_path):
+    git("init", "etc")
+    Path("etc/.git/info/exclude").write_text("authkey\n")
+    monkeypatch.setenv("GIT_DIR", str(tmp_path / ".git"))
+    assert is_in_git(KEY) is False
+
+
+def test_the_settings_of_a_repository_run_no_program(tmp_path, monkeypatch):
+    monkeypatch.delenv("GIT_NO_LAZY_FETCH", raising=False)
+    program, trace = tmp_path / "program", tmp_path / "ran"
+    program.write_text(f"#!/bin/sh\ntouch '{trace}'\nexit 1\n")
+    program.chmod(0o755)
+    git("add", KEY)
+    git("commit", "-m", "add the key")
+    Path(KEY).write_text("another key")
+    git("add", KEY)
+    tree = git("rev-parse", "HEAD^{tree}")
+    Path(".gitattributes").write_text("* filter=own diff=own\n")
+    Path(".git/hooks/post-index-change").symlink_to(program)
+    git("config", "remote.origin.url", str(tmp_path))
+    git("config", "remote.origin.promisor", "true")
+    for setting in (
+        "core.fsmonitor core.pager diff.external diff.own.textconv filter.own.clean"
+        " filter.own.process remote.origin.uploadpack"
+    ).split():
+        git("config", setting, str(program))
+    assert is_in_git(KEY) is None
+    assert list(tracked_files(".")) == [KEY]
+    assert untouched_by_commit([KEY, "program"]) == {"program"}
+    # Git would now fetch the missing tree from the remote.
+    Path(".git/objects", tree[:2], tree[2:]).unlink()
+    assert untouched_by_commit([KEY, "program"]) == frozenset()
+    assert not trace.exists()
 
 
 @pytest.mark.parametrize(
@@ -119,7 +117,6 @@ def test_agrees_with_git(lines: list[str], tmp_path: Path) -> None:
 )
 def test_a_password_in_a_work_tree(tmp_path: Path, text: str, found: list[bool]) -> None:
     """Git is only considered if the text mentions secrets."""
-    (tmp_path / ".git").mkdir()
     (tmp_path / "web.crm").write_text(text)
     for ignored in ("", "web.crm\n"):
         (tmp_path / ".gitignore").write_text(ignored)
