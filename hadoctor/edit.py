@@ -2,9 +2,18 @@
 
 from __future__ import annotations
 
-from hadoctor.finding import Edit
+import re
+
+from hadoctor.finding import Applicability, Edit, Fix
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync_tree import Comment, Junk, Pair, Section
+
+_COMMENTED_LINE = re.compile(r"(?P<indent>[ \t]*)(?![ \t])(?:(?!key\b)[^#]*[ \t])?(?P<comment>#.*)")
+"""Matches a line of a corosync.conf that has a comment. In the secret `key`, a `#` belongs to the value."""
+_COMMENT = re.compile(
+    r"(?<!\S)#(?!(?:uname|id|kind|is_dc|cluster-name|site-name)\b)([^\n]*)|<!--([^>]*)"
+)
+"""Matches a comment in any notation. Pacemaker's own node attributes also begin with `#`."""
 
 
 def apply(data: bytes, edits: list[Edit]) -> bytes:
@@ -22,26 +31,33 @@ def apply(data: bytes, edits: list[Edit]) -> bytes:
     return b"".join([*chunks, data[offset:]])
 
 
+def unsafe_if_comment_is_lost(fix: Fix) -> Fix:
+    """Returns the fix as an unsafe one if it would delete the text of a comment."""
+    if fix.applicability is not Applicability.SAFE:
+        return fix
+    written = "\n".join(edit.text for edit in fix.edits)
+    replaced = (edit.span.source.text[edit.span.start : edit.span.end] for edit in fix.edits)
+    comments = (
+        match[1] or match[2] or "" for text in replaced for match in _COMMENT.finditer(text)
+    )
+    if all(word in written for comment in comments for word in re.findall(r"(?a)\w+", comment)):
+        return fix
+    return fix._replace(applicability=Applicability.UNSAFE)
+
+
 def delete(node: Pair | Junk | Comment | Section) -> Edit:
-    """Deletes the whole line; for a section, everything up to its closing line except the comments."""
+    """Deletes the whole line; for a section, everything up to its closing line. Comments stay, each on a
+    line of its own."""
     if isinstance(node, Section):
         end = node.close_end if node.closed else node.end
-        kept = "".join(node.source.text[comment.start : comment.end] for comment in _comments(node))
-        return Edit(Span(node.source, node.start, end), kept)
-    return Edit(Span(node.source, node.start, node.end), "")
-
-
-def _comments(section: Section) -> list[Comment]:
-    """Returns the comments of a section and its subsections, in file order."""
-    comments: list[Comment] = []
-    pending = [section]
-    while pending:
-        for child in pending.pop().children:
-            if isinstance(child, Section):
-                pending.append(child)
-            elif isinstance(child, Comment):
-                comments.append(child)
-    return sorted(comments, key=lambda comment: comment.start)
+    else:
+        end = node.end
+    lines = node.source.text[node.start : end].split("\n")
+    kept = filter(None, map(_COMMENTED_LINE.fullmatch, lines))
+    comments = "".join(f"{line['indent']}{line['comment']}\n" for line in kept)
+    return Edit(
+        Span(node.source, node.start, end), comments if isinstance(node, Pair | Section) else ""
+    )
 
 
 def set_value(pair: Pair, text: str) -> Edit:

@@ -1,18 +1,20 @@
 """Writes generated files to a new folder, or to one that hadoctor has written before. Files that
-somebody else has added or changed are never overwritten."""
+somebody else has added or changed are never overwritten. Either all files are written, or none."""
 
 from __future__ import annotations
 
+import fcntl
 import os
 import stat
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from typing import NamedTuple
 
 from hadoctor.cli.exit import Exit
 from hadoctor.generate.installed import raise_config_version
 from hadoctor.generate.manifest import MANIFEST_NAME, manifest, plan_changes
-from hadoctor.repair.on_node.disk import FileAttributes, TempFile
 from hadoctor.util.formats import GENERATED_FOLDER
+from hadoctor.util.safe_write import copy_attributes
 from hadoctor.util.signals import deferred_signals
 
 CONF = "corosync.conf"
@@ -22,6 +24,19 @@ _BEFORE_RELOAD = (
     f"{CONF}: changed; on a running cluster, 'hadoctor plan' says whether a reload is enough."
     " Reload only if all nodes have the same file and key"
 )
+_NEW, _OLD = ".hadoctor-new", ".hadoctor-old"
+"""The suffixes of the temporary files."""
+
+
+class _Draft(NamedTuple):
+    """A file to write."""
+
+    name: str
+    data: bytes
+    new_mode: int
+    """The mode that it gets if it does not exist yet."""
+    becomes_private: bool = False
+    """Whether it has gained a secret, so that only its owner keeps access."""
 
 
 class FolderError(Exception):
@@ -49,8 +64,8 @@ def write_folder(
     wanted[GITIGNORE] = "".join(f"{name}\n" for name in sorted({AUTHKEY, *secret})).encode()
     try:
         os.makedirs(folder, exist_ok=True)
-        # The next run would refuse a folder with a temporary file, or with an outdated manifest.
-        with deferred_signals(), _open_folder(folder) as folder_fd:
+        with _locked_folder(folder) as folder_fd, deferred_signals():
+            _remove_temporary_files(folder_fd)
             existing = {
                 name: data for name, data in _read_folder(folder_fd).items() if name != input_name
             }
@@ -69,36 +84,42 @@ def write_folder(
                     f" {folder} shows the differences; remove it there, or choose another folder",
                     Exit.USAGE,
                 )
-            if not existing:
-                # The manifest comes first: if the disk fills up, the next run still recognizes the files as
-                # its own.
-                _write_file(folder_fd, MANIFEST_NAME, manifest(wanted), 0o644)
-            for name in changes.put:
-                _write_file(folder_fd, name, wanted[name], 0o600 if name in secret else 0o644)
-            for name in changes.remove:
-                os.unlink(name, dir_fd=folder_fd)
-            _write_file(folder_fd, MANIFEST_NAME, manifest(wanted), 0o644)
+            # A file that was already secret keeps the mode that its owner has chosen since.
+            newly_secret = secret - {*os.fsdecode(existing.get(GITIGNORE) or b"").split()}
+            drafts = [
+                _Draft(name, data, 0o600 if name in secret else 0o644, name in newly_secret)
+                for name, data in wanted.items()
+                if name in changes.put or name in newly_secret
+            ]
+            if key and AUTHKEY not in existing:
+                drafts.append(_Draft(AUTHKEY, os.urandom(256), 0o400))
+            # If the process is killed, the next run needs a manifest to recognize the folder.
+            position = len(drafts) if old_manifest else 0
+            drafts.insert(position, _Draft(MANIFEST_NAME, manifest(wanted), 0o644))
+            _replace_together(folder_fd, drafts, changes.remove)
             messages = [
                 f"{name}: no longer needed, but changed since: kept"
                 for name in changes.obsolete_but_edited
             ]
             if old_conf and old_conf != wanted[CONF]:
                 messages.append(_BEFORE_RELOAD)
-            if key and AUTHKEY not in existing:
-                _write_file(folder_fd, AUTHKEY, os.urandom(256), 0o400)
-            elif key:
+            if key and AUTHKEY in existing:
                 messages.append(f"{AUTHKEY}: already exists, kept")
             return messages
     except OSError as error:
         why = (error.strerror or str(error)).lower()
-        raise FolderError(f"{folder}: {why}", Exit.INPUT) from error
+        raise FolderError(f"{folder}: {why}; nothing was written", Exit.INPUT) from error
 
 
 @contextmanager
-def _open_folder(folder: str) -> Iterator[int]:
-    """Keeps the folder open, so that it stays the same one even if it is moved."""
+def _locked_folder(folder: str) -> Iterator[int]:
+    """Waits until no other run writes to the folder, and keeps it open, so that it stays the same one even
+    if it is moved."""
     folder_fd = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
+        # Some network file systems cannot lock a directory.
+        with suppress(OSError):
+            fcntl.flock(folder_fd, fcntl.LOCK_EX)
         yield folder_fd
     finally:
         os.close(folder_fd)
@@ -123,11 +144,63 @@ def _read_folder(folder_fd: int) -> dict[str, bytes | None]:
     return contents
 
 
-def _write_file(folder_fd: int, name: str, data: bytes, mode: int) -> None:
-    """Writes a file atomically. A secret is never readable for others, not even for a moment."""
-    draft = TempFile(folder_fd, name, f".{name}.hadoctor-{os.getpid()}")
+def _replace_together(folder_fd: int, drafts: Sequence[_Draft], obsolete: Iterable[str]) -> None:
+    """Writes all drafts and removes the obsolete files. If a step fails, the folder is left as it was."""
+    renamed: list[tuple[str, str]] = []
+
+    def rename(source: str, target: str) -> None:
+        os.replace(source, target, src_dir_fd=folder_fd, dst_dir_fd=folder_fd)
+
     try:
-        draft.write(data, FileAttributes(mode, os.geteuid(), os.getegid()))
-        draft.put()
+        for draft in drafts:
+            _write_draft(folder_fd, draft)
+        existing = os.listdir(folder_fd)
+        steps = [(name, name + _OLD) for name in obsolete]
+        for draft in drafts:
+            # An old manifest is replaced by the last step, so it never has to be restored.
+            if draft.name in existing and draft.name != MANIFEST_NAME:
+                steps.append((draft.name, draft.name + _OLD))
+            steps.append((draft.name + _NEW, draft.name))
+        for source, target in steps:
+            rename(source, target)
+            renamed.append((source, target))
+    except OSError:
+        for source, target in reversed(renamed):
+            rename(target, source)
+        raise
     finally:
-        draft.drop()
+        _remove_temporary_files(folder_fd)
+    # The files are already in place, so it is no error if the file system cannot sync a folder.
+    with suppress(OSError):
+        os.fsync(folder_fd)
+
+
+def _write_draft(folder_fd: int, draft: _Draft) -> None:
+    """Writes a file under its temporary name, with the owner and mode of the file that it will replace. A
+    secret is never readable for others, not even for a moment."""
+    flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
+    handle = os.open(draft.name + _NEW, flags, 0o600, dir_fd=folder_fd)
+    with os.fdopen(handle, "wb") as stream:
+        try:
+            old = os.open(draft.name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder_fd)
+        except FileNotFoundError:
+            os.fchmod(handle, draft.new_mode)
+        else:
+            try:
+                copy_attributes(handle, old, os.fstat(old))
+            except PermissionError as error:
+                raise PermissionError(error.errno, "cannot keep the owner of its files") from error
+            finally:
+                os.close(old)
+        if draft.becomes_private:
+            os.fchmod(handle, os.fstat(handle).st_mode & stat.S_IRWXU)
+        stream.write(draft.data)
+        stream.flush()
+        os.fsync(handle)
+
+
+def _remove_temporary_files(folder_fd: int) -> None:
+    """Removes the temporary files of this run, or of one that was killed."""
+    for name in os.listdir(folder_fd):
+        if name.endswith((_NEW, _OLD)):
+            os.unlink(name, dir_fd=folder_fd)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from hadoctor.edit import unsafe_if_comment_is_lost
 from hadoctor.engine.registry import SITE_PACKAGE
 from hadoctor.facts import NODE_FACTS_PREFIX, Facts, Unknown
 from hadoctor.finding import Finding, Unchecked, guided
@@ -65,6 +66,8 @@ def apply_rule(rule: Rule, facts: Facts) -> Iterator[Answer]:
                 yield CUT_OFF
                 return
             if isinstance(answer, Finding):
+                if answer.fix and answer.fix.edits:
+                    answer = answer._replace(fix=unsafe_if_comment_is_lost(answer.fix))
                 yield _with_advice(_with_things(_truncate_finding(answer), arguments), rule)
             else:
                 yield answer

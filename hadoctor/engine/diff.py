@@ -60,7 +60,12 @@ def masked_diff(
     else:
         hunks = list(unified_hunks(*shown, context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
-    return [f"--- {old_name}", f"+++ {new_name}", *lines] if lines else []
+    return [_file_header("---", old_name), _file_header("+++", new_name), *lines] if lines else []
+
+
+def _file_header(sign: str, name: str) -> str:
+    """Returns the line that names a file. `patch` ends the name at a space, unless a tab follows it."""
+    return f"{sign} {name}\t" if " " in name else f"{sign} {name}"
 
 
 def is_verbatim(diff: Sequence[str], before: bytes, after: bytes) -> bool:

@@ -202,7 +202,7 @@ class Fixer:
         try:
             # Even if a signal arrives, a file that was written is counted.
             with deferred_signals():
-                other_hard_links = replace(path, after, before)
+                replace(path, after, before)
                 self.changed_kinds.append(kind)
         except ChangedError:
             self.failures.append(f"{path}: changed by somebody else since it was read; not fixed")
@@ -210,11 +210,6 @@ class Fixer:
         except OSError as error:
             self.failures.append(f"{path}: cannot be replaced: {error.strerror or error}")
             return False
-        if other_hard_links:
-            noun = "name" if other_hard_links == 1 else "names"
-            self.log.append(
-                f"{path}: the file has {other_hard_links} other {noun}, with the old text"
-            )
         return True
 
     def _keep_stdin_text(self, _path: str, _before: bytes, after: bytes, kind: str) -> bool:

@@ -11,27 +11,30 @@ import tempfile
 
 from hadoctor.util.signals import deferred_signals
 
-_UNREPLACEABLE = (errno.EACCES, errno.EPERM, errno.EBUSY, errno.EROFS)
-"""The errors that mean that the folder does not allow new files, or that the file is a mount point."""
+_UNREPLACEABLE = (errno.EACCES, errno.EPERM, errno.EBUSY, errno.EROFS, errno.EMLINK)
+"""The errors that mean that the folder does not allow new files, or that the file is a mount point or has
+hard links."""
 
 
 class ChangedError(Exception):
     """The file has changed since it was read."""
 
 
-def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
+def replace(path: str, data: bytes, expected: bytes | None = None) -> None:
     """Writes a temporary file next to the target, copies the target's attributes to it, and renames
     it over the target.
 
-    A symbolic link is kept, and the file that it points to is replaced. Returns how many other
-    names (hard links) that file had: they keep the old text. Raises ChangedError if the file is not
-    as `expected`, OSError if it cannot be written; the target is then unchanged.
+    A symbolic link is kept, and the file that it points to is replaced. Raises ChangedError if the file is
+    not as `expected`, and OSError if it cannot be written; the target is then unchanged. A file with hard
+    links is refused, because its other names would keep the old text.
     """
     before = os.stat(path)
     if not stat.S_ISREG(before.st_mode):
         raise OSError(errno.EINVAL, "not a regular file")
     if not os.access(path, os.W_OK):
         raise PermissionError(errno.EACCES, "the file is read-only")
+    if before.st_nlink > 1:
+        raise OSError(errno.EMLINK, "it has hard links, which would keep the old text")
     target = os.path.realpath(path)
     folder = os.path.dirname(target)
     with deferred_signals():
@@ -39,7 +42,7 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
         try:
             with os.fdopen(handle, "wb") as stream:
                 stream.write(data)
-                _copy_attributes(stream.fileno(), target, before)
+                copy_attributes(stream.fileno(), target, before)
                 stream.flush()
                 os.fsync(stream.fileno())
             # Checked as late as possible: the file may have been edited while a question to the user was
@@ -54,7 +57,6 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
         # The new text is already in place, so it is no error if the file system cannot sync a folder.
         with contextlib.suppress(OSError):
             sync_folder(folder)
-    return before.st_nlink - 1
 
 
 def write_file(path: str, data: bytes) -> None:
@@ -115,7 +117,7 @@ def _content(path: str) -> bytes | None:
         return None
 
 
-def _copy_attributes(handle: int, target: str, before: os.stat_result) -> None:
+def copy_attributes(handle: int, target: str | int, before: os.stat_result) -> None:
     """Gives an open file the owner, mode and extended attributes of `target`, whose status is `before`."""
     status = os.fstat(handle)
     if (status.st_uid, status.st_gid) != (before.st_uid, before.st_gid):

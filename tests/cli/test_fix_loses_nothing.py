@@ -139,11 +139,12 @@ def test_what_was_not_written_is_not_counted(file: Path) -> None:
     assert not leftovers(file.parent)
 
 
-def test_other_names_of_a_file_are_told(file: Path, tmp_path: Path) -> None:
+def test_a_file_with_hard_links_is_refused(file: Path, tmp_path: Path) -> None:
     os.link(file, tmp_path / "other")
     done = hadoctor("check", "--fix", file)
-    assert b"1 other name" in done.stderr
-    assert (tmp_path / "other").read_bytes() == BROKEN
+    assert (done.returncode, b"has hard links" in done.stderr) == (5, True)
+    assert file.read_bytes() == BROKEN
+    assert file.samefile(tmp_path / "other")
 
 
 def test_runs_at_once(file: Path) -> None:
