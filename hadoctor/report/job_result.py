@@ -67,7 +67,7 @@ def _unconfirmed_start(result: JobResult) -> str:
     if start is None:
         return ""
     if not start.interval:
-        return f"done; {start.resource} has started, but hadoctor has found no monitor for it"
+        return f"done; {start.resource} has started, but no monitor is known that would check it"
     return f"done; {start.resource} has started, but its next monitor is up to {start.interval:g} s away"
 
 
