@@ -52,9 +52,15 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
+
+_KEEP_WRITES = (
+    "each side may have a primary with the only copy of recent writes, so back up the data on all sides and"
+    " choose the primary to keep before you stop anything or repair the connection"
+)
 
 
 @rule(
@@ -74,12 +80,13 @@ def split_brain_possible(
     if isinstance(quorum, QuorumState) and quorum.rival_ids:
         sides = sorted((sorted(quorum.quorate_ids), list(quorum.rival_ids)))
         ids = "; ".join(listed(map(str, side)) for side in sides)
+        advice = "stop the cluster on all sides but one, then repair the connection"
         yield Finding(
             f"split brain: separate partitions have quorum (node IDs {ids})",
             at=evidence("corosync-quorumtool -s", "Quorate: Yes"),
             why="each side may run the resources and change shared data",
             severity=Severity.ERROR,
-            fix=guided("stop the cluster on all sides but one, then repair the connection"),
+            fix=guided(_KEEP_WRITES if _has_replicas(cluster) else advice),
             layer="quorum",
             causes=Condition.NODE_ABSENT,
         )
@@ -103,10 +110,16 @@ def _unfenced_loss(
         resource.active and not resource.agent.startswith("stonith:")
         for resource in cluster.resources
     ):
+        advice = f"stop the resources on {listed(absent)}, or cut the power there"
         yield Finding(
             f"possible split brain: fencing is off, so {listed(absent)} may run the resources too",
             at=evidence(lost.origin, lost.line),
             why="two nodes with the same address or file system break connections and corrupt data",
-            fix=guided(f"stop the resources on {listed(absent)}, or cut the power there"),
+            fix=guided(_KEEP_WRITES if _has_replicas(cluster) else advice),
             about=(*map(node, absent), *links(*running.links)),
         )
+
+
+def _has_replicas(cluster: ClusterState | Unknown) -> bool:
+    resources = () if isinstance(cluster, Unknown) else cluster.resources
+    return any(item.role.lower() in (*PROMOTED_ROLES, *UNPROMOTED_ROLES) for item in resources)

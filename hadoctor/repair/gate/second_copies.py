@@ -240,8 +240,10 @@ def objections_to(
         return
     names = listed(sorted(copy.sighting.resource for copy in copies))
     why = f"{node} runs {names} outside the cluster's control, so a second copy could start"
-    if PACEMAKER in status.nodes[node].running:
-        way_forward: tuple[str, ...] = (
+    if primaries := [copy.sighting.resource for copy in copies if copy.sighting.may_be_primary]:
+        way_forward: tuple[str, ...] = (keep_running(listed(primaries), node), "Then repair again.")
+    elif PACEMAKER in status.nodes[node].running:
+        way_forward = (
             f"Run this on {node}. Pacemaker then finds that copy, and may stop it until you repair again:",
             sh("  crm_resource --refresh --node {}", status.uname(node)),
         )
@@ -251,3 +253,19 @@ def objections_to(
             *(sh("  {}", copy.sighting.stop_command) for copy in copies),
         )
     yield Unmet(why, way_forward)
+
+
+def keep_running(resource: str, node: str) -> str:
+    """Returns the advice for an instance that is in the way, but may be a primary."""
+    return (
+        f"{resource} on {node} may be a primary with the only copy of recent writes. Leave it running until"
+        " you have backed up its data and copied those writes to the instance that the cluster will use."
+        " It can only be shut down safely after that."
+    )
+
+
+def advice_before_join(*, is_replicated: bool) -> str:
+    """Returns what to do about an instance that runs on a joining node, and that Pacemaker may stop."""
+    if is_replicated:
+        return "it may be a primary with the only copy of recent writes, so back up its data first"
+    return "to avoid this, first stop it there"

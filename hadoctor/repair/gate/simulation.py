@@ -30,6 +30,7 @@ from hadoctor.repair.gate.objections import waiting_nodes
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
+from hadoctor.repair.gate.second_copies import advice_before_join
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.dependent_units import managed_dependents, managed_units
@@ -56,6 +57,7 @@ from hadoctor.repair.observe.interruptions import (
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import (
     find_strays,
+    may_be_primary,
     name_on_joining,
     own_partition,
     unseen_nodes,
@@ -404,9 +406,9 @@ class Simulation:
         self._leave_to_a_person(earlier)
         for stop in dict.fromkeys(planned_stops(actions)):
             if stop[:2] in instances and not stop.is_demotion:
-                self._lines.append(
-                    f"{stop.resource} may already run on {stop.node}; to avoid this, first stop it there"
-                )
+                resource = live.pacemaker.resources.get(stop.resource)
+                advice = advice_before_join(is_replicated=not resource or may_be_primary(resource))
+                self._lines.append(f"{stop.resource} may already run on {stop.node}; {advice}")
         return self._show_fencings(when, actions)
 
     def _leave_to_a_person(self, earlier: int, but: Stake | None = None) -> None:

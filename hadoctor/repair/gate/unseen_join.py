@@ -12,10 +12,12 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.host_name import short_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.services import catalogue
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.handover import predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_equal_attributes
 from hadoctor.repair.gate.prediction import Prediction, Unchecked, not_predicted
+from hadoctor.repair.gate.second_copies import advice_before_join
 from hadoctor.repair.observe.cib_choice import read_cibs, right_cib, unread_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.health import (
@@ -27,7 +29,7 @@ from hadoctor.repair.observe.health import (
 )
 from hadoctor.repair.observe.interruptions import affected_resources, interruptions, planned_stops
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
-from hadoctor.repair.observe.strays import examine, known_services, own_partition
+from hadoctor.repair.observe.strays import examine, known_services, may_be_primary, own_partition
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.preview import settle
@@ -64,7 +66,8 @@ class UnseenJoin:
         if not pacemaker.services or cib_xml.in_maintenance(cib.xml):
             return Prediction()
         strays = self._strays(pacemaker)
-        prediction = _restarts(strays)
+        replicated = {service.id for service in pacemaker.services if may_be_primary(service)}
+        prediction = _restarts(strays, replicated)
         if not (unread or strays):
             return prediction
         idle = set(self._status.nodes)
@@ -82,11 +85,12 @@ class UnseenJoin:
 
     def _without_configuration(self) -> Prediction:
         """A new node cannot tell which of its services the cluster runs too."""
-        prediction = _restarts(
+        strays = (
             (service, node)
             for node in self._nodes
             for service in known_services(self._access.world(node))
         )
+        prediction = _restarts(strays, {entry.name for entry in catalogue() if entry.replication})
         return prediction._replace(programs=prediction.affected)
 
     def _strays(self, pacemaker: Pacemaker) -> list[tuple[str, str]]:
@@ -155,13 +159,13 @@ def _second_placement(pacemaker: Pacemaker, strays: Collection[str]) -> Predicti
     return Prediction((line,), affected=frozenset(others))
 
 
-def _restarts(strays: Iterable[tuple[str, str]]) -> Prediction:
+def _restarts(strays: Iterable[tuple[str, str]], replicated: Collection[str]) -> Prediction:
     """By default, Pacemaker restarts what it finds on two nodes."""
     losses = []
     for service, node in strays:
+        advice = advice_before_join(is_replicated=service in replicated)
         text = (
-            f"{service} runs on {node} outside the cluster, and may be restarted or moved; to avoid"
-            " this, first stop it there"
+            f"{service} runs on {node} outside the cluster, and may be restarted or moved; {advice}"
         )
         losses.append(LiveLoss(LossKind.INTERRUPTION, service, text))
     return Prediction(

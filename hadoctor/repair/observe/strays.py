@@ -56,6 +56,8 @@ class Sighting(NamedTuple):
     """Why the host could not be searched for the service."""
     is_hidden: bool = False
     """Whether a probe would miss it, as with a device that is mounted at another directory."""
+    may_be_primary: bool = False
+    """Whether the service replicates its data, so that this instance may have the only copy of writes."""
 
     @property
     def runs(self) -> bool:
@@ -208,7 +210,16 @@ def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
     ):
         resource = pacemaker.resources[sighting.resource]
         is_plain_clone = resource.clone and not resource.promotable
-        yield sighting._replace(must_be_single=False) if is_plain_clone else sighting
+        yield sighting._replace(
+            must_be_single=sighting.must_be_single and not is_plain_clone,
+            may_be_primary=may_be_primary(resource),
+        )
+
+
+def may_be_primary(resource: Resource) -> bool:
+    """Returns whether an instance of a resource may have writes that no other node has. hadoctor never
+    advises stopping such an instance."""
+    return resource.promotable is not False
 
 
 def _unknown(services: Sequence[Resource], answer: Unknown) -> Iterator[Sighting]:

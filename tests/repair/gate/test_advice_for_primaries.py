@@ -1,0 +1,45 @@
+"""No advice says to stop an instance that may be a primary with the only copy of recent writes."""
+
+from hadoctor.repair.gate.second_copies import Copy, objections_to
+from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.observe.strays import examine
+from tests.repair.fake_cluster import Cluster, Resource
+from tests.repair.tables import table
+
+from .test_actions import OPEN_FIREWALL, new_node
+from .test_end_of_maintenance import UNMANAGED, commands, judge
+
+__all__ = ["judge"]
+WARNING = "the only copy of recent writes"
+SINGLE = Resource("db", "1", "ocf:heartbeat:redis")
+REPLICATED = SINGLE._replace(on="12", promoted="1")
+for_both = table(
+    "resource, is_replicated", {"one instance": (SINGLE, False), "replicas": (REPLICATED, True)}
+)
+
+
+@table("cluster, is_replicated", {
+    "one instance": (new_node(SINGLE).on("3", also="redis-server"), False),
+    "replicas": (Cluster("12|3").running(REPLICATED._replace(on="123")), True),
+})  # fmt: skip
+def test_before_a_join(cluster, is_replicated):
+    lines = " ".join(cluster.gate.repair("n2", OPEN_FIREWALL).lines)
+    assert ("stop it there" in lines, WARNING in lines) == (not is_replicated, is_replicated)
+
+
+@table("program, is_replicated", {"nginx": ("nginx", False), "Redis": ("redis-server", True)})
+def test_before_the_join_of_a_node_without_a_cib(program, is_replicated):
+    cluster = Cluster("1", down="23").on("1", also=program)
+    lines = " ".join(cluster.gate.repair("n1", OPEN_FIREWALL).lines)
+    assert ("stop it there" in lines, WARNING in lines) == (not is_replicated, is_replicated)
+
+
+@for_both
+@table("daemons", {"Pacemaker runs there": "corosync pacemaker", "it does not": ""})
+def test_an_instance_outside_the_cluster(resource, is_replicated, daemons):
+    cluster = Cluster("123").running(resource).on("3", daemons=daemons, also="redis-server")
+    pacemaker = resource_health(cluster.access, cluster.status).pacemaker
+    copies = [Copy(sighting, True) for sighting in examine(cluster.nodes["n3"], pacemaker)]
+    (unmet,) = objections_to("n3", copies, cluster.status)
+    has_command = any(line.startswith(" ") for line in unmet.way_forward)
+    assert (has_command, WARNING in unmet.way_forward[0]) == (not is_replicated, is_replicated)
