@@ -2,25 +2,29 @@
 
 Pacemaker then only resumes its monitors where it last saw each resource. So it misses a copy on another
 node, and treats a stop or a switchover by hand as a failure. What a search shows of that is refused, and
-what cannot be searched for is named."""
+so is a process that its agent cannot stop. What cannot be searched for is named."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.replicas import runs_as_primary
+from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.gate.prediction import Concern, Unchecked
-from hadoctor.repair.gate.second_copies import Copy, copies_among, objections_to
+from hadoctor.repair.gate.second_copies import Copy, copies_among, keep_running, objections_to
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import examine, ruled_out, single_services
+from hadoctor.repair.observe.untracked_processes import UntrackedProcess, untracked_processes
 from hadoctor.repair.observe.unwatched import strict_monitors, unwatched_places
 from hadoctor.repair.work.cleanups import refresh_commands
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
@@ -44,6 +48,8 @@ class _Change(NamedTuple):
     """The command that ends a second copy, with its node."""
     unsure: tuple[Instance, ...] = ()
     """The place of that copy, if it may be another instance of the same program."""
+    steps: tuple[str, ...] = ()
+    """What to do instead of `stop`."""
 
 
 class EndOfMaintenance:
@@ -77,14 +83,26 @@ class EndOfMaintenance:
         self._empty = {
             (id_, node) for node in worlds for id_ in ruled_out(worlds[node], state.pacemaker)
         }
+        self._history = last_operations(state.cib)
+        self._untracked: dict[Instance, list[UntrackedProcess]] = {}
+        for node, world in worlds.items():
+            for process in untracked_processes(world, state.pacemaker):
+                self._untracked.setdefault((process.resource, node), []).append(process)
+        # What counts is whether the monitor will find the service.
+        self._running -= self._untracked.keys()
+        self._empty |= self._untracked.keys()
 
     def concerns(self) -> Iterator[Concern]:
         changes: list[_Change] = []
-        for found in (*self._second_copies(), *self._roles(), *self._strict_monitors()):
-            if isinstance(found, _Change):
-                changes.append(found)
+        concerns = list(self._untracked_processes())
+        # The other checks would advise a probe, which cannot find such a process.
+        if not any(isinstance(concern, _Change) for concern in concerns):
+            concerns += (*self._second_copies(), *self._roles(), *self._strict_monitors())
+        for concern in concerns:
+            if isinstance(concern, _Change):
+                changes.append(concern)
             else:
-                yield found
+                yield concern
         if changes:
             yield _refusal(changes, self._state.cluster)
         yield from self._unsearched()
@@ -114,6 +132,71 @@ class EndOfMaintenance:
             (id_, node) for id_, node in self._places if homes.get(id_) and node not in homes[id_]
         )
 
+    def _untracked_processes(self) -> Iterator[_Change | Concern]:
+        """Judges the processes that were started outside the cluster, and that no monitor will find."""
+        policies, exposed = strict_monitors(self._state.pacemaker), self._exposed()
+        for place in sorted(self._places & self._untracked.keys()):
+            resource, node = place
+            is_home = place in self._recorded or place in self._starts
+            if not (is_home or place in exposed):
+                continue
+            since = self._unrelated_before(place, is_home=is_home)
+            new = [process for process in self._untracked[place] if process.started > since]
+            if not new:
+                if is_home:
+                    yield Unchecked(
+                        f"{_describe(self._untracked[place][0], node)}. If that process is {resource},"
+                        " Pacemaker cannot stop it, and will start a second instance",
+                        stake=Stake.SECOND_COPY,
+                    )
+            elif not (is_home and all(process.agent_can_stop for process in new)):
+                yield self._remove(new, node, "so Pacemaker can neither monitor nor stop it")
+            elif resource in policies:
+                harm = f"so its monitor would fail, and that has on-fail={policies[resource]}"
+                yield self._remove(new, node, harm)
+            else:
+                text = f"{_describe(new[0], node)}, so Pacemaker will restart {resource}"
+                yield Unchecked(text, stake=Stake.RESTART, subject=resource)
+
+    def _unrelated_before(self, place: Instance, *, is_home: bool) -> float:
+        """Returns the time before which a process may be another instance of the same program.
+
+        That is the agent's last action. But a probe misses an untracked process, so it must not excuse
+        one on the node where the resource is about to start."""
+        last = self._history.get(place)
+        if is_home and (last is None or last.task == "monitor"):
+            daemons = running_programs(self._access.world(self._hosts[place[1]]), ["pacemakerd"])
+            if not isinstance(daemons, Unknown) and daemons:
+                return daemons["pacemakerd"].started or math.inf
+        return last.time if last else math.inf
+
+    def _remove(self, processes: list[UntrackedProcess], node: str, harm: str) -> _Change:
+        """Returns a refusal with the steps after which no untracked process is left."""
+        first = processes[0]
+        resource, place = first.resource, (first.resource, node)
+        why = f"{resource} was started outside the cluster: {_describe(first, node)}, {harm}"
+        service = self._state.pacemaker.resources[resource]
+        if not service.promotable:
+            commands = dict.fromkeys(process.stop_command for process in processes)
+            steps = (
+                f"Stop that process. Pacemaker will start {resource} when maintenance ends:",
+                *(sh("  {}    # on {}", command, node) for command in commands),
+            )
+            if place in self._recorded:
+                return _Change(resource, why, (place,), steps=steps)
+            unsure = () if place in self._starts else (place,)
+            return _Change(resource, why, unsure=unsure, steps=steps)
+        world = self._access.world(self._hosts[node])
+        if first.pid_file and not processes[1:] and runs_as_primary(service, world) is not None:
+            # The agent can already reach the process, and only lacks its PID.
+            steps = (
+                f"Do not stop {resource}, because it may have the only copy of recent writes. In a root"
+                " shell, hand the process over to its agent:",
+                sh("  echo {} > {}    # on {}", first.pid, first.pid_file, node),
+            )
+            return _Change(resource, why, steps=steps)
+        return _Change(resource, why, steps=(keep_running(resource, node),))
+
     def _second_copies(self) -> Iterator[_Change | Concern]:
         exposed = self._exposed()
         for node, name in self._hosts.items():
@@ -129,9 +212,11 @@ class EndOfMaintenance:
         resource = copy.sighting.resource
         homes = [(resource, home) for home in self._homes(resource)]
         if both := [home for _, home in self._running.intersection(homes)]:
-            stop = sh("{}    # on {}", copy.sighting.stop_command, node)
             why = f"{resource} runs on {listed(sorted((*both, node)))} at once"
             unsure = () if copy.sighting.is_exact else ((resource, node),)
+            if copy.sighting.may_be_primary:
+                return _Change(resource, why, unsure=unsure, steps=(keep_running(resource, node),))
+            stop = sh("{}    # on {}", copy.sighting.stop_command, node)
             return _Change(resource, why, stop=stop, unsure=unsure)
         # The old place comes last, so that the resource is never without one.
         stale = ((resource, node), *(home for home in homes if home in self._recorded))
@@ -202,12 +287,11 @@ class EndOfMaintenance:
 
     def _strict_monitors(self) -> Iterator[_Change | Concern]:
         policies = strict_monitors(self._state.pacemaker)
-        history = last_operations(self._state.cib)
         for place in sorted(self._places):
             resource, node = place
             # With is-managed=false the monitor goes on, and the status then shows the resource as stopped.
             was_started = place in self._recorded or (
-                place in history and history[place].leaves_running
+                place in self._history and self._history[place].leaves_running
             )
             if resource not in policies or not was_started or place in self._running:
                 continue
@@ -249,6 +333,12 @@ class EndOfMaintenance:
         )
 
 
+def _describe(process: UntrackedProcess, node: str) -> str:
+    if process.unit:
+        return f"process {process.pid} on {node} is running outside {process.unit}"
+    return f"process {process.pid} on {node} is not in the agent's PID file {process.pid_file}"
+
+
 def _released_places(before: ClusterState, after: ClusterState) -> set[Instance]:
     """Returns the places that Pacemaker gets back. A resource that it then blocks only seems unmanaged."""
     blocked = {item.id for item in before.resources if item.blocked}
@@ -260,7 +350,7 @@ def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
     """Returns one refusal for all changes. Its steps only touch their resources."""
     stops = [f"  {change.stop}" for change in changes if change.stop]
     stale = dict.fromkeys(place for change in changes for place in change.stale)
-    steps: list[str] = []
+    steps = [line for change in changes for line in change.steps]
     if stops:
         steps += ("Stop the copy that is unknown to Pacemaker, or else the other one:", *stops)
     if unsure := [place for change in changes for place in change.unsure]:

@@ -43,3 +43,11 @@ def test_an_instance_outside_the_cluster(resource, is_replicated, daemons):
     (unmet,) = objections_to("n3", copies, cluster.status)
     has_command = any(line.startswith(" ") for line in unmet.way_forward)
     assert (has_command, WARNING in unmet.way_forward[0]) == (not is_replicated, is_replicated)
+
+
+@for_both
+def test_a_second_instance_at_the_end_of_maintenance(resource, is_replicated, judge):
+    cluster = Cluster("12").running(resource._replace(on="1", flags=UNMANAGED))
+    prediction = judge(cluster.on("12", also="redis-server"))
+    assert ("kill 1    # on n2" in commands(prediction)) is not is_replicated
+    assert (WARNING in prediction.unmet[0].way_forward[0]) is is_replicated
