@@ -13,6 +13,7 @@ from collections.abc import MutableSequence
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
+from hadoctor.util.encoding import encoding_of
 from hadoctor.util.secret_values import starred
 from hadoctor.util.secrets import secret_places
 
@@ -48,6 +49,11 @@ class Source:
     def text(self) -> str:
         """Returns the bytes as characters U+0000..U+00FF, so that an index is a byte offset."""
         return self.data.decode("latin-1")
+
+    @property
+    def encoding(self) -> str:
+        """Returns the codec in which the file was saved. `text` does not use it."""
+        return encoding_of(self.data)
 
     @cached_property
     def line_starts(self) -> MutableSequence[int]:

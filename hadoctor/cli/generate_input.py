@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.progress import showing_progress
-from hadoctor.util.toml import decode_text
+from hadoctor.util.encoding import decode_text
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

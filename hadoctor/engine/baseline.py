@@ -20,6 +20,7 @@ from hadoctor.engine import Baselined, Report
 from hadoctor.engine.fingerprint import finding_objects, fingerprint, surroundings
 from hadoctor.finding import Occurrence, Reported
 from hadoctor.rule import FAMILIES
+from hadoctor.util.encoding import decode_text
 from hadoctor.util.formats import BASELINE
 
 
@@ -66,7 +67,7 @@ def load(path: str) -> list[BaselineEntry]:
     data = read_bytes(path)
     if not isinstance(data, bytes):
         raise BaselineError(f"{path}: {data.error}")
-    text = data.decode(json.detect_encoding(data), "replace")
+    text = decode_text(data, "replace")
     mark = re.search(r'(?m)^[ \t{]*"format"\s*:\s*"(hadoctor-[\w-]+)"', text)
     if why := BASELINE.refusal(mark and mark[1]):
         raise BaselineError(f"{path}: {why}")

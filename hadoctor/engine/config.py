@@ -202,8 +202,9 @@ def find(folder: str) -> str | None:
 
 def load(path: str) -> Config:
     """Loads a settings file. Raises ConfigError for an unreadable file and for invalid settings."""
+    from hadoctor.util.encoding import decode_text
     from hadoctor.util.formats import SETTINGS
-    from hadoctor.util.toml import TomlError, decode_text, parse_toml
+    from hadoctor.util.toml import TomlError, parse_toml
 
     raw = _read(path)
     if len(raw) > SIZE_MAX:

@@ -36,8 +36,8 @@ from hadoctor.model.pacemaker.services import (
 )
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.source import Span
+from hadoctor.util.encoding import decode_text
 from hadoctor.util.formats import RULE
-from hadoctor.util.toml import decode_text
 
 _DEFAULT_LAYER_BY_SCOPE = {
     COROSYNC: "corosync",

@@ -18,6 +18,7 @@ from hadoctor.syntax.xml_errors import explain_expat_error
 if TYPE_CHECKING:
     from pyexpat import XMLParserType
 
+from hadoctor.util.encoding import wide_encoding
 
 MAX_DEPTH = 257
 """The deepest nesting of elements that libxml2 accepts with Pacemaker's options."""
@@ -116,9 +117,7 @@ class _ElementBuilder:
         self.encoding = encoding
         self.to_source_offset = to_source_offset
         # Tags in UTF-16 cannot be searched as bytes, so only elements have positions there.
-        self.is_utf16 = encoding is None and (
-            data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]
-        )
+        self.is_utf16 = encoding is None and bool(wide_encoding(data))
         self.root: Element | None = None
         self.stack: list[Element] = []
         self.problems: list[XmlProblem] = []

@@ -1,4 +1,4 @@
-"""Decodes and parses the TOML files that people edit, and explains their errors in plain words."""
+"""Parses the TOML files that people edit, and explains their errors in plain words."""
 
 from __future__ import annotations
 
@@ -26,12 +26,6 @@ class TomlError(ValueError):
     def __init__(self, line: int, column: int, problem: str) -> None:
         super().__init__(f"{problem} (at line {line}, column {column})")
         self.line, self.column, self.problem = line, column, problem
-
-
-def decode_text(data: bytes) -> str:
-    """Decodes a text file. Editors on Windows add a byte order mark, or use UTF-16. Raises
-    UnicodeDecodeError."""
-    return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
 
 
 def parse_toml(text: str) -> dict[str, Any]:

@@ -106,12 +106,14 @@ def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Finding
         )
 
 
+def _describe_nul(corosync: CorosyncFile) -> str:
+    # A file on a node is not converted before it is checked.
+    is_utf16 = corosync.source.encoding == "utf-16"
+    return "the file is saved as UTF-16" if is_utf16 else "NUL byte in the line"
+
+
 def _check_lines(corosync: CorosyncFile) -> Iterator[LineFault]:
     seen = set()
-    # A file on a node is not converted before it is checked, so it may still begin with one of the two byte
-    # order marks of UTF-16.
-    is_utf16 = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
-    nul_message = "the file is saved as UTF-16" if is_utf16 else "NUL byte in the line"
     for problem in corosync.document.problems:
         if (
             problem.kind in (SyntaxProblemKind.LINE_TOO_LONG, SyntaxProblemKind.NUL)
@@ -122,7 +124,9 @@ def _check_lines(corosync: CorosyncFile) -> Iterator[LineFault]:
             is_long = problem.kind is SyntaxProblemKind.LINE_TOO_LONG
             yield LineFault(
                 problem.kind.value,
-                too_long("line", length, "bytes", LINE_BUFFER_SIZE - 1) if is_long else nul_message,
+                too_long("line", length, "bytes", LINE_BUFFER_SIZE - 1)
+                if is_long
+                else _describe_nul(corosync),
                 problem.at,
                 severity=Severity.ERROR,
                 blocks=Blocks.LOAD if problem.rejects_file else None,

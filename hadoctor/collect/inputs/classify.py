@@ -24,6 +24,7 @@ from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES, has_template_tags
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.source import Source
+from hadoctor.util.encoding import as_utf8
 
 _HEAD_SIZE = 65536
 _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
@@ -162,10 +163,12 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
 
 
 def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:
-    """Returns all of a guide, playbook or script, and the first `size` bytes of any other file."""
+    """Returns all of a guide, playbook or script, and the first `size` bytes of any other file. UTF-16 and
+    UTF-32 are converted."""
     head = head_of(file, size)
-    is_cut = len(head) == size and _is_searched_to_the_end(file, head)
-    return head_of(file, SIZE_MAX) if is_cut else head
+    text = as_utf8(head)
+    is_cut = len(head) == size and _is_searched_to_the_end(file, text)
+    return as_utf8(head_of(file, SIZE_MAX)) if is_cut else text
 
 
 def _is_searched_to_the_end(file: str, head: bytes) -> bool:

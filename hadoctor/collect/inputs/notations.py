@@ -33,6 +33,7 @@ from hadoctor.collect.inputs.size_limits import CIB_WITH_STATUS, SIZE_MAX, too_l
 from hadoctor.collect.inputs.unsupported import is_packed
 from hadoctor.source import Source, TooLargeError
 from hadoctor.spelling import suggest
+from hadoctor.util.encoding import as_utf8
 
 CONF = "corosync.conf"
 CRM = "crm"
@@ -220,8 +221,8 @@ def saved_facts_in(data: bytes) -> bytes | None:
     from hadoctor.collect.inputs.unpack import decompress
 
     data = decompress(data, SIZE_MAX) if is_packed(data) else data
-    # Saved facts name their format near the start. UTF-16 and UTF-32 pad it with NUL bytes.
-    if SAVED_FORMAT.encode() not in data[:1000].replace(b"\0", b""):
+    # Saved facts name their format near the start.
+    if SAVED_FORMAT.encode() not in as_utf8(data[:1000]):
         return None
     if why := too_large(FACTS, data):
         raise UnpackError(why)

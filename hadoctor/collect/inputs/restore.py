@@ -12,6 +12,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.terminal_marks import SHELL_PROMPT
+from hadoctor.util.encoding import as_utf8, wide_encoding
 
 
 class Alteration(Enum):
@@ -73,14 +74,6 @@ class Restored(NamedTuple):
 
 HEAD_SIZE = 262144
 BOM = "\xef\xbb\xbf"
-_ENCODINGS = (
-    (rb"\xff\xfe\0\0|(?:[^\0]\0\0\0){2}", "utf-32-le"),
-    (rb"\0\0\xfe\xff|(?:\0\0\0[^\0]){2}", "utf-32-be"),
-    (rb"\xff\xfe|(?:[^\0]\0){4}", "utf-16-le"),
-    (rb"\xfe\xff|(?:\0[^\0]){4}", "utf-16-be"),
-)
-"""How a text in each encoding begins: with a byte order mark, or with ASCII characters padded by NUL
-bytes."""
 TERMINAL_ESCAPES = (
     r"\x1b\[\?2004l\r(?!\n)|\x1b(?:\[[0-9;?]*[A-Za-z]|\([A-Z0-9]|[=>]|\][^\x07\x1b\n]*\x07)"
 )
@@ -252,21 +245,15 @@ def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: st
     return result.decode("latin-1") + text[at:] if at else text
 
 
-def wide_encoding(head: bytes) -> str:
-    """Returns the kind of UTF-16 or UTF-32 in which a text begins; empty for any other encoding."""
-    return next((name for start, name in _ENCODINGS if re.match(start, head)), "")
+def alteration_by(encoding: str) -> Alteration:
+    """Returns the alteration for a codec of UTF-16 or UTF-32."""
+    return Alteration.UTF16 if "16" in encoding else Alteration.UTF32
 
 
 def _decoded(data: bytes) -> Restored:
-    encoding = wide_encoding(data)
-    try:
-        text = data.decode(encoding).removeprefix("\ufeff") if encoding else ""
-    except UnicodeDecodeError:
-        text = ""
-    if not text:
-        return Restored(data.decode("latin-1"))
-    alteration = Alteration.UTF16 if "16" in encoding else Alteration.UTF32
-    return Restored(text.encode().decode("latin-1"), (alteration,))
+    converted = as_utf8(data)
+    alterations = () if converted == data else (alteration_by(wide_encoding(data)),)
+    return Restored(converted.decode("latin-1"), alterations)
 
 
 def _has_separators(text: str) -> bool:

@@ -13,11 +13,12 @@ from hadoctor.collect.inputs.restore import (
     BOM,
     TERMINAL_ESCAPES,
     Alteration,
+    alteration_by,
     as_displayed,
     restore,
-    wide_encoding,
 )
 from hadoctor.facts.logs.timestamps import parse_stamp
+from hadoctor.util.encoding import as_utf8, wide_encoding
 
 _SAMPLE_SIZE = 65536
 _BLOCK_SIZE = 131072
@@ -28,8 +29,9 @@ def restored_stream(chunks: Iterable[bytes]) -> tuple[Iterator[bytes], tuple[Alt
     shows none, colour codes are still removed from all chunks, as journalctl colours only a few lines."""
     head, stream = peek(chunks)
     decoded: tuple[Alteration, ...] = ()
-    if encoding := wide_encoding(head):
-        decoded = (Alteration.UTF16 if "16" in encoding else Alteration.UTF32,)
+    if as_utf8(head) != head:
+        encoding = wide_encoding(head)
+        decoded = (alteration_by(encoding),)
         texts = codecs.iterdecode(stream, encoding, "replace")
         head, stream = peek(text.replace("\ufeff", "").encode() for text in texts)
     alterations = _restore_block(head)[1]

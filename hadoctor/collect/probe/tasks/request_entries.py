@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
+from hadoctor.util.encoding import decode_text
 
 _STRING = r"\"(?:[^\"\\\n]|\\.)*\"?|'[^'\n]*'?"
 _LONG_STRING = r"\"{3}(?:[^\\]|\\[\s\S])*?\"{3,5}|'{3}[\s\S]*?'{3,5}"
@@ -55,8 +56,7 @@ def _read_strings(world: World, path: str) -> dict[tuple[str, ...], list[str]] |
     data = world.read(path)
     if isinstance(data, Unknown):
         return {} if data.kind in (Missing.NO_FILE, Missing.NOT_A_FILE) else data
-    encoding = "utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig"
-    return _strings_by_key(data.decode(encoding, "replace"))
+    return _strings_by_key(decode_text(data, "replace"))
 
 
 def _strings_by_key(text: str) -> dict[tuple[str, ...], list[str]]:
