@@ -54,7 +54,7 @@ def check(
 
             site_rules = site.enter_context(rule_folders_loaded(config))
         rules = select_rules(config.select, config.ignore, site_rules)
-        inputs = read_paths(paths, targets, config.counted_kinds)
+        inputs = read_paths(paths, targets, config)
         if text is not None:
             inputs = inputs.with_text(name, _as_bytes(text), targets)
         report = check_inputs(inputs, rules, targets, config.settings(with_fix_limits=True), steps)

@@ -44,6 +44,7 @@ from hadoctor.cli.settings import describe_origin, load_config_and_rules
 from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.git_index import repository_root
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
+from hadoctor.engine import Report
 from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
@@ -270,6 +271,7 @@ def run_check(options: Options) -> NoReturn:
         # In a repository, other linters check the folder.
         say(f"the default path is {DEFAULT_PATHS[0]}; to check this repository: hadoctor check .")
     print_side_notes(report, options)
+    _say_how_to_exclude(report, options, config)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
 
@@ -280,7 +282,7 @@ def _read_inputs(
     return read_arguments(
         options.paths,
         targets,
-        config.counted_kinds,
+        config,
         stdin_name=options.stdin_name,
         is_pre_commit_hook=options.pre_commit,
         fixer=fixer,
@@ -322,6 +324,39 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
     blocking = sum(bool(reported.finding.blocks) and not reported.upgrade for reported in findings)
     note = f" ({blocking} blocking)" if blocking else ""
     say(f"{baseline.path}: recorded {plural(len(findings), 'finding')}{note}")
+
+
+def _say_how_to_exclude(report: Report, options: Options, config: Config) -> None:
+    """Prints the setting that lets the run pass without the files that it could not read."""
+    # A file that the user names is always read, but the hook's arguments come from pre-commit.
+    named = [path for path in options.paths if os.path.isdir(path) or not options.pre_commit]
+    paths = [
+        config.relative(item.path)
+        for item in report.unreadable
+        if item.kind != "rule" and item.path not in named and os.path.lexists(item.path)
+    ]
+    if paths:
+        from glob import escape
+
+        patterns = list(dict.fromkeys((*config.exclude, *map(escape, paths))))
+        files = "this file" if len(paths) == 1 else "these files"
+        _say_setting(f"to pass without checking {files}", "exclude", patterns, options, config)
+
+
+def _say_setting(purpose: str, key: str, value: object, options: Options, config: Config) -> None:
+    """Prints a line for the settings file. It is not wrapped, so that the user can copy it."""
+    import json
+
+    sys.stdout.flush()
+    path = printable(os.path.relpath(config.path)) if config.path else "hadoctor.toml"
+    place = (
+        f"below [tool.hadoctor] in {path}"
+        if path.endswith("pyproject.toml")
+        else f"at the top of {path}"
+    )
+    step = f"change {key} in {path} to" if key in config.raw_table else f"add this line {place}"
+    say(f"{purpose}, {'leave out --no-config and ' if options.no_config else ''}{step}:")
+    print(f"  {key} = {printable(json.dumps(value, ensure_ascii=False))}", file=sys.stderr)
 
 
 def _refuse_overwriting(options: Options, destinations: list[Destination]) -> None:

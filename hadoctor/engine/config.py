@@ -17,7 +17,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from hadoctor.engine.registry import split_codes
-from hadoctor.engine.settings import Settings
+from hadoctor.engine.settings import Settings, matches_path
 from hadoctor.finding import Severity
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.spelling import suggest
@@ -46,6 +46,7 @@ KEYS = (
     "rules",
     "services",
     "count",
+    "exclude",
 )
 
 
@@ -80,6 +81,8 @@ class Config(NamedTuple):
     unknown_keys: tuple[str, ...] = ()
     counted_kinds: tuple[str, ...] = ()
     """The setting `count`: further `COUNTABLE_KINDS` whose advice affects the exit code."""
+    exclude: tuple[str, ...] = ()
+    """The patterns for the paths that a search of a directory does not read."""
     services: Mapping[str, Any] = {}
     """The site's entries for the catalogue of services, not yet validated. They may have passwords."""
     unused_requests: tuple[tuple[str, str], ...] = ()
@@ -88,6 +91,19 @@ class Config(NamedTuple):
     @property
     def has_site_additions(self) -> bool:
         return bool(self.rules or self.services or self.unused_requests)
+
+    def relative(self, path: str) -> str:
+        """Returns a path as the setting `exclude` sees it: relative to the settings file."""
+        return os.path.relpath(path, os.path.dirname(self.path) or ".")
+
+    def excludes(self, path: str) -> bool:
+        """Returns whether a pattern of `exclude` matches a file, or a directory above it."""
+        patterns = map(os.path.normpath, self.exclude)
+        return any(
+            matches_path(self.relative(path), pattern + below)
+            for pattern in patterns
+            for below in ("", "/*")
+        )
 
     def settings(self, *, with_fix_limits: bool = False) -> Settings:
         """Returns the settings for a run.
@@ -275,8 +291,15 @@ def parse_config(path: str, data: Mapping[str, Any]) -> Config:
         rules=_parse_folders(path, data.get("rules", [])),
         raw_table=data,
         counted_kinds=parse_count(f"{path}: count", data.get("count", [])),
+        exclude=_parse_patterns(path, data.get("exclude", [])),
         services=_parse_services(path, _get_table(path, "services", data)),
     )
+
+
+def _parse_patterns(path: str, value: object) -> tuple[str, ...]:
+    if not isinstance(value, list) or not all(isinstance(item, str) and item for item in value):
+        raise ConfigError(f'{path}: exclude must be a list of paths, such as ["old/cib.xml"]')
+    return tuple(value)
 
 
 def _parse_services(path: str, tables: dict[str, Any]) -> dict[str, Any]:

@@ -22,6 +22,7 @@ from hadoctor.collect.inputs.host_setup import setup_subjects
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.unsupported import NOTHING_TO_READ
+from hadoctor.engine.config import Config
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
 from hadoctor.source import Source
@@ -69,10 +70,15 @@ class Inputs(NamedTuple):
         unread = {file.path: file for file in too_large}
         for at, item in enumerate(items):
             if isinstance(item, Input) and (file := unread.pop(item.path, None)):
-                items[at] = item._replace(error=file.why) if item.error in NOTHING_TO_READ else item
+                items[at] = (
+                    item._replace(error=file.error) if item.error in NOTHING_TO_READ else item
+                )
+        # A document that is too large is only listed, but a script or playbook fails the run.
+        items += (file for file in unread.values() if file.is_failure)
+        listed = (Unread(file.path, file.error) for file in unread.values() if not file.is_failure)
         return self._replace(
             items=tuple(items),
-            unread=(*self.unread, *unread.values()),
+            unread=(*self.unread, *listed),
             setups=(*self.setups, *setups),
             counts_keys=self.counts_keys or CONFIGURATIONS in search.requested_kinds,
             counted_kinds=self.counted_kinds | search.counted_kinds,
@@ -88,7 +94,7 @@ class Inputs(NamedTuple):
 
 def _has_turned_out_readable(item: Subject | Input, read_paths: Collection[str]) -> bool:
     """Returns whether an input had no configuration, but is or contains one of the files that were read."""
-    if isinstance(item, Subject) or item.kind not in ("unknown", "folder"):
+    if isinstance(item, Subject) or item.is_failure or item.kind not in ("unknown", "folder"):
         return False
     prefix = os.path.join(os.path.abspath(item.path), "")
     return any(f"{os.path.abspath(path)}{os.sep}".startswith(prefix) for path in read_paths)
@@ -111,10 +117,10 @@ def without_other_text(
     return item
 
 
-def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str]) -> Inputs:
+def read_paths(paths: list[str], targets: Targets, config: Config) -> Inputs:
     """Reads files and folders for another program, each exactly as it is given."""
     unread: list[Unread] = []
-    search = SearchOptions(requested_kinds=counted_kinds, named_paths=paths)
+    search = SearchOptions(False, config.counted_kinds, paths, config.excludes)
     with shared_reads():
         items = tuple(
             without_other_text(item, targets)
@@ -127,7 +133,7 @@ def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str
 def read_arguments(
     paths: Sequence[str],
     targets: Targets,
-    counted_kinds: Collection[str],
+    config: Config,
     *,
     stdin_name: str,
     is_pre_commit_hook: bool,
@@ -151,7 +157,8 @@ def read_arguments(
     unread: list[Unread] = []
     texts: list[Source] = []
     seen: set[str] = set()
-    search = SearchOptions(is_pre_commit_hook, counted_kinds, () if is_pre_commit_hook else paths)
+    named_paths = () if is_pre_commit_hook else paths
+    search = SearchOptions(is_pre_commit_hook, config.counted_kinds, named_paths, config.excludes)
     # A fix changes files that later inputs may read.
     with nullcontext() if fixer else shared_reads():
         for number, path in enumerate(paths):

@@ -39,14 +39,10 @@ class Settings(NamedTuple):
 
     def ignored_codes(self, path: str) -> tuple[str, ...]:
         """Returns the codes and prefixes that are ignored for a file."""
-        if not self.per_file_ignores:
-            return ()
-        from fnmatch import fnmatch
-
         return tuple(
             code
             for pattern, codes in self.per_file_ignores.items()
-            if fnmatch(path, pattern) or fnmatch(path, f"*/{pattern}")
+            if matches_path(path, pattern)
             for code in codes
         )
 
@@ -100,6 +96,13 @@ class Settings(NamedTuple):
         if self.chosen_severity(reported) is Severity.ERROR:
             finding = finding._replace(kind=FindingKind.MISTAKE)
         return reported._replace(finding=finding).with_severity(self.severity_of(reported))
+
+
+def matches_path(path: str, pattern: str) -> bool:
+    """Returns whether a pattern in the settings matches a path, or its end."""
+    from fnmatch import fnmatch
+
+    return fnmatch(path, pattern) or fnmatch(path, f"*/{pattern}")
 
 
 def profile_severity(profile: str, reported: Reported) -> Severity:

@@ -51,6 +51,9 @@ class Input(NamedTuple):
     kind: str
     """The notation or the type of the file, such as `crm`, `pcs` or `uidgid.d`."""
     error: str = ""
+    is_failure: bool = False
+    """Whether the input exceeds a limit or cannot be opened, rather than has content that hadoctor does not
+    support. This fails the run even in a kind of file that would otherwise only be listed."""
 
 
 class Certainty(IntEnum):

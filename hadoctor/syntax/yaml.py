@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from hadoctor.source import Source, Span
+from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import Piece, copied_piece
 
 MAX_DEPTH = 64
@@ -38,6 +38,10 @@ class YamlError(Exception):
     def __init__(self, why: str, at: Span) -> None:
         super().__init__(f"line {at.line}: {why}")
         self.why, self.at = why, at
+
+
+class YamlLimitError(YamlError, TooLargeError):
+    """A text that may be valid YAML, but exceeds a limit."""
 
 
 class Scalar(NamedTuple):
@@ -147,6 +151,15 @@ def parse_documents(source: Source, opaque: Iterable[tuple[int, int]] = ()) -> l
         raise YamlError(f"not valid YAML: {error.problem}", source.span(at, at)) from None
 
 
+def misplaced_no_break_space(source: Source) -> YamlError | None:
+    """Returns the error for a no-break space in the indentation or after a key. YAML treats it as a letter,
+    and so fails on a later line or not at all."""
+    space = re.search(rb"(?m)^[ -]*(?:[\w.]+:)?(\xc2\xa0)", source.data)
+    if space is None:
+        return None
+    return YamlError("a no-break space instead of a space", source.span(*space.span(1)))
+
+
 def _build_tree(source: Source, events: Iterator[Any]) -> list[Node]:
     items: list[Node] = []
     # For each open collection: its start event, the count of nodes before it, and the items of its parent.
@@ -158,7 +171,7 @@ def _build_tree(source: Source, events: Iterator[Any]) -> list[Node]:
         at, count_before = source.span(event.start_mark.index, event.end_mark.index), count
         node: Node
         if count > MAX_NODES or len(stack) > MAX_DEPTH:
-            raise YamlError("the YAML is too large or too deeply nested", at)
+            raise YamlLimitError("the YAML is too large or too deeply nested", at)
         if isinstance(event, yaml.CollectionStartEvent):
             stack.append((event, count, items))
             items = []

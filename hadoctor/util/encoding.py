@@ -28,7 +28,7 @@ def decode_text(data: bytes, errors: str = "strict") -> str:
 
 
 def as_utf8(data: bytes) -> bytes:
-    """Converts UTF-16 and UTF-32 to UTF-8. Any other bytes, such as Latin-1 or binary data, stay as they are."""
+    """Converts UTF-16 and UTF-32 to UTF-8. Other bytes, such as Latin-1 or binary data, stay as they are."""
     if not (encoding := wide_encoding(data)):
         return data
     try:

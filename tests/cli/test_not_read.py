@@ -85,9 +85,7 @@ LISTED = {
     ),
     "long.xml": (f"<sect1><para>{KIB * 70}</para><screen>{CRM}</screen></sect1>", "DocBook"),
     "own.yml": (f"{PLAY}  - pcs_resource: {{command: create, id: a}}\n", "pcs_resource tasks"),
-    "ports.sh": (f"{SH}{KIB * 257}ufw allow 5404, 5405\n", "256 KiB"),
-    "both.sh": (f"{SH}ufw allow 5404, 5405\n{SOUND}{KIB * 257}", "256 KiB"),
-    "corosync.conf.j2": ("totem {\n  cluster_name: {{ a }}\n}\n" + KIB * 513, "512 KiB"),
+    "ports.md": (f"{KIB * 1025}```sh\nufw allow 5404, 5405\n```\n", "1 MiB"),
 }
 UNRELATED = {
     "status.sh": f"{SH}must pcs status\nmust pcs constraint location show\ncibadmin -Q\n",
@@ -106,7 +104,7 @@ UNRELATED = {
     "packages.yml": f"{PLAY}  - package:\n      name: [corosync, ha-cluster-bootstrap]\n",
     "corosync.spec": "%files\n%{_sbindir}/corosync-keygen\n",
     "key.md": "```sh\ncorosync-keygen\n```\n",
-    "web.sh": f"{SH}ufw allow 80/tcp\n{KIB * 257}# build 5405\n",
+    "web.sh": f"{SH}ufw allow 80/tcp\n{KIB * 1025}# build 5405\n",
 }
 
 
@@ -136,7 +134,7 @@ def test_a_file_that_configures_nothing_is_not_listed(cli, write, name):
     assert (done.code, done.out.strip()) == (0, "nothing was checked")
 
 
-@pytest.mark.parametrize("name", ["must.sh", "tool.py", "ports.sh"])
+@pytest.mark.parametrize("name", ["must.sh", "tool.py", "ports.md"])
 def test_a_named_file_is_refused_with_the_same_reason(cli, write, name):
     text, reason = LISTED[name]
     write({name: text})

@@ -90,6 +90,8 @@ _CONFIGURES = (
     rb"|\b(?:pcs|pacemaker)_(?:resource|stonith|constraint_[a-z]+|property):\s"
 )
 """A command or an Ansible module that configures a cluster, or the `totem` section of a corosync.conf."""
+_XML_OR_TEMPLATE = rb"(?i)(?:\xef\xbb\xbf)?\s*(?:<(?!(?:!doctype )?html|pacemaker-result)|\{[{%#])"
+"""The beginning of a template, or of XML other than the error page of a web server or of Pacemaker."""
 _MAX_PROGRAMS = 500
 """With more files of source code in a folder, only those that match `_SETUP_PATH` are opened."""
 _SETUP_PATH = r"cluster|corosync|pacemaker|pcs|crm|fenc|stonith|setup|install|deploy|provision"
@@ -212,11 +214,14 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
     only_begins_like_conf = name.startswith(CONF) and name != CONF
     notation = "" if only_begins_like_conf else notations.notation_by_name(name)
+    if notation not in PLAIN_NOTATIONS and not re.search(_LIKELY_NAME, name):
+        return _classify_other_name(file, name)
+    with suppress(OSError):
+        if not is_local_conf(file) and (why := unsupported.describe_encrypted(head_of(file, 100))):
+            return Unread(file, why)
     if notation in PLAIN_NOTATIONS:
         return _classify_certain_name(file, name, notation)
-    if re.search(_LIKELY_NAME, name):
-        return _classify_likely_name(file, name)
-    return _classify_other_name(file, name)
+    return _classify_likely_name(file, name)
 
 
 def _classify_certain_name(file: str, name: str, notation: str) -> ChosenFile | Unread:
@@ -255,6 +260,8 @@ def _classify_likely_name(file: str, name: str) -> ChosenFile | Unread | None:
         return Unread(file, "compressed; give it by name to check it")
     if choice := _classify_by_content(file, name, head, has_usual_name=True):
         return choice
+    if name.endswith(".xml") and not re.match(_XML_OR_TEMPLATE, head):
+        return ChosenFile(file)  # It should be a CIB, so the run fails with the reason.
     return Unread(file, notations.recognise("", head).why or "not clearly a configuration")
 
 
@@ -279,7 +286,8 @@ def _read_head(file: str, name: str) -> bytes:
 def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
     """Classifies a file with the name of a configuration. This node's corosync.conf is always chosen, as
     the daemon reads it whatever it contains."""
-    if notations.is_misnamed(kind, head) and not is_local_conf(file):
+    is_other_language = notations.is_misnamed(kind, head) and not unsupported.is_error_message(head)
+    if is_other_language and not is_local_conf(file):
         return Unread(file, _MISNAMED_REASON)
     is_template = has_template_tags(file, kind, head) and not is_local_conf(file)
     return ChosenFile(file, TEMPLATE_FILES if is_template else "", kind)

@@ -53,9 +53,8 @@ def read_configuration(
     `companion_folder` has the other files that belong to it, and `search_root` is the folder in which a
     search has found it."""
     if recognised.kind not in NOTATIONS:
-        return Input(
-            name, recognised.kind or "unknown", recognised.why or "not a single configuration"
-        )
+        why = recognised.why or "not a single configuration"
+        return Input(name, recognised.kind or "unknown", why, recognised.exceeds_limit)
     if recognised.kind == CRM and not recognised.restored.strip() and search_root is None:
         # A failed `crm configure show > FILE` leaves such a file.
         return Input(name, CRM, EMPTY)
@@ -137,7 +136,7 @@ def _read_restored(
     file, data, look_alike_names = Source(name, recognised.data), recognised.restored, ""
     if recognised.kind == CONF:
         if why := too_large(CONF, recognised.data):
-            return Input(name, CONF, why)
+            return Input(name, CONF, why, is_failure=True)
         # Text that corosync accepts is checked as it is, even if it looks altered.
         if not is_rejected_by_corosync(file, targets.corosync):
             return _read_with_parts(file, CONF, targets, companion_folder, search_root)
@@ -193,20 +192,23 @@ def _read_with_parts(
     search_root: str | None,
 ) -> Subject | Input:
     """Returns the first configuration in a text, with the others as its parts."""
+    certainty = certainty_of(source, kind, search_root)
     try:
         parts = embedded.parts_or_whole(source, kind)
+        subjects = [
+            _read_embedded(
+                part,
+                targets,
+                companion_folder,
+                unknown_text(part.source, part.kind, certainty, search_root),
+            )
+            for part in parts
+        ]
     except TooLargeError as error:
-        return Input(source.name, kind, str(error))
-    certainty = certainty_of(source, kind, search_root)
-    subjects = [
-        _read_embedded(
-            part,
-            targets,
-            companion_folder,
-            unknown_text(part.source, part.kind, certainty, search_root),
-        )
-        for part in parts
-    ]
+        return Input(source.name, kind, str(error), is_failure=True)
+    # The other configurations of a file must not hide one that was not read.
+    if failures := [item for item in subjects if isinstance(item, Input) and item.is_failure]:
+        return failures[0]
     first, *others = [
         subject for subject in with_parts(subjects) if isinstance(subject, Subject)
     ] or subjects

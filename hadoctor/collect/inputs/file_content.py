@@ -20,10 +20,12 @@ def read_bytes(path: str) -> bytes | Input:
         with open(path, "rb") as stream:
             data = stream.read(SIZE_MAX + 1)
     except OSError as error:
-        return Input(path, "unknown", os_error_text(error))
+        return Input(path, "unknown", os_error_text(error), is_failure=True)
     except ValueError as error:  # a NUL in the name
         return Input(path, "unknown", str(error))
-    return Input(path, "unknown", too_large_message(data)) if len(data) > SIZE_MAX else data
+    if len(data) > SIZE_MAX:
+        return Input(path, "unknown", too_large_message(data), is_failure=True)
+    return data
 
 
 def os_error_text(error: OSError) -> str:

@@ -169,7 +169,7 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
 
     This quick test saves searching all other inputs for such parts. A file with the name of a configuration
     is never taken for a paste, however damaged it is."""
-    path, kind, _ = subject if isinstance(subject, Input) else subject.input
+    path, kind, *_ = subject if isinstance(subject, Input) else subject.input
     if (
         notation_by_name(os.path.basename(path))
         or is_template(path)

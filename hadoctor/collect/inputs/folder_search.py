@@ -23,6 +23,7 @@ from hadoctor.collect.inputs.classify import (
 from hadoctor.collect.inputs.counting import (
     CONFIGURATIONS,
     COUNTED_BY_CHECK,
+    DOCUMENTS,
     SCRIPTS,
     TEMPLATE_FILES,
     kind_of_plain_file,
@@ -48,6 +49,8 @@ class SearchOptions:
     """The kinds of files that `--count` adds."""
     named_paths: Collection[str] = ()
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
+    is_excluded: Callable[[str], bool] = lambda _path: False
+    """Returns whether the setting `exclude` covers a file or directory that the search has found."""
     root_by_path: dict[str, str | None] = field(default_factory=dict)
     """Collects the files that were named, and the found ones that may set up a cluster or a host. Each
     has its `Subject.search_root`."""
@@ -64,6 +67,7 @@ class SearchOptions:
         return {os.path.realpath(path) for path in self.named_paths if os.path.isfile(path)}
 
 
+_EXCLUDED = "excluded by the settings"
 _PRIVATE_FOLDERS = ("lost+found", "nssdb", "qdevice", "qnetd")
 """Folders that only root can read, and that never hold a configuration."""
 
@@ -153,6 +157,8 @@ def _read_selected(
     has_plain_file = False
     for file in files:
         chosen = _classify_and_record(file, root, search) if isinstance(file, str) else file
+        if isinstance(chosen, Input) and chosen.path != root and search.is_excluded(chosen.path):
+            chosen = Unread(chosen.path, _EXCLUDED)
         if chosen is None:
             if isinstance(file, str) and file.endswith(PROGRAM_SUFFIXES):
                 programs.append(file)
@@ -191,6 +197,8 @@ def _classify_and_record(file: str, root: str, search: SearchOptions) -> ChosenF
     chosen = classify_file(file, content)
     if chosen or (content and may_have_steps(content)):
         is_named = search.named_files and os.path.realpath(file) in search.named_files
+        if not is_named and search.is_excluded(file):
+            return Unread(file, _EXCLUDED) if chosen else None
         search.root_by_path[file] = None if is_named else root
     return chosen
 
@@ -208,7 +216,7 @@ def _read_plain(
             unread.append(Unread(chosen.path, why))
         elif isinstance(subject, Subject):
             yield _mark_plain(_mark_alternative(subject, chosen), chosen, search)
-        elif subject.kind != "unknown" or not subject.path.endswith(".sh"):
+        elif subject.is_failure or subject.kind != "unknown" or not subject.path.endswith(".sh"):
             yield subject
         elif subject.error != ONLY_QUOTES:
             # The script runs crm in a way that hadoctor does not support.
@@ -306,7 +314,7 @@ def _read_other(
             and _is_notes(subject)
         ):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
-        elif isinstance(subject, Subject) or (counts and subject.kind != "unknown"):
+        elif isinstance(subject, Subject) or _fails_the_run(subject, chosen, counts=counts):
             yield subject
         elif (
             subject.kind != "unknown"
@@ -314,3 +322,17 @@ def _read_other(
             or configures_cluster(chosen.path)
         ):
             unread.append(Unread(subject.path, subject.error))
+
+
+def _fails_the_run(item: Input, chosen: ChosenFile, *, counts: bool) -> bool:
+    """Returns whether a file that was not read fails the run, instead of only being listed."""
+    if counts and item.kind != "unknown":
+        return True
+    # Any long text with one crm statement is taken for crm text, until it has too many other lines.
+    is_notes = chosen.file_kind == DOCUMENTS or (chosen.file_kind, item.kind) == (
+        CONFIGURATIONS,
+        CRM,
+    )
+    if is_notes or not item.is_failure:
+        return False
+    return chosen.is_certainly_configuration or configures_cluster(chosen.path)

@@ -134,6 +134,7 @@ class Recognised(NamedTuple):
     compressed: bool = False
     members: tuple[tuple[str, bytes], ...] = ()
     """The configurations in a backup, with their names."""
+    exceeds_limit: bool = False
 
 
 def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
@@ -153,12 +154,14 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
 
 
 def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
-    if why := unsupported.describe_binary(data) or too_large("", data):
+    if why := unsupported.describe_binary(data):
         return Recognised("", why)
+    if why := too_large("", data):
+        return Recognised("", why, exceeds_limit=True)
     recognised = Recognised(kind, "", data, data)
     if b"\0" not in data and embedded.has_markup(Source(name, data)):
         kind = kind or _embedded_notation(name, data.decode("latin-1"))
-        return recognised._replace(kind=kind) if kind else Recognised("", _why_no_code(name, data))
+        return recognised._replace(kind=kind) if kind else _without_code(name, data)
     if _may_be_altered(data) and not unsupported.describe_structured(_decode(data[:_HEAD_SIZE])):
         text, alterations, _ = restore_configuration(data)
         if alterations:
@@ -174,26 +177,26 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
         recognised = recognised._replace(
             restored=recognised.restored[3:], alterations=(Alteration.BOM, *recognised.alterations)
         )
-    why = why or too_large(kind, recognised.restored)
+    if limit := not why and too_large(kind, recognised.restored):
+        return Recognised("", limit, exceeds_limit=True)
     return Recognised("", why) if why else recognised._replace(kind=kind)
 
 
-def _why_no_code(name: str, data: bytes) -> str:
+def _without_code(name: str, data: bytes) -> Recognised:
     """Returns why a document or playbook has no configuration that can be read."""
     source = Source(name, data)
     if embedded.container_kind(source) != "playbook":
-        return unsupported.NO_CODE
+        return Recognised("", unsupported.NO_CODE)
     from hadoctor.collect.inputs.embedded.ansible_tasks import parse_file
-    from hadoctor.syntax.yaml import YamlError
+    from hadoctor.syntax.yaml import YamlError, misplaced_no_break_space
 
-    # YAML treats a no-break space as a letter, and fails on a later line or not at all.
-    if space := re.search(rb"(?m)^[ -]*(?:[\w.]+:)?\xc2\xa0", data):
-        return f"line {source.line_number(space.start())}: a no-break space instead of a space"
+    if space := misplaced_no_break_space(source):
+        return Recognised("", str(space))
     try:
         parse_file(source)
     except YamlError as error:
-        return str(error)
-    return unsupported.NO_CODE
+        return Recognised("", str(error), exceeds_limit=isinstance(error, TooLargeError))
+    return Recognised("", unsupported.NO_CODE)
 
 
 def limit_exceeded_by(name: str, data: bytes, *, reads_status: bool = False) -> str:

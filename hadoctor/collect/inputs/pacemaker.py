@@ -53,7 +53,7 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
     try:
         result: ReadResult | str = reader(source, targets)
     except TooLargeError as error:
-        return Input(source.name, kind, str(error))
+        return Input(source.name, kind, str(error), is_failure=True)
     if isinstance(result, str):
         return Input(source.name, "unknown", result)
     file, pacemaker, suppression_comments = result

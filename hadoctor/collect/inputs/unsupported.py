@@ -82,7 +82,6 @@ _WEAK_SIGNS = (
     ),
     (r"^SBD_\w+=", "SBD settings; put them next to the configuration as 'sbd', and check that"),
     (r"^\[\[?(?:nodes|addresses|fencing)\]", "a cluster description; run: hadoctor generate FILE"),
-    (r"\A\$ANSIBLE_VAULT;", "encrypted; run: ansible-vault view FILE | hadoctor check -"),
     (
         r"\btotem \{ .{0,200}\bversion:",
         "a corosync.conf that has lost its line ends; copy it again",
@@ -99,6 +98,31 @@ def is_packed(data: bytes) -> bool:
     return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
 
 
+def describe_encrypted(head: bytes) -> str:
+    """Returns the message for a file whose content is encrypted, or stored outside the repository."""
+    if head.startswith(b"$ANSIBLE_VAULT;"):
+        return "encrypted; run: ansible-vault view FILE | hadoctor check -"
+    starts = (
+        b"\0GITCRYPT",
+        b"-----BEGIN PGP MESSAGE",
+        b"-----BEGIN AGE ENC",
+        b"age-encryption.org/",
+    )
+    if head.startswith(starts) or b'"ENC[AES256_GCM,' in head[:100]:
+        return "encrypted; decrypt it and pipe the text to: hadoctor check -"
+    return (
+        "stored in Git LFS; run: git lfs pull"
+        if head.startswith(b"version https://git-lfs")
+        else ""
+    )
+
+
+def is_error_message(head: bytes) -> bool:
+    """Returns whether a file begins with the message of a command that should have written it."""
+    reason = rb"error|failed|denied|no such file|not found|refused|could not|unable to"
+    return re.match(rb"(?i)\s*(?:error:|could not |[\w./-]+: .*(?:%s))" % reason, head) is not None
+
+
 def describe_binary(data: bytes, command: str = "check") -> str:
     """Returns the message for a binary file that is recognised by its first bytes. `command` is the one that
     was given the file."""
@@ -107,6 +131,8 @@ def describe_binary(data: bytes, command: str = "check") -> str:
     # RTF, and the binary format of Microsoft Office.
     if data.startswith((b"{\\rtf", b"\xd0\xcf\x11\xe0")):
         return "a document of a word processor; save it as plain text"
+    if why := describe_encrypted(data):
+        return why
     if is_packed(data):
         return "damaged, or compressed twice; unpack it first"
     # Programs, PDF, PNG and databases.

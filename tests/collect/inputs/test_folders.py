@@ -27,7 +27,6 @@ READ = {
     "node1.json": json.dumps(FACTS, sort_keys=True, indent=2).encode(),
 }
 UNREAD = {
-    "mail-cib.xml": (b"It says " + CIB, "other text in front"),
     "corosync.conf.bak": (CONF, "a copy"),
     "corosync.conf.20250131": (CONF, "a copy"),
     "corosync.conf.example": (CONF, "example"),

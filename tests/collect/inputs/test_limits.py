@@ -68,7 +68,7 @@ def test_the_limit_has_room_for_20_000_resources(monkeypatch):
     assert said(dump(200))
 
 
-def test_a_search_lists_a_script_that_is_too_large(tmp_path):
+def test_a_search_fails_for_a_script_that_is_too_large(tmp_path):
     (tmp_path / "setup.sh").write_text("pcs resource create a Dummy" + "\n" * 1_100_000)
-    (unread,) = hadoctor.check(str(tmp_path)).unread
-    assert unread.why.startswith("too large: 1,100,000 lines")
+    (failure,) = hadoctor.check(str(tmp_path)).unreadable
+    assert failure.error.startswith("too large: 1,100,000 lines")

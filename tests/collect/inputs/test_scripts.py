@@ -8,7 +8,7 @@ import pytest
 from hadoctor import check
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.embedded import script
-from hadoctor.source import Source
+from hadoctor.source import Source, TooLargeError
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import parse_commands
 from tests.generated import rounds
@@ -170,16 +170,27 @@ def test_any_text_is_read_and_has_its_places():
         "$(" * 3000,
         "if a; then " * 3000,
         "f() { " * 3000,
-        "ssh n " * 200,
         "V=aaaa\n" + "V=$V$V\n" * 100 + f"{A} " + "$V" * 3000,
-        "for a in 1 2 3 4 5 6 7 8; do " * 12 + f"{A} $a",
-        "".join(f"f{n}() {{ f{n + 1}; f{n + 1}; {A} x; }}\n" for n in range(60)) + "f0",
     ],
-    ids=range(7),
+    ids=range(4),
 )
 def test_expansion_is_bounded(text):
     found = script.parts(Source("x.sh", f"{B}\n{text}".encode()))
     assert 0 < sum(len(part.source.data) for part in found) < 1_000_000
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "ssh n " * 200,
+        "for a in 1 2 3 4 5 6 7 8; do " * 12 + f"{A} $a",
+        "".join(f"f{n}() {{ f{n + 1}; f{n + 1}; {A} x; }}\n" for n in range(60)) + "f0",
+    ],
+    ids=range(3),
+)
+def test_a_script_that_expands_too_much_is_refused(text):
+    with pytest.raises(TooLargeError, match="expand to too much text"):
+        script.parts(Source("x.sh", f"{B}\n{text}".encode()))
 
 
 def test_a_crm_file_that_is_written_loses_its_role():

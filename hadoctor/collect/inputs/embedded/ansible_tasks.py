@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.ansible_modules import MODULE_FORMS, module_command
@@ -34,10 +33,10 @@ from hadoctor.syntax.yaml import (
     text_at,
 )
 
-MAX_ITEM_USES = 20
-"""The maximum number of uses of a loop item that are replaced in one text."""
-MAX_REPEATS = 20
-"""After this many items of a loop that give no new command, it is assumed that the others give none."""
+MAX_SCRIPT_BYTES = 4 * 1024 * 1024
+"""The maximum size of the commands of a file. Loops and YAML aliases can multiply a text."""
+_MIN_COMMAND_SIZE = 100
+"""Each item of a loop counts at least this much towards that size, which limits the time."""
 
 _BUILT_IN = re.compile(r"\Aansible\.(?:builtin|legacy)\.")
 _COLLECTION = re.compile(r"\A(?:community\.general\.(?=pacemaker_)|\w+\.\w+\.(?=pcs_))")
@@ -124,13 +123,18 @@ def yaml_roots(source: Source) -> list[Node]:
 
 def equivalent_commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
     """Returns the shell commands that are equivalent to the tasks; None if they are too long."""
-    found, size = [], 0
+    commands, size = [], 0
     for task in tasks:
+        seen = set()
         for pieces in _task_commands(task):
-            if (size := size + len(text := joined_text(pieces))) > limit:
+            text = joined_text(pieces)
+            size += max(len(text), _MIN_COMMAND_SIZE)
+            if size > limit:
                 return None
-            found.append(TaskCommand(pieces, text, task))
-    return found
+            if text not in seen and (pieces or task.module in _INCLUDE_MODULES):
+                commands.append(TaskCommand(pieces, text, task))
+            seen.add(text)
+    return commands
 
 
 def changing_tasks(node: Node | None) -> Iterator[Span]:
@@ -223,20 +227,15 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
     if task.module in _INCLUDE_MODULES:
         yield []
         return
-    seen = set()
     translate = _module_command if task.module in MODULE_FORMS else _shell_command
-    for number, item in enumerate(task.items):
+    for item in task.items:
         pieces = translate(task, item)
         if (rendered := task.value.at.source) is not task.at.source:
             pieces = [
                 Piece(words, *in_state_file(rendered.span(start, end))[1:])
                 for words, start, end in pieces
             ]
-        if pieces and (text := joined_text(pieces)) not in seen:
-            seen.add(text)
-            yield pieces
-        elif number - len(seen) >= MAX_REPEATS:
-            return
+        yield pieces
 
 
 def _shell_command(task: Task, item: Node | None) -> list[Piece]:
@@ -291,9 +290,13 @@ def with_loop_item(scalar: Scalar, item: Node | None) -> list[Piece]:
     if not item:
         return pieces
     changes: list[Change] = []
-    for use in islice(_LOOP_ITEM.finditer(joined_text(pieces)), MAX_ITEM_USES):
+    size = 0
+    for use in _LOOP_ITEM.finditer(joined_text(pieces)):
+        if size > MAX_SCRIPT_BYTES:
+            break  # `equivalent_commands` refuses a text of this size.
         if isinstance(value := node_at(item, use[1]), Scalar):
             changes.append((*use.span(), value.pieces))
+            size += len(value.parsed)
         elif value is None and use[3] is not None and isinstance(item, YamlMapping):
             changes.append((*use.span(), use[2] or ""))
     return replace_ranges(pieces, changes) if changes else pieces

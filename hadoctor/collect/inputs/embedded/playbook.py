@@ -16,6 +16,7 @@ from hadoctor.collect.inputs.embedded.ansible_modules import (
 from hadoctor.collect.inputs.embedded.ansible_role import with_role_commands
 from hadoctor.collect.inputs.embedded.ansible_tasks import (
     COMMAND_MODULES,
+    MAX_SCRIPT_BYTES,
     Task,
     changing_tasks,
     equivalent_commands,
@@ -49,8 +50,6 @@ from hadoctor.syntax.yaml import (
     text_at,
 )
 
-MAX_SCRIPT_BYTES = 4 * 1024 * 1024
-"""The maximum size of the joined script. Loops and YAML aliases can multiply a text."""
 _UNREAD_MODULES = frozenset(
     "roles include include_tasks include_role import_tasks import_role import_playbook script action"
     " local_action".split()

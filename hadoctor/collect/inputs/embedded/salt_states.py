@@ -59,7 +59,7 @@ def _renderings(source: Source) -> list[Source]:
     for start, end in (_omitted_range(source.text, tag) for tag in tags):
         is_printed[start:end] = bytes(end - start)
     renderings: dict[bytes, Source] = {}
-    for holds in conditions_by_reading(blocks, 2):
+    for holds in conditions_by_reading(blocks, 2, len(source.data)):
         pieces = (
             copied_piece(source, *run.span())
             for block, rounds in selected_blocks(blocks, holds, 0)

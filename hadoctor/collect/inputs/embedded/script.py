@@ -18,7 +18,7 @@ from hadoctor.collect.inputs.embedded.script_faults import (
 )
 from hadoctor.collect.inputs.embedded.script_parts import PartCollector, TaskContext
 from hadoctor.collect.inputs.embedded.script_text import follow_script
-from hadoctor.source import Source
+from hadoctor.source import Source, TooLargeError
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 
 
@@ -26,10 +26,12 @@ def parts(
     source: Source, blocks: Sequence[tuple[int, int]] = (), tasks: Sequence[TaskContext] = ()
 ) -> list[EmbeddedPart]:
     """Returns the configurations in a shell text. `blocks` is explained in `follow_script`. In a playbook,
-    `tasks` has an item for each block."""
+    `tasks` has an item for each block. Raises TooLargeError."""
     flow = follow_script(source, blocks)
     collector = PartCollector(flow, tasks, is_notes=not blocks and not is_script(source))
     steps = flow.finish()
+    if flow.budget <= 0:
+        raise TooLargeError("too large: its loops, functions and variables expand to too much text")
     for step in steps:
         collector.add(step)
     found = list(collector.parts())

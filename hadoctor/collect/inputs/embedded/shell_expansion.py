@@ -10,8 +10,8 @@ from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece
 from hadoctor.syntax.shell import Word, WordPart, WordPartKind
 
-MAX_ITEMS = 32
-"""The maximum number of items in a loop or a brace expansion that is expanded."""
+_MAX_BRACE_EXPANSION = 200_000
+"""The maximum number of characters that one brace expansion may give."""
 _VARIABLE = re.compile(r"\$\{?(\w+|[@*])(:?)", re.ASCII)
 _BRACES = re.compile(r"\{(?:(0|[1-9]\d{0,3})\.\.([1-9]\d{0,3})|([\w.-]*(?:,[\w.-]*)+))\}")
 _BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
@@ -167,7 +167,7 @@ def _expand_braces(argument: Argument) -> list[Argument]:
     if not braces or not re.fullmatch(r"[\w.:/=-]*", text[: braces.start()] + text[braces.end() :]):
         return [argument]
     items = braces[3].split(",") if braces[3] else range(int(braces[1]), int(braces[2]) + 1)
-    if not 0 < len(items) <= MAX_ITEMS:
+    if not 0 < len(items) * len(text) <= _MAX_BRACE_EXPANSION:
         return [argument._replace(is_fully_expanded=False)]
     texts = (f"{text[: braces.start()]}{item}{text[braces.end() :]}" for item in items)
     pieces = (

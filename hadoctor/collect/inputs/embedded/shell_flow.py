@@ -1,7 +1,8 @@
 """Works out which programs a shell text would call, with which arguments and under which conditions,
 without running it.
 
-The work is limited: once a budget is used up, variables are no longer expanded."""
+The work is limited: once a budget is used up, variables are no longer expanded, and some commands are
+skipped. `script.parts` then refuses the text."""
 
 from __future__ import annotations
 
@@ -13,7 +14,6 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.embedded.guards import shell_guard
 from hadoctor.collect.inputs.embedded.shell_expansion import (
-    MAX_ITEMS,
     Argument,
     ShellScope,
     ShellText,
@@ -36,7 +36,9 @@ from hadoctor.syntax.shell import (
 Branch = tuple[int, int]
 """The number of an `if` or a `case`, and of one of its branches."""
 _MAX_DEPTH = 60
-_MAX_VALUE_LENGTH = 4096
+_MAX_VALUE_LENGTH = 65536
+_SHORT_LOOP = 32
+"""A loop with more items is only followed for each of them if a cluster command depends on them."""
 _DECLARING_BUILTINS = ("export", "local", "declare", "readonly", "typeset")
 _ASSIGNING_BUILTINS = ("read", "unset", "getopts", "mapfile", "readarray", "let", "printf")
 _ASSIGNED = re.compile(r"\b(\w+)(?:[-+]?=|\+\+)")
@@ -117,7 +119,7 @@ class ShellFlow:
         """The number of enclosing constructs that make a call uncertain."""
         self.depth = 0
         self.block_number = 0
-        self.budget = 100_000 + 3 * len(source.data)
+        self.budget = 500_000 + 3 * len(source.data)
         """How many more characters may be expanded or followed again."""
 
     def finish(self) -> list[Call | OtherLine]:
@@ -132,6 +134,7 @@ class ShellFlow:
     def follow(self, steps: Sequence[ShellStep], piped: ShellInput | None = None) -> None:
         """Records the calls in `steps`. `piped` is the standard input of the first command."""
         if self.depth + 1 >= _MAX_DEPTH:
+            self.budget = 0
             return
         self.depth += 1
         for at, (node, operator) in enumerate(steps):
@@ -225,17 +228,27 @@ class ShellFlow:
         literal = all(
             item.is_fully_expanded and not re.search(r"[*?\[]", item.text) for item in items
         )
-        if literal and 0 < len(items) <= MAX_ITEMS and self.budget > 0:
-            for item in items:
-                self._assign(node.name, VariableValue(item.text))
-                self.follow(node.bodies[1])
-                self.budget -= node.end - node.start
-                if self.budget <= 0:
-                    break
+        if not (literal and items and self.budget > 0):
+            self._follow_once(node)
             return
-        self._forget([node.name, *_ASSIGNED.findall(self.scope.text.text, node.start, node.end)])
+        if len(items) > _SHORT_LOOP:
+            first_call, mark = len(self.recorded), len(self.undo_log)
+            self._follow_once(node)
+            if not any(map(_is_unknown_cluster_command, self.recorded[first_call:])):
+                return
+            del self.recorded[first_call:]
+            self._undo(mark)
+        for item in items:
+            self._assign(node.name, VariableValue(item.text))
+            self.follow(node.bodies[1])
+            self.budget -= node.end - node.start
+            if self.budget <= 0:
+                break
+
+    def _follow_once(self, loop: Compound) -> None:
+        self._forget([loop.name, *_ASSIGNED.findall(self.scope.text.text, loop.start, loop.end)])
         with self._conditionally():
-            for body in node.bodies:
+            for body in loop.bodies:
                 self.follow(body)
 
     def _current_scope(self) -> ShellScope:
@@ -244,7 +257,10 @@ class ShellFlow:
     def _arguments(self, words: Sequence[Word]) -> list[Argument]:
         arguments: list[Argument] = []
         for word in words:
-            for argument in self._current_scope().arguments(word):
+            if self.budget <= 0:
+                arguments.append(self._expand_unsplit(word))
+                continue
+            for argument in self.scope.arguments(word):
                 arguments.append(argument)
                 self.budget -= len(argument.text) + 1
         return arguments
@@ -378,6 +394,14 @@ class ShellFlow:
         self.scope = ShellScope(ShellText(self.source, inner), self.variables)
         self.follow(steps, stdin if script else None)
         self.scope, self.variables, self.undo_log = outer
+
+
+def _is_unknown_cluster_command(step: Call | OtherLine) -> bool:
+    """Returns whether a step is a call of pcs or crm with a variable whose value is unknown."""
+    if not isinstance(step, Call) or step.program.name not in ("pcs", "crm"):
+        return False
+    texts = (*step.program.arguments, *((step.input.content,) if step.input else ()))
+    return not all(text.is_fully_expanded for text in texts)
 
 
 def _join_arguments(arguments: Sequence[Argument]) -> list[Piece]:

@@ -9,14 +9,14 @@ import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from hadoctor.collect.inputs.classify import Unread, searched_part, skip_reason
-from hadoctor.collect.inputs.embedded import DOCUMENTS
+from hadoctor.collect.inputs.classify import searched_part, skip_reason
+from hadoctor.collect.inputs.embedded import DOCUMENTS, YAML, is_script
 from hadoctor.facts.subject import COROSYNC, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.source import Source
 
-MAX_SIZE = 256 * 1024
-_TOO_LARGE = f"steps for ports or the key in a file larger than {MAX_SIZE // 1024} KiB"
+MAX_SIZE = 1024 * 1024
+_TOO_LARGE = f"steps for ports or the key in a file larger than {MAX_SIZE >> 20} MiB"
 _STEP_SIZE = 300
 _SUFFIXES = {*DOCUMENTS, *".sh .bash .yml .yaml .txt .j2 .v4 .v6 .rules .nft .conf".split()}
 _FIREWALL_SIGNS = (b"ufw", b"firewall", b"iptables", b"dport", b"saddr")
@@ -29,7 +29,7 @@ def setup_subjects(
     items: Sequence[Subject | Input],
     counted_kinds: Collection[str],
     texts: Sequence[Source] = (),
-) -> tuple[tuple[Subject, ...], tuple[Unread, ...]]:
+) -> tuple[tuple[Subject, ...], tuple[Input, ...]]:
     """Returns a subject for each file with such steps, and the files that are too large. `root_by_path` has
     each file's `Subject.search_root`, `items` are the configurations of the run, and `texts` its inputs
     without a file."""
@@ -39,7 +39,7 @@ def setup_subjects(
         return (), ()
     signs = {b"authkey", b"5404", b"5405", b"5406", b"high-availability", *_configured_ports(items)}
     unread = tuple(
-        Unread(source.name, _TOO_LARGE)
+        Input(source.name, "unknown", _TOO_LARGE, is_script(source) or source.name.endswith(YAML))
         for source in sources
         if len(source.data) > MAX_SIZE and _shows_step(source.data, signs)
     )

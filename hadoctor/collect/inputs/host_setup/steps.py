@@ -14,7 +14,7 @@ from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import Piece, joined_text, original_span, replace_ranges
 from hadoctor.syntax.suppression_comments import SuppressionComment
 
-_MAX_COMMANDS_SIZE = 512 * 1024
+_MAX_COMMANDS_SIZE = 4 * 1024 * 1024
 PROGRAMS = r"ufw|firewall-(?:offline-)?cmd|ip6?tables|nft|chmod|install|cp"
 _PROGRAM = rf"(?:sudo )?(?:{PROGRAMS}) "
 _SHELL_LANGUAGES = (

@@ -6,14 +6,18 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from itertools import islice
+from itertools import count, islice
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.templates.tags import Tag
+from hadoctor.source import TooLargeError
 
-MAX_NESTING = 64
-"""The most conditions and loops around one line."""
-MAX_READINGS = 20
+MAX_NESTING = 200
+"""The most conditions and loops around one line. Each `elif` adds a condition."""
+_MAX_READINGS = 500
+_MAX_TOTAL_SIZE = 10 * 1024 * 1024
+"""The maximum size of all readings of a template together."""
+_MAX_CANDIDATES = 20
 _COMPARISON = r"""(\S+) (==|!=|(?:not )?in(?= [\[(])) [\[(]?((?:(?:"[^"]*"|'[^']*'),? ?)+)[\])]?"""
 """A condition that compares a variable with strings."""
 _ITERATION_COUNTS = (2, 3, 1, 4)
@@ -69,11 +73,16 @@ def parse_blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
             holds = name == condition
             into = [] if top.kind == "unused" and kind == "if" else stack[-1].blocks
             stack.append(_OpenBlock("if", before | {name: holds}, before | {name: not holds}, into))
+        elif kind == "else" and top.kind == "for":
+            # The `else` of a loop is printed instead of the loop if it has no items.
+            name, blocks = f"no items before offset {start}", stack[-1].blocks
+            if blocks and blocks[-1].body is top.blocks:
+                blocks[-1] = _with_condition(blocks[-1], {name: False})
+            else:
+                blocks = []
+            stack.append(_OpenBlock("if", top.conditions | {name: True}, {}, blocks))
         elif kind == "else":
-            # The `else` of a loop is only for zero iterations, which no reading has.
-            stack.append(
-                _OpenBlock("if", top.otherwise, {}, [] if top.kind == "for" else top.blocks)
-            )
+            stack.append(_OpenBlock("if", top.otherwise, {}, top.blocks))
         elif kind == "for":
             body: list[TemplateBlock] = []
             top.blocks.append(TemplateBlock(top.conditions, start, end, body))
@@ -86,6 +95,11 @@ def parse_blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
             )
     stack[0].blocks.append(TemplateBlock({}, at, size))
     return stack[0].blocks if len(stack) == 1 else None
+
+
+def _with_condition(block: TemplateBlock, condition: Conditions) -> TemplateBlock:
+    body = block.body and [_with_condition(inner, condition) for inner in block.body]
+    return block._replace(conditions=block.conditions | condition, body=body)
 
 
 def unmatched_tag(all_tags: list[Tag], text: str) -> Tag | None:
@@ -110,8 +124,9 @@ def flatten(tree: list[TemplateBlock]) -> Iterator[TemplateBlock]:
         yield from [block] if block.body is None else flatten(block.body)
 
 
-def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
-    """Returns which conditions hold in each reading. There are at least `minimum` readings.
+def conditions_by_reading(tree: list[TemplateBlock], minimum: int, size: int) -> list[Conditions]:
+    """Returns which conditions hold in each reading. There are at least `minimum` readings. Raises
+    TooLargeError if the branches need too many readings for a template with `size` bytes.
 
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
     that differ as much as possible, until each branch is in two of them: `engine/template_agreement.py`
@@ -125,15 +140,24 @@ def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Condi
     minimum = max(minimum, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
     chosen: list[Conditions] = []
     seen: Counter[int] = Counter()
+    first: Conditions = {}
     wanted: Conditions = {}
-    for number in range(MAX_READINGS):
+    for number in count():
         if number >= minimum and number % 2 == 0:
-            wanted = {}
-            for required in (branch for n, branch in enumerate(branches) if seen[n] < 2):
+            # A branch that needs two values of one variable is never printed.
+            missing = [
+                branch for n, branch in enumerate(branches) if seen[n] < 2 and _is_possible(branch)
+            ]
+            if not missing:
+                break
+            if number >= min(_MAX_READINGS, _MAX_TOTAL_SIZE // size):
+                raise TooLargeError(
+                    f"too large: its branches need more than {number} versions of the template"
+                )
+            first, wanted = missing[0], {}
+            for required in missing:
                 if all(wanted.get(name, holds) == holds for name, holds in required.items()):
                     wanted |= required
-            if not wanted:
-                break
         # Each pair of readings uses one bit of a condition's index to decide whether it holds, so that any
         # two conditions differ in some reading. The second reading of a pair is the opposite of the first. If
         # `bit` is -1, all conditions have the same value.
@@ -141,14 +165,19 @@ def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Condi
         holds = {
             name: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, name in enumerate(names)
         }
-        chosen.append(_consistent(holds | wanted, wanted))
+        chosen.append(_consistent(holds | wanted, wanted, first))
         seen.update(n for n, branch in enumerate(branches) if branch.items() <= chosen[-1].items())
     return chosen
 
 
-def _consistent(holds: Conditions, wanted: Conditions) -> Conditions:
+def _is_possible(branch: Conditions) -> bool:
+    return _consistent(dict(branch), branch, branch) == branch
+
+
+def _consistent(holds: Conditions, wanted: Conditions, first: Conditions) -> Conditions:
     """Returns the conditions as they are if each variable that they compare with strings has one value, as
-    for `cloud == "aws"` and `cloud not in ["aws", "gcp"]`. The value that agrees best is chosen."""
+    for `cloud == "aws"` and `cloud not in ["aws", "gcp"]`. The value is chosen that agrees best with
+    `first`, then with `wanted`, and then with `holds`."""
     tests: dict[str, dict[str, tuple[list[str], bool]]] = {}
     for name in holds:
         if match := re.fullmatch(_COMPARISON, name):
@@ -156,13 +185,24 @@ def _consistent(holds: Conditions, wanted: Conditions) -> Conditions:
             tests.setdefault(match[1], {})[name] = strings, match[2] in ("==", "in")
     for by_name in tests.values():
         candidates = (string for strings, _ in by_name.values() for string in strings)
+        needed = (
+            string
+            for name, (strings, is_equal) in by_name.items()
+            if first.get(name) == is_equal
+            for string in strings
+        )
         outcomes = (
             {name: (value in strings) == is_equal for name, (strings, is_equal) in by_name.items()}
-            for value in (*islice(candidates, MAX_READINGS), None)
+            for value in (
+                *islice(candidates, _MAX_CANDIDATES),
+                *islice(needed, _MAX_CANDIDATES),
+                None,
+            )
         )
         holds |= max(
             outcomes,
             key=lambda outcome: (
+                len(outcome.items() & first.items()),
                 len(outcome.items() & wanted.items()),
                 len(outcome.items() & holds.items()),
             ),
@@ -174,9 +214,9 @@ def selected_blocks(
     tree: list[TemplateBlock], holds: Conditions, reading: int, iterations: tuple[int, ...] = ()
 ) -> Iterator[tuple[TemplateBlock, tuple[int, ...]]]:
     """Yields the blocks of one reading, each with the iteration numbers of the loops around it."""
-    count = _iteration_count(reading, len(iterations) - 1)
+    rounds = _iteration_count(reading, len(iterations) - 1)
     known = (
-        {"loop.first": iterations[-1] == 0, "loop.last": iterations[-1] == count - 1}
+        {"loop.first": iterations[-1] == 0, "loop.last": iterations[-1] == rounds - 1}
         if iterations
         else {}
     )

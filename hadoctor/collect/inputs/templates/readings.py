@@ -35,7 +35,7 @@ from hadoctor.facts.subject import COROSYNC, PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
-from hadoctor.source import Source, Span, decode_for_display
+from hadoctor.source import Source, Span, TooLargeError, decode_for_display
 from hadoctor.syntax.derived import DerivedSource, changes_only_words, original_span
 from hadoctor.target import Targets
 
@@ -60,7 +60,7 @@ def subject_of_template(
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text.
 
     `unknown` has further ranges to treat as placeholders. `pasted` says that the text is a published copy,
-    so that its blanked values are no mistake."""
+    so that its blanked values are no mistake. Raises TooLargeError."""
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
@@ -71,9 +71,11 @@ def subject_of_template(
     blocks = parse_blocks(text.tags, len(source.data)) if is_readable else None
     if not blocks and text.only_blanked:
         return None
+    if not (blocks or pasted or text.is_ready_to_load) and (limit := _exceeded_limit(text)):
+        raise TooLargeError(limit)
     readings = []
     # There are at least four readings, even without conditions, so that the stand-in values vary.
-    all_conditions = conditions_by_reading(blocks, 4) if blocks else []
+    all_conditions = conditions_by_reading(blocks, 4, len(source.data)) if blocks else []
     for number, holds in enumerate(all_conditions):
         stand_ins = StandIns(number)
         chosen = list(selected_blocks(blocks or [], holds, number))
@@ -308,15 +310,20 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
     return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
 
 
-def _why_unreadable(text: TemplateText) -> str:
+def _exceeded_limit(text: TemplateText) -> str:
+    """Returns the limit that a template without blocks exceeds; empty if its tags are the reason."""
     if len(text.source.data) > MAX_TEMPLATE_SIZE:
         return f"the template is larger than {MAX_TEMPLATE_SIZE // 1024} KiB"
+    if _is_rejected_by_jinja(text) or unmatched_tag(text.tags, text.source.text):
+        return ""
+    return f"the template is nested too deeply; the limit is {MAX_NESTING} blocks and conditions"
+
+
+def _why_unreadable(text: TemplateText) -> str:
     unclosed = unclosed_tag(text.tags, text.source.text)
     tag = unclosed or unmatched_tag(text.tags, text.source.text)
-    if tag is None:
-        return (
-            f"the template is nested too deeply; the limit is {MAX_NESTING} blocks and conditions"
-        )
+    if tag is None or len(text.source.data) > MAX_TEMPLATE_SIZE:
+        return _exceeded_limit(text)
     line = original_span(text.source.span(tag.start, tag.end)).line
     if unclosed:
         return f"the tag in line {line} is not closed"
