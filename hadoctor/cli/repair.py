@@ -131,7 +131,5 @@ def make_planner(
         parse_targets(options.target),
         has_selection=bool(options.select),
         with_infos=dialogue.report_options.verbose,
-        is_reviewed=dialogue.consent.is_reviewed(dialogue),
-        is_dialogue=dialogue.consent.dialogue_with(dialogue) is not None,
     )
     return RepairPlanner(request, diagnosis, collector, full_collector, dialogue)

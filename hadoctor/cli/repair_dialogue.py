@@ -148,13 +148,6 @@ class RepairDialogue(Dialogue):
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty() and sys.stdout.isatty()
 
-    def confirm_job(self, job: Job) -> bool:
-        change = change_of(job, 0, with_node=self.names_nodes)
-        self.say(capitalized(change.title))
-        for risk in change.risks:
-            self.say(f"  risk: {risk}")
-        return ask_yes_or_no(question([change]))
-
     def confirm_connecting(
         self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
     ) -> bool:
@@ -213,8 +206,6 @@ class RepairDialogue(Dialogue):
             case events.ResourcesVanished(loss):
                 self.say(f"FAILED after an earlier repair: {loss}")
                 self.say("  if it is intended, delete that file")
-            case events.ProbesDidHarm(losses):
-                self.say(f"FAILED while the unmanaged resources were probed: {'; '.join(losses)}")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
             case events.InterruptedRunFound(diagnosis, job, is_asked):

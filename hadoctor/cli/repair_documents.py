@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_ending import NEEDS_A_PERSON
+from hadoctor.cli.repair_log import left_out_jobs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import way_on
@@ -96,10 +96,11 @@ def _left_out(outcome: RepairOutcome) -> list[dict[str, Any]]:
     reasons = {
         (change.title, change.node): why for change, why in (*outcome.missed, *outcome.not_tried)
     }
-    reasons.update(((title, ""), why) for title, why in outcome.held_back)
     for job in outcome.open_jobs:
-        why = NEEDS_A_PERSON if job in outcome.jobs(Reason.NEEDS_REVIEW) else outcome.refusal(job)
-        reasons[job.title, job.node] = why or outcome.why_no_changes or "other work must come first"
+        why = outcome.refusal(job) or outcome.why_no_changes
+        reasons[job.title, job.node] = why or "other work must come first"
+    for job, why in left_out_jobs(outcome):
+        reasons[job.title, job.node] = why
     return [
         {"title": title, "node": node or None, "why": why} for (title, node), why in reasons.items()
     ]

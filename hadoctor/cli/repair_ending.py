@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_log import log_lines
+from hadoctor.cli.repair_log import left_out_jobs, log_lines
 from hadoctor.command import sh
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.member_view import best_member_view
@@ -45,7 +45,6 @@ from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import state_sentences, unexamined_remark
 from hadoctor.report.text import Advice, Lines, Piece, indented_line, plural
 
-NEEDS_A_PERSON = "it needs a terminal or an approved plan"
 _MAX_SERIOUS_CAUSES = 3
 """The ending lists this many of the serious causes that remain, and counts the others."""
 
@@ -337,9 +336,8 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
 
 
 def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
-    for job in outcome.jobs(Reason.NEEDS_REVIEW):
-        yield f"left out, as {NEEDS_A_PERSON}: {job_name(job, with_node=dialogue.names_nodes)}"
-    yield from (f"left out, as {why}: {title}" for title, why in outcome.held_back)
+    for job, why in left_out_jobs(outcome, Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE):
+        yield f"left out, because {why}: {job_name(job, with_node=dialogue.names_nodes)}"
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
         yield f"approved, but not done{place}: {change.title}: {why}"

@@ -12,11 +12,26 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import repaired_causes
-from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.remainder import Remainder, has_worked, is_only_advice
 from hadoctor.report.job_result import failure_state
 from hadoctor.report.text import Advice
 from hadoctor.rule import When
+
+_WHY_LEFT_OUT = {
+    Reason.NEEDS_REVIEW: "it needs a terminal or an approved plan",
+    Reason.OUT_OF_SCOPE: "it needs --fix-cluster",
+    Reason.POSTPONED: "it can wait until the service is restored",
+    Reason.LEFT_ALONE: "the service is running without it",
+    Reason.WITHHELD: "it would interrupt a running service, so it needs --select",
+}
+
+
+def left_out_jobs(outcome: RepairOutcome, *reasons: Reason) -> Iterator[tuple[Job, str]]:
+    """Yields the jobs that the run has not offered for these reasons, or for any, each with its reason."""
+    for reason in reasons or _WHY_LEFT_OUT:
+        yield from ((job, _WHY_LEFT_OUT[reason]) for job in outcome.jobs(reason))
 
 
 def log_lines(

@@ -18,13 +18,12 @@ from hadoctor.repair.permit import events
 from hadoctor.repair.permit.accepted_work import is_same_work
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress
 from hadoctor.repair.permit.consent import Consent
-from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
+from hadoctor.repair.permit.job_choice import is_replaced, one_for_each_finding, outage_first
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_outage
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.permit.permissions import for_scripts
-from hadoctor.repair.permit.plan_consent import PLAN_CHANGED
+from hadoctor.repair.permit.permissions import Permission, without_fallbacks, without_guesses
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
@@ -38,6 +37,7 @@ class Agenda:
 
     def __init__(
         self,
+        permission: Permission,
         options: Consent,
         consent: JobConsent,
         operator: RepairOperator,
@@ -45,6 +45,7 @@ class Agenda:
         outage_codes: Collection[str],
         outage: OutageOrder,
     ) -> None:
+        self._permission = permission
         self._options = options
         self._consent = consent
         self._operator = operator
@@ -67,22 +68,14 @@ class Agenda:
         """Makes a plan the present one, and shows what is new."""
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
         self.not_offered = {}
-        if not self._options.is_reviewed(self._operator):
-            plan = for_scripts(plan)
-        elif not self._options.select:
+        plan = self._permitted(plan)
+        approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
+        if not self._options.select:
             plan = self._without_advice(plan, diagnosis.report)
-        jobs = plan.jobs
-        if self._consent.is_dialogue:
-            choice = self._outage.choose(jobs, diagnosis, has_selection=bool(self._options.select))
-            jobs = choice.jobs
-            self.not_offered |= not_run(Reason.POSTPONED, choice.postponed)
-            self.not_offered |= not_run(Reason.LEFT_ALONE, choice.left_alone)
-            self.not_offered |= not_run(Reason.WITHHELD, choice.withheld)
-        approved = [job for job in jobs if self._consent.is_decided(job, diagnosis)]
+        jobs = self._due_in_outage(plan.jobs, approved, diagnosis)
+        approved = [job for job in approved if job in jobs]
         jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)
-        if self._consent.is_dialogue:
-            jobs = self._outage.in_order(jobs, diagnosis)
-        plan = plan._replace(jobs=jobs)
+        plan = plan._replace(jobs=self._outage.in_order(jobs, diagnosis))
         self.plan = plan
         new_jobs = tuple(job for job in plan.jobs if self._is_new(job, diagnosis))
         is_first = self.first_plan is None
@@ -96,6 +89,34 @@ class Agenda:
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs
+
+    def _permitted(self, plan: RepairPlan) -> RepairPlan:
+        """Returns the part of a plan that this run can approve, and notes what a script leaves out."""
+        best = without_fallbacks(plan)
+        if self._options.is_reviewed(self._operator):
+            return self._permission.jobs(best)
+        certain = without_guesses(plan)
+        permitted = self._permission.jobs(certain)
+        for job in one_for_each_finding(best.jobs, permitted.jobs):
+            if job not in permitted.jobs and not is_replaced(job, permitted.jobs):
+                reason = Reason.OUT_OF_SCOPE if job in certain.jobs else Reason.NEEDS_REVIEW
+                self.not_offered |= not_run(reason, [job])
+        return permitted
+
+    def _due_in_outage(
+        self, jobs: Sequence[Job], approved: Sequence[Job], diagnosis: Diagnosis
+    ) -> Sequence[Job]:
+        """Returns the jobs that are due. A saved plan has decided already which of its jobs can wait."""
+        choice = self._outage.choose(jobs, diagnosis, has_selection=bool(self._options.select))
+        unneeded = (*choice.postponed, *choice.left_alone) if self._options.approved else ()
+        due = [job for job in jobs if job in choice.jobs or (job in unneeded and job in approved)]
+        for reason, left in (
+            (Reason.POSTPONED, choice.postponed),
+            (Reason.LEFT_ALONE, choice.left_alone),
+            (Reason.WITHHELD, choice.withheld),
+        ):
+            self.not_offered |= not_run(reason, (job for job in left if job not in due))
+        return due
 
     def note_done(self, job: Job) -> None:
         self._outage.note_done(job)
@@ -111,15 +132,6 @@ class Agenda:
             if other.is_prerequisite:
                 return other
         return None
-
-    def why_gone(self, job: Job) -> str:
-        """Returns why a job of an earlier plan is not in the present one."""
-        for node_plan in self.plan.by_node.values():
-            for procedure in node_plan.procedures:
-                # The gate turns the work that it refuses into a procedure.
-                if procedure.title == job.title:
-                    return f"not applied: {procedure.why}"
-        return PLAN_CHANGED
 
     def _is_new(self, job: Job, diagnosis: Diagnosis) -> bool:
         if any(job.has_same_work(earlier) for earlier in self.shown):
@@ -145,17 +157,15 @@ class Agenda:
     def _offered_announcements(self, job: Job, diagnosis: Diagnosis) -> list[str]:
         """Returns the addresses that hadoctor announces after a job.
 
-        A script only gets the command, and an approved plan does no more than its reviewer has read."""
+        An approved plan does no more than its reviewer has read."""
         if approved := self._options.approved:
             changes = (change for change in approved.changes if change.has_work_of(job))
             return [address for change in changes for address in change.announces]
-        if not (job.events and self._options.is_reviewed(self._operator)):
+        if not job.events:
             return []
-        suspects = job.prediction.affected
-        if self._consent.is_dialogue:
-            # The agent announces an address that only moves. A restart is how a second copy ends.
-            losses = job.prediction.losses
-            suspects &= {loss.subject for loss in losses if loss.kind is not LossKind.MOVE}
+        # The agent announces an address that only moves. A restart is how a second copy ends.
+        stopped = {loss.subject for loss in job.prediction.losses if loss.kind is not LossKind.MOVE}
+        suspects = job.prediction.affected & stopped
         return doubled_addresses(diagnosis.snapshots, suspects)
 
     def _without_own_stop(self, job: Job) -> Job:

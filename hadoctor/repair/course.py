@@ -1,6 +1,8 @@
-"""The course of `diagnose --fix`: which nodes it works on. A script gets the scope that its options name. On
-a terminal, the run widens from this node to the others if it needs them and the user agrees. A saved
-plan takes the course of a terminal, but uses ssh only if an option asks for it."""
+"""The course of `diagnose --fix`: which nodes it works on.
+
+With --yes, a run stays in the scope that its options name. On a terminal, it widens from this node to the
+others if it needs them and the user agrees. A saved plan takes the course of a terminal, but uses ssh only
+if an option asks for it."""
 
 from __future__ import annotations
 
@@ -10,15 +12,13 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.left_out import (
     MissedChange,
-    held_back_cleanups,
-    jobs_for_a_person,
     missed_changes,
     unapplied_changes,
 )
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.needs import (
@@ -31,7 +31,7 @@ from hadoctor.repair.permit.needs import (
 )
 from hadoctor.repair.permit.operator import RepairOperator, UsageError
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.permissions import PERMISSIONS, Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.remainder import has_problem
@@ -55,6 +55,7 @@ class RepairCourse:
         self._make_planner = make_planner
         self._consent = consent
         self._is_root = is_root
+        self._is_reviewed = consent.is_reviewed(operator)
         self._operator = operator
         self._operations = operations
         self._loops: list[RepairLoop] = []
@@ -92,14 +93,16 @@ class RepairCourse:
         if approved and approved.uses_ssh != uses_ssh:
             how = "with" if approved.uses_ssh else "without"
             raise UsageError(f"the plan was made {how} --all or --on: approve it in the same way")
-        if self._consent.is_reviewed(self._operator):
-            outcome = self._run_for_person(uses_ssh=uses_ssh)
+        if not self._is_reviewed:
+            self._enter(scope)
+            self._repair()
+        elif uses_ssh:
+            self._repair_with_ssh()
+        elif self._has_interrupted_share():
+            self._repair_own_share()
         else:
-            outcome = self._run_for_script(scope)
-        if not self._consent.dialogue_with(self._operator):
-            held_back = held_back_cleanups(self.planner.diagnosis.report)
-            outcome = outcome._replace(held_back=tuple(held_back))
-        return self._with_unapplied_changes(outcome)
+            self._begin_here()
+        return self._with_unapplied_changes(self.outcome)
 
     def _with_unapplied_changes(self, outcome: RepairOutcome) -> RepairOutcome:
         """Says what has become of each planned change that has no result."""
@@ -121,30 +124,11 @@ class RepairCourse:
             return outcome._replace(missed=tuple(needed))
         return outcome._replace(not_tried=tuple(needed))
 
-    def _run_for_script(self, scope: Scope) -> RepairOutcome:
-        self._enter(scope)
-        outcome = self._repair()
-        if outcome.failed or outcome.first_plan is None:
-            return outcome
-        left_out = jobs_for_a_person(self.planner, outcome.shown, self._operator.say)
-        return outcome._replace(
-            not_run={**outcome.not_run, **not_run(Reason.NEEDS_REVIEW, left_out)}
-        )
-
-    def _run_for_person(self, *, uses_ssh: bool) -> RepairOutcome:
-        if uses_ssh:
-            self._repair_with_ssh()
-        elif self._has_interrupted_share():
-            self._repair_own_share()
-        else:
-            self._begin_here()
-        return self.outcome
-
     def _begin_here(self) -> None:
         """Repairs this node if that is enough, and otherwise turns to the other nodes."""
         self._enter(Scope.NODE)
         with self.planner.access() as access:
-            plan = self.planner.plan(access)
+            plan = PERMISSIONS[Scope.NODE].jobs(self.planner.plan(access))
         if not self._is_root:
             self._repair(plan)  # This only shows the plan.
             return
@@ -155,11 +139,8 @@ class RepairCourse:
         if not outcome.results or outcome.failed or outcome.is_declined:
             return
         has_retried = any(result.job.is_trial for result in outcome.results)
-        has_ended_outage = self._outage.has_seen_outage and self._consent.dialogue_with(
-            self._operator
-        )
         is_over = not (self._consent.select or has_problem(self.planner.diagnosis))
-        if (has_retried or has_ended_outage) and is_over:
+        if (has_retried or self._outage.has_seen_outage) and is_over:
             return  # The service is back, and all else can wait.
         # A repair may show that this node's fault was not the only one.
         if need := self._need(outcome.last_plan):
@@ -234,8 +215,8 @@ class RepairCourse:
         """Diagnoses the nodes of a scope."""
         self._operator.tell(events.ScopeEntered(scope))
         self.planner = self._make_planner(scope)
-        if self._consent.approved:
-            self.planner.has_approved_key_copy = self._consent.approved.has_key_copy
+        if not scope.is_local:
+            self.planner.find_unlisted_nodes(may_guess=self._is_reviewed)
         if not self._loops:
             self._check_approved_nodes()
         self._outage_codes |= codes_of_outage(self.planner.diagnosis.report)

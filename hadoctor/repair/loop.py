@@ -4,7 +4,7 @@ A job runs only if all of this holds:
 
 1. The run may change something: it is not a dry run, it has root, and it has a way to get consent.
 2. The job is in the latest plan, and has not had its turn yet. The planner leaves out the work to which the
-   gate objects, and the kinds that the scope does not permit. A transfer needs no gate.
+   gate objects, and the agenda the kinds that the scope does not permit. A transfer needs no gate.
 3. Its node is locked, and no job that must come first is left.
 4. The user allows it, with the effects that the gate has predicted.
 5. No earlier job has ended the run.
@@ -15,34 +15,31 @@ An interrupted rollout is in no plan. It is finished first if the user agrees, a
 The gate's prediction for it only informs the user; each of its steps must pass the gate when it is due.
 
 `permit/permissions.py` has a row for each scope. Only plain `--fix` on one node goes on after a failure, and
-it has no rollouts. Any run goes on after the trial of a failed resource. Only `--all --fix` in a script locks
-just some nodes. Only a run for the whole cluster skips a node that it cannot lock, without failing."""
+it has no rollouts. Any run goes on after the trial of a failed resource. Only a run for the whole cluster
+skips a node that it cannot lock, without failing."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 
-from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.agenda import Agenda
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.job_run import JobRun
-from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.outcome import NotRun, Reason, RepairOutcome
 from hadoctor.repair.permit import events
-from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.outage_order import OutageOrder
-from hadoctor.repair.permit.permissions import permission_for
+from hadoctor.repair.permit.permissions import PERMISSIONS, Scope
 from hadoctor.repair.permit.plan_consent import PLAN_CHANGED
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
@@ -70,14 +67,21 @@ class RepairLoop:
         self._operator = operator
         self._operations = operations
         self._is_local = planner.scope.is_local
-        self._permission = permission_for(planner.scope, is_reviewed=options.is_reviewed(operator))
+        self._minds_rollouts = planner.scope is not Scope.NODE
+        """Whether an interrupted rollout must be finished before any other work."""
+        self._permission = PERMISSIONS[planner.scope]
         self._consent = JobConsent(options, operator, planner.diagnosis, approvals)
         self._agenda = Agenda(
-            options, self._consent, operator, operations, outage_codes, outage or OutageOrder()
+            self._permission,
+            options,
+            self._consent,
+            operator,
+            operations,
+            outage_codes,
+            outage or OutageOrder(),
         )
         self._handled: set[object] = set()
         """The keys of the jobs that have had their turn: they have run, or were refused or blocked."""
-        self._probed: set[object] = set()
         self._refused: dict[object, NotRun] = {}
         self._results: list[JobResult] = []
         self._diagnoses_before: list[Diagnosis] = []
@@ -147,31 +151,19 @@ class RepairLoop:
             self._plan(access, first_plan)
 
     def _lock_and_repair(self, access: NodeAccess, first_plan: RepairPlan | None) -> None:
-        if not self._permission.has_rollouts:
-            # A scope with rollouts plans later, as it must first finish those that were interrupted.
+        if not self._minds_rollouts:
             self._plan(access, first_plan)
-        remote_nodes = self._remote_nodes_to_lock()
-        this_node = access if self._is_local else None
-        if not remote_nodes and not this_node:
-            return
+        remote_nodes = self._planner.diagnosis.snapshots.ssh_results
         with self._operator.progress("locking the nodes"):
-            sessions = self._operations.lock(remote_nodes, this_node)
+            sessions = self._operations.lock(remote_nodes, access if self._is_local else None)
         with sessions:
-            if self._permission.locks_all_nodes:
-                access = sessions.access
+            access = sessions.access
             had_interrupted_work = self._end_interrupted_work(sessions)
             if self._failed and not self._permission.goes_on_after_failure:
                 return
             if had_interrupted_work or self._agenda.first_plan is None:
                 self._plan(access)
             self._run_jobs(sessions, access)
-
-    def _remote_nodes_to_lock(self) -> Sequence[NodeResult]:
-        reached = self._planner.diagnosis.snapshots.ssh_results
-        if self._permission.locks_all_nodes:
-            return reached
-        with_job = {job.node for job in self._agenda.shown}
-        return [node for node in reached if node.name in with_job]
 
     def _run_jobs(self, sessions: Sessions, access: NodeAccess) -> None:
         while True:
@@ -180,15 +172,10 @@ class RepairLoop:
             if self._consent.is_declined or not self._open_jobs():
                 return
             job = self._open_jobs()[0]
-            refusal = self._obstacle(job, sessions) or self._get_consent(job, access)
+            refusal = self._obstacle(job, sessions) or self._get_consent(job)
             if refusal:
                 self._handled.add(job.key)
                 self._operator.tell(refusal)
-                continue
-            if job.has_probes and job.key not in self._probed:
-                # The job stays open, so that its new prediction passes the gate and the consent.
-                if not self._probe_resources(job, sessions, access):
-                    return
                 continue
             self._handled.add(job.key)
             result = self._carry_out(job, sessions)
@@ -200,14 +187,7 @@ class RepairLoop:
             self._plan(access)
 
     def _open_jobs(self) -> list[Job]:
-        jobs = (job for job in self._agenda.plan.jobs if job.key not in self._handled)
-        return [job for job in jobs if not self._erases_new_failure(job)]
-
-    def _erases_new_failure(self, job: Job) -> bool:
-        """Returns whether a job would clear a failure of this run, which is the proof of a cause."""
-        retries = (result.retry for result in self._results if result.retry)
-        failed = {retry.resource for retry in retries if retry.failures}
-        return not job.is_trial and any(item.resource in failed for item in job.cleanups)
+        return [job for job in self._agenda.plan.jobs if job.key not in self._handled]
 
     def _plan(self, access: NodeAccess, known_plan: RepairPlan | None = None) -> None:
         """Plans for the latest diagnosis, which asks the gate, and shows what is new."""
@@ -253,38 +233,13 @@ class RepairLoop:
             return events.JobBlocked(job, prerequisite)
         return None
 
-    def _get_consent(self, job: Job, access: NodeAccess) -> events.JobRefused | None:
-        """Returns None if the user allows the job. In a dialogue, the person has already answered for the
-        whole plan, and --yes or an approved plan answers in advance. Otherwise this asks now."""
+    def _get_consent(self, job: Job) -> events.JobRefused | None:
+        """Returns None if the user allows the job. In a dialogue, the person has already answered, and
+        --yes or an approved plan answers in advance."""
         if why := self._consent.refusal(job, self._planner.diagnosis):
             self._refused[job.key] = NotRun(job, Reason.NOT_ALLOWED, why)
             return events.JobRefused(job, why)
-        if self._consent.asks_for_each_job:
-            # The person has just been asked, and may have taken long to answer.
-            self._diagnose_and_plan(access)
-            same = [other for other in self._agenda.plan.jobs if job.has_same_work(other)]
-            if not any(covers(job, other) for other in same):
-                return events.JobRefused(job, PLAN_CHANGED)
         return None
-
-    def _probe_resources(self, job: Job, sessions: Sessions, access: NodeAccess) -> bool:
-        """Has the resources probed before a job ends maintenance. Returns whether the run may go on."""
-        self._probed.add(job.key)
-        with self._showing_progress():
-            losses = self._operations.probe_again(
-                sessions, job.prediction.affected, self._operator.tell_step
-            )
-        if losses:
-            self._failed = self._has_loss_without_job = True
-            self._operator.tell(events.ProbesDidHarm(tuple(describe_losses(losses))))
-        # What has stopped waits for an unmanaged resource, and only the job itself can start that.
-        if any(loss.kind is not LossKind.OUTAGE for loss in losses):
-            self._planner.diagnose_again()
-            return False
-        self._diagnose_and_plan(access)
-        if all(other.key != job.key for other in self._agenda.plan.jobs):
-            self._operator.tell(events.JobRefused(job, self._agenda.why_gone(job)))
-        return True
 
     def _carry_out(
         self, job: Job, sessions: Sessions, interrupted: RolloutRun | None = None
@@ -352,12 +307,12 @@ class RepairLoop:
         return any(session.recovered for session in sessions.values())
 
     def _finish_interrupted_rollouts(self, sessions: Sessions) -> bool:
-        if not self._permission.has_rollouts:
+        if not self._minds_rollouts:
             return False
         interrupted = self._to_finish(self._operations.read_runs(sessions))
         for run in interrupted:
             job = self._show_interrupted(run, sessions.access)
-            why = run.why_blocked or self._consent.refusal(job, self._planner.diagnosis)
+            why = run.why_blocked or self._why_not_to_finish(run, job)
             if why:
                 self._operator.tell(events.InterruptedRunRefused(job, run, why))
                 self._has_left_maintenance = run.holds_maintenance
@@ -368,8 +323,13 @@ class RepairLoop:
                 break
         return bool(interrupted)
 
+    def _why_not_to_finish(self, run: RolloutRun, job: Job) -> str:
+        if not self._permission.may_finish(run.rollout):
+            return "not applied: needs --fix-cluster"
+        return self._consent.refusal(job, self._planner.diagnosis)
+
     def _read_interrupted_without_lock(self) -> list[RolloutRun]:
-        if not self._permission.has_rollouts:
+        if not self._minds_rollouts:
             return []
         history = self._operations.read_history(self._planner.diagnosis.snapshots.ssh_results)
         for name, why in history.failures.items():
@@ -380,8 +340,9 @@ class RepairLoop:
         return self._to_finish(history.runs)
 
     def _to_finish(self, runs: Sequence[RolloutRun]) -> list[RolloutRun]:
+        """Without ssh, a rollout of several nodes is left to a run that reaches them."""
         unfinished = [run for run in runs if run.is_unfinished]
-        return [run for run in unfinished if self._permission.may_finish(run.rollout)]
+        return [run for run in unfinished if run.rollout.peers or not self._is_local]
 
     def _show_interrupted(self, run: RolloutRun, access: NodeAccess) -> Job:
         """Shows the job that finishes an interrupted rollout, and returns it."""

@@ -40,7 +40,6 @@ from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
-from hadoctor.facts.node.shell import Shell
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
@@ -60,9 +59,8 @@ from hadoctor.repair.remainder import (
     remaining_outages,
 )
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.cib_commands import shell_commands
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Repair, Run
+from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
@@ -199,9 +197,6 @@ def _take_way_back(end: _End) -> WayOn | None:
         )
     elif outages := remaining_outages(outcome, end.diagnosis):
         steps.append(step_after_outages(outages, end.fix_again))
-    elif commands := _end_of_maintenance(outcome, end.diagnosis):
-        advice = "end the maintenance, so that Pacemaker recovers what has stopped"
-        steps.append(NextStep("next, as root", advice, commands))
     return WayOn(tuple(steps)) if steps else None
 
 
@@ -437,24 +432,6 @@ def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     return NextStep("next", "bring the service back now, as root on a node", commands)
 
 
-def _end_of_maintenance(outcome: RepairOutcome, diagnosis: Diagnosis) -> tuple[str, ...]:
-    """Returns the commands that end the maintenance, if a failed probe has left a service down.
-
-    That service waits for an unmanaged resource, so the cluster is never idle, and no run could end it."""
-    if outcome.results or not (outcome.is_worse and has_outage(diagnosis.snapshots)):
-        return ()
-    jobs = (job for job in outcome.shown if ClusterEvent.END_OF_MAINTENANCE in job.events)
-    cibs = {item.code: item.finding.at.source.data for item in diagnosis.report.findings}
-    return tuple(
-        command
-        for job in jobs
-        if isinstance(job.work, Repair) and job.cures and job.cures[0].code in cibs
-        for step in job.work.steps
-        if isinstance(step, Run) and "--patch" in step.do
-        for command in shell_commands(step.do, cibs[job.cures[0].code], Shell.NONE)
-    )
-
-
 def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
     """Returns the correction for a resource, and what follows it.
 
@@ -510,9 +487,6 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
 
 def _will_offer_cleanup(cause: Cause, end: _End) -> bool:
     """Returns whether the same command will offer the cleanup, once the cause is corrected."""
-    if not end.run.is_asked:
-        by_hand = manual_work(end.outcome.last_plan.by_node)
-        return not any(work.procedure.is_cleanup for work in by_hand)
     offers = (retry_offer(resource, end.diagnosis.snapshots) for resource in failed_nodes(cause))
     return RetryOffer.BY_HAND not in offers
 

@@ -12,7 +12,7 @@ from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.on_node.journal import Journal
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.failed_before import defer_failed_here
@@ -45,14 +45,13 @@ def plan_this_node(
     is_shown: Callable[[Reported], bool],
     *,
     selected: bool = False,
-    lowest: Certainty = Certainty.PROVEN,
     has_ssh: bool = True,
 ) -> Plan:
     """Plans for the findings that are shown, without the repairs that have failed before. `selected` means
     that the user has asked for these rules."""
     (node,) = diagnosis.snapshots.members
     planned = plan_node(
-        diagnosis.report, node.facts, world, node.targets, is_shown, lowest, has_ssh=has_ssh
+        diagnosis.report, node.facts, world, node.targets, is_shown, has_ssh=has_ssh
     )
     return sort_by_urgency(
         defer_failed_here(planned, Journal()), diagnosis.report, selected=selected
@@ -100,7 +99,7 @@ def _plans_for_cluster(
 
     report, snapshots = diagnosis.report, diagnosis.snapshots
     hosts = live_hosts(snapshots)
-    files = [file for file in proposals(hosts, Certainty.PROPOSED) if file.transfers]
+    files = [file for file in proposals(hosts) if file.transfers]
     copies = tuple(
         Repair(
             f"copy the right {file.file} to the other nodes",

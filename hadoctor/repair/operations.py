@@ -21,7 +21,7 @@ from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe import status
-from hadoctor.repair.observe.health import Approval, LiveLoss
+from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import RolloutRun, RunOutcome, merge_records
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.waiting import Notify
@@ -29,7 +29,6 @@ from hadoctor.repair.on_node.journal import Unreadable
 from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.on_node.store import Store
 from hadoctor.repair.permit.cautions import Caution, find_cautions
-from hadoctor.repair.verify.probes import probe_and_compare
 from hadoctor.repair.verify.verification import Baseline
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.step import Repair
@@ -52,7 +51,6 @@ class Operations(NamedTuple):
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
     read_local_runs: Callable[[], Sequence[RolloutRun]]
     find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
-    probe_again: Callable[[Sessions, frozenset[str], Notify], Sequence[LiveLoss]]
     losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
     relay_key: Callable[[Transfer, Sessions, Sequence[NodeResult]], None]
     force_new_connection: Callable[[SshRoute], str]
@@ -78,7 +76,6 @@ REAL_OPERATIONS = Operations(
     undo_run=run.undo_run,
     read_local_runs=_read_local_runs,
     find_cautions=find_cautions,
-    probe_again=probe_and_compare,
     losses_after_waiting=losses_after_waiting,
     relay_key=relay_for_transfer,
     force_new_connection=force_new_connection,

@@ -23,7 +23,9 @@ class Reason(Enum):
     NOT_ALLOWED = auto()
     """The options or the approved plan do not cover it, or a person has said no in an earlier plan."""
     NEEDS_REVIEW = auto()
-    """A script was not shown it, but a terminal or a saved plan would offer it."""
+    """It rests on a guess, so only a terminal or a saved plan offers it."""
+    OUT_OF_SCOPE = auto()
+    """A script would need --fix-cluster for it."""
     POSTPONED = auto()
     """It only follows advice or cures an unrelated warning, while the run deals with an outage or a failed
     resource."""
@@ -82,8 +84,6 @@ class RepairOutcome(NamedTuple):
     these are the changes that were shown."""
     no_longer_needed: tuple[SavedChange, ...] = ()
     """The planned changes whose findings have gone without them."""
-    held_back: tuple[tuple[str, str], ...] = ()
-    """The titles of the cleanups for which only a terminal would plan a job, each with the reason."""
     has_left_maintenance: bool = False
     """Whether an unfinished rollout keeps the cluster in maintenance mode."""
 
@@ -97,12 +97,12 @@ class RepairOutcome(NamedTuple):
     def open_jobs(self) -> tuple[Job, ...]:
         """Returns the jobs that are planned, but were not tried."""
         tried = {result.job.key for result in self.results}
-        planned = (*self.last_plan.jobs, *self.jobs(Reason.NEEDS_REVIEW))
+        planned = (*self.last_plan.jobs, *self.jobs(Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE))
         return tuple(job for job in planned if job.key not in tried)
 
-    def jobs(self, reason: Reason) -> tuple[Job, ...]:
-        """Returns the jobs that did not run for this reason."""
-        return tuple(item.job for item in self.not_run.values() if item.kind is reason)
+    def jobs(self, *reasons: Reason) -> tuple[Job, ...]:
+        """Returns the jobs that did not run for one of these reasons."""
+        return tuple(item.job for item in self.not_run.values() if item.kind in reasons)
 
     def refusal(self, job: Job) -> str:
         """Returns why the user has not allowed a job when it had its turn; empty if that did not happen."""

@@ -14,15 +14,14 @@ from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.apply.sessions import local_access, read_only_access
-from hadoctor.repair.choose.copies import Certainty, Proposal, proposals
+from hadoctor.repair.choose.copies import Proposal, proposals
 from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
-from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR, PACKET_CODES
+from hadoctor.repair.choose.wanted import PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
@@ -33,7 +32,7 @@ from hadoctor.repair.observe.status import NodeAccess, poll
 from hadoctor.repair.observe.waiting import wait
 from hadoctor.repair.offer import plan_this_node
 from hadoctor.repair.permit.operator import RepairOperator
-from hadoctor.repair.permit.permissions import Scope, permission_for
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import cluster_procedures, without_separate_key_copy
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.first_start import start_together
@@ -81,10 +80,6 @@ class PlanRequest(NamedTuple):
     """Whether --select has chosen the rules."""
     with_infos: bool = False
     """Whether info findings are repaired too."""
-    is_reviewed: bool = False
-    """Whether a person confirms the plan, so that it may contain choices that are only probably right."""
-    is_dialogue: bool = False
-    """Whether that person is asked during the run, so that each cleanup can be a trial."""
 
 
 class RepairPlanner:
@@ -104,25 +99,23 @@ class RepairPlanner:
     ) -> None:
         self.scope, self._request, self._operator = request.scope, request, operator
         self._diagnoser, self._full_diagnoser = diagnoser, full_diagnoser
-        self._lowest = permission_for(request.scope, is_reviewed=request.is_reviewed).lowest
         self._selected = {code for kind in SCOPES for code, _ in self._diagnoser.rules.names(kind)}
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
-        self.has_approved_key_copy = False
-        """Whether an approved plan has the copy of the key as a change of its own, as those of 0.5 do."""
         self._proposals: dict[object, tuple[Reported, ...]] = {}
         self._set_diagnosis(diagnosis)
-        if self.scope is Scope.CLUSTER and (destinations := self._destinations_without_nodelist()):
+
+    def find_unlisted_nodes(self, *, may_guess: bool) -> None:
+        """Diagnoses further nodes if the first one has no nodelist: those that a running corosync still
+        knows and, with `may_guess`, those that the node's other files name."""
+        if destinations := self._unlisted_destinations(may_guess=may_guess):
             self._diagnoser.on = destinations
             self.diagnose_again()
 
-    def _destinations_without_nodelist(self) -> list[str]:
-        """Returns where to begin another survey, if the first node has no nodelist. A script only gets
-        the nodes of a running corosync that has lost its file."""
+    def _unlisted_destinations(self, *, may_guess: bool) -> list[str]:
         snapshots = self.diagnosis.snapshots
         facts = snapshots.members[0].facts
-        may_guess = self._lowest is Certainty.PROPOSED
         if may_guess and not snapshots.members[1:] and (peers := lost_peers(facts)):
             route = snapshots.ssh_results[0].route
             user = route.destination.removesuffix(route.host)
@@ -187,90 +180,75 @@ class RepairPlanner:
         rules = self._full_diagnoser.rules
         return any(code == other for kind in SCOPES for other, _ in rules.names(kind))
 
-    def has_faults(self) -> bool:
-        """Returns whether the diagnosis has a finding for which work may be planned."""
-        findings = self.diagnosis.report.findings
-        return any(self._is_shown(item) or item.code == FOREIGN_BINDNETADDR for item in findings)
-
     def plan(self, access: NodeAccess) -> RepairPlan:
-        """Plans for the cluster once it is idle, and returns the jobs of the scope."""
-        if self.scope is not Scope.FILES:
-            self._wait_until_idle(access)
-        plan = self.plan_for(access, self.scope, is_reviewed=self._request.is_reviewed)
+        """Plans all repairs once the cluster is idle. `permit/` decides which of them may run."""
+        self._wait_until_idle(access)
         snapshots = self.diagnosis.snapshots
         gate = Gate(
             access, [node.name for node in snapshots.members], diagnosis=self.full_diagnosis
         )
-        return with_typed_cleanups(plan, snapshots, gate, is_dialogue=self._request.is_dialogue)
-
-    def plan_for(self, access: NodeAccess, scope: Scope, *, is_reviewed: bool) -> RepairPlan:
-        permission = permission_for(scope, is_reviewed=is_reviewed)
-        facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
-        has_probes = not self._request.is_dialogue
-        gate = Gate(access, facts, diagnosis=self.full_diagnosis, has_probes=has_probes)
         with self._operator.progress("planning repairs"):
-            if scope.is_local:
-                (name,) = facts
-                # Without ssh, rollouts are only printed for the user, and must be predicted from this
-                # node's view of the cluster.
-                gate_of_node = cache(
-                    partial(
-                        local_gate, access, name, facts[name].get(RunningMap), self.full_diagnosis
-                    )
-                )
-                plans = {name: self.plan_here(self.full_diagnosis, access)}
-                absent: tuple[str, ...] = ()
-                if scope is Scope.OWN_SHARE:
-                    plans[name] = self._with_own_share(plans[name], access)
-                    absent = absent_nodes(facts[name])
-                plans = self._for_this_user(plans, access)
+            if self.scope.is_local:
+                plan = self._plan_this_node(access, gate)
+            else:
+                plan = self._plan_all_nodes(access, gate)
+        return with_typed_cleanups(plan, snapshots, gate)
 
-                def predict(rollout: Rollout) -> Prediction:
-                    if rollout.peers:
-                        return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
-                    return gate_of_node().predict_printed(rollout)
-
-                planned = repair_plan((), (), plans, facts, gate, predict, is_reviewed=is_reviewed)
-                return permission.jobs(planned)._replace(nodes_with_share=absent)
-            files = tuple(
-                permission.copies(proposal, self.hosts())
-                for proposal in proposals(self.hosts(), permission.lowest)
-                if proposal.code in self._selected
-            )
-            if permission.has_rollouts and not self.has_approved_key_copy:
-                files = without_separate_key_copy(files, self.hosts(), self._steady_findings())
-            plans = self._for_this_user(self._node_plans(files, access), access)
-            copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
-            repairs = tuple(repair for node in plans.values() for repair in node.repairs)
-            # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
-            # for the findings that they cure.
-            cured_by_opening = {
-                cure.key
-                for repair in repairs
-                if opens_firewall_links(repair.cures)
-                for cure in repair.cures
-            }
-            findings = [
-                reported
-                for reported in self._steady_findings()
-                if (reported.code, reported.finding.about) not in cured_by_opening
-            ]
-            selected = self._selected - codes_cured_in_hosts_file(repairs)
-            procedures = cluster_procedures(
-                copies, self.hosts(), findings, selected, permission.lowest
-            )
-            if self._request.is_dialogue:
-                procedures = [*start_together(self.hosts(), findings, selected), *procedures]
-            planned = repair_plan(
-                files, procedures, plans, facts, gate, cache(gate.rollout), is_reviewed=is_reviewed
-            )
-        return permission.jobs(planned)
-
-    def _for_this_user(self, plans: dict[str, Plan], access: NodeAccess) -> dict[str, Plan]:
-        if not self._request.is_dialogue:
-            return plans
+    def _plan_this_node(self, access: NodeAccess, gate: Gate) -> RepairPlan:
         snapshots = self.diagnosis.snapshots
-        return {name: with_trials(plan, snapshots, access) for name, plan in plans.items()}
+        (node,) = snapshots.members
+        own_plan = self.plan_here(self.full_diagnosis, access)
+        absent: tuple[str, ...] = ()
+        if self.scope is Scope.OWN_SHARE:
+            own_plan = self._with_own_share(own_plan, access)
+            absent = absent_nodes(node.facts)
+        # Without ssh, rollouts are only printed for the user, and must be predicted from this node's view
+        # of the cluster.
+        gate_of_node = cache(
+            partial(local_gate, access, node.name, node.facts.get(RunningMap), self.full_diagnosis)
+        )
+
+        def predict(rollout: Rollout) -> Prediction:
+            if rollout.peers:
+                return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
+            return gate_of_node().predict_printed(rollout)
+
+        plans = {node.name: with_trials(own_plan, snapshots, access)}
+        plan = repair_plan((), (), plans, {node.name: node.facts}, gate, predict)
+        return plan._replace(nodes_with_share=absent)
+
+    def _plan_all_nodes(self, access: NodeAccess, gate: Gate) -> RepairPlan:
+        snapshots = self.diagnosis.snapshots
+        hosts = self.hosts()
+        all_findings = self._steady_findings()
+        differing = [file for file in proposals(hosts) if file.code in self._selected]
+        files = without_separate_key_copy(differing, hosts, all_findings)
+        plans = {
+            name: with_trials(plan, snapshots, access)
+            for name, plan in self._node_plans(files, access).items()
+        }
+        copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
+        repairs = tuple(repair for node in plans.values() for repair in node.repairs)
+        # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
+        # for the findings that they cure.
+        cured_by_opening = {
+            cure.key
+            for repair in repairs
+            if opens_firewall_links(repair.cures)
+            for cure in repair.cures
+        }
+        findings = [
+            reported
+            for reported in all_findings
+            if (reported.code, reported.finding.about) not in cured_by_opening
+        ]
+        selected = self._selected - codes_cured_in_hosts_file(repairs)
+        procedures = [
+            *start_together(hosts, findings, selected),
+            *cluster_procedures(copies, hosts, findings, selected),
+        ]
+        facts = {node.name: node.facts for node in snapshots.members}
+        return repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         (node,) = diagnosis.snapshots.members
@@ -280,7 +258,6 @@ class RepairPlanner:
             world,
             self._is_shown,
             selected=self._request.has_selection,
-            lowest=self._lowest,
             has_ssh=self.scope is not Scope.OWN_SHARE,
         )
 
@@ -311,17 +288,9 @@ class RepairPlanner:
         return *findings, *self._proposals.get(tuple(state), ())
 
     def _is_shown(self, finding: Reported) -> bool:
-        return self._may_plan_for(finding) and (
+        return self._is_selected(finding) and (
             self._request.with_infos or finding.severity > Severity.INFO
         )
-
-    def _may_plan_for(self, finding: Reported) -> bool:
-        """Returns whether a finding gets a repair in this run.
-
-        A script's cleanup clears all nodes, so it waits while one of them lacks a need of the resource."""
-        data = finding.finding.data
-        is_held_back = isinstance(data, FailedOn) and bool(data.explained_nodes)
-        return self._is_selected(finding) and (self._request.is_dialogue or not is_held_back)
 
     def causes(self) -> dict[str, set[str]]:
         """Returns for each node the codes of the selected root causes on it, and those of info findings if
@@ -331,7 +300,7 @@ class RepairPlanner:
         if self._request.with_infos:
             shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
         codes: dict[str, set[str]] = {}
-        for cause in filter(self._may_plan_for, shown):
+        for cause in filter(self._is_selected, shown):
             for name in cause.on or [
                 result.name for result in self.diagnosis.snapshots.ssh_results
             ]:
@@ -368,7 +337,7 @@ class RepairPlanner:
         with a suspect authkey gets only repairs that disrupt nothing."""
         diagnoser, snapshots, causes = self._full_diagnoser, self.diagnosis.snapshots, self.causes()
         suspect_files = {name: file.file for file in files for name in file.suspect_nodes}
-        upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
+        upgrade = self.diagnosis.report.upgrade
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
         codes = {
             node.name: causes.get(node.name, set()) | preparations
@@ -383,7 +352,6 @@ class RepairPlanner:
             diagnoser.settings,
             selected=self._request.has_selection,
             upgrade_to=self._request.targets if preparations else None,
-            lowest=self._lowest,
         )
         plans = {}
         for name, planned in answers.items():

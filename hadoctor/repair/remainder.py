@@ -175,7 +175,8 @@ def remainder_of(
         steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
         remainder = remainder._replace(to_follow=steps, to_mention=(), lists_all_steps=True)
     elif not has_selection:
-        offered = {cure.key for job in outcome.jobs(Reason.NEEDS_REVIEW) for cure in job.cures}
+        left_out = outcome.jobs(Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE)
+        offered = {cure.key for job in left_out for cure in job.cures}
         own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
         remainder = remainder._replace(to_follow=tuple(own))
     if outcome.ssh_failed or outcome.ssh_denied:

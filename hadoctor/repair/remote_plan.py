@@ -20,7 +20,6 @@ from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
 from hadoctor.repair.apply import sessions
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import Journal
@@ -42,7 +41,6 @@ def plan_remote_nodes(
     *,
     selected: bool = False,
     upgrade_to: Targets | None = None,
-    lowest: Certainty = Certainty.PROVEN,
 ) -> dict[str, Plan | None]:
     """Calls `plan_remote_node` for each node that has `codes`, on all of them at once."""
     snapshots = diagnosis.snapshots
@@ -61,7 +59,6 @@ def plan_remote_nodes(
                 settings,
                 selected=selected,
                 upgrade_to=upgrade_to,
-                lowest=lowest,
                 peers=peers_of(node.name, facts, access.world, diagnosis.report),
             )
             for node, result in zip(snapshots.members, snapshots.ssh_results, strict=True)
@@ -79,7 +76,6 @@ def plan_remote_node(
     *,
     selected: bool = False,
     upgrade_to: Targets | None = None,
-    lowest: Certainty = Certainty.PROVEN,
     peers: SoundPeers,
 ) -> Plan | None:
     """Plans for one node, or returns None if it no longer answers.
@@ -90,7 +86,7 @@ def plan_remote_node(
     report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
     facts = alone.facts.with_({SoundPeers: peers})
     try:
-        planned = _plan_remotely(result, report, facts, targets, codes, lowest)
+        planned = _plan_remotely(result, report, facts, targets, codes)
     except ConnectionLostError:
         return None
     if ClusterContext.derived(alone.facts).local not in ("", result.name):
@@ -106,14 +102,11 @@ def _plan_remotely(
     facts: Facts,
     targets: Targets,
     codes: Collection[str],
-    lowest: Certainty,
 ) -> Plan:
     """Plans through a connection. Raises ConnectionLostError if an answer was missing because it ended."""
     with connect_to_read(result.route, PROBE_AGENT) as connection:
         world = RemoteWorld(connection)
-        planned = plan_node(
-            report, facts, world, targets, lambda finding: finding.code in codes, lowest
-        )
+        planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
         if planned.repairs and not is_absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
             with (

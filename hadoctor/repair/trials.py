@@ -33,7 +33,7 @@ from hadoctor.repair.work.step import Disruption, Repair, Run
 
 
 def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
-    """Returns the plan with trials in place of its cleanups, also of those that a script would not get."""
+    """Returns the plan with trials in place of its cleanups, also of those that were deferred."""
     held_back = (procedure.cleanup for procedure in plan.procedures if procedure.cleanup)
     view = best_member_view(snapshots)
     repairs: list[Repair] = []

@@ -21,9 +21,7 @@ from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import EDITS_CIB, Repair, Run, Stake
 
 
-def with_typed_cleanups(
-    plan: RepairPlan, snapshots: Snapshots, gate: Gate, *, is_dialogue: bool
-) -> RepairPlan:
+def with_typed_cleanups(plan: RepairPlan, snapshots: Snapshots, gate: Gate) -> RepairPlan:
     """Returns the plan with the prediction of each such cleanup, also in the procedure that prints it."""
     view = best_member_view(snapshots)
     if view is None:
@@ -35,7 +33,7 @@ def with_typed_cleanups(
             continue
         # hadoctor may be wrong about a cause that it sees.
         is_in_view = retry_offer(resource.id, snapshots) is RetryOffer.AFTER_CORRECTION
-        is_wanted = is_dialogue and is_in_view and not may_have_left_copy(resource)
+        is_wanted = is_in_view and not may_have_left_copy(resource)
         if is_wanted or any(_clears(procedure, resource.id) for procedure in procedures):
             typed.append(_predicted(resource, view, gate, is_wanted=is_wanted))
     by_node = {

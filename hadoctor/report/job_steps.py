@@ -19,7 +19,6 @@ from hadoctor.report.text import Lines, indented_line
 def short_steps(job: Job) -> Lines:
     work = job.work
     if isinstance(work, Repair):
-        yield from _probes(job)
         yield from _repair_steps(work)
     elif isinstance(work, Rollout):
         yield from _rollout_steps(work, job.title)
@@ -30,7 +29,6 @@ def short_steps(job: Job) -> Lines:
 def full_steps(job: Job) -> Lines:
     work = job.work
     if isinstance(work, Repair):
-        yield from _probes(job)
         yield from repairs.repair_details(work)
     elif isinstance(work, Rollout):
         codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
@@ -48,13 +46,6 @@ def full_steps(job: Job) -> Lines:
     if job.intent:
         limit = "does not apply it" if job.prediction.needs_person else "needs --select"
         yield indented_line("dim", f"--yes {limit}")
-
-
-def _probes(job: Job) -> Lines:
-    if job.has_probes:
-        yield from repairs.colored_lines(
-            ["probe the unmanaged resources again, in maintenance mode"]
-        )
 
 
 def _repair_steps(repair: Repair) -> Lines:

@@ -9,7 +9,6 @@ from hadoctor.engine import Cause
 from hadoctor.engine.duplicates import best_informed
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, guided
-from hadoctor.repair.left_out import held_back_cleanups
 from hadoctor.thing import node, resources
 
 from .recorded import with_causes
@@ -86,9 +85,3 @@ def test_beside_the_need_of_one_node_the_failure_speaks_of_the_other():
     causes = with_causes(best_informed(*GONE_ON_ONE), need("n2")).causes
     (failed,) = (cause.finding.finding for cause in causes if cause.finding.code == "RUN044")
     assert (failed.message, failed.fix.title) == ("failed; on n1, /a exists now", "clear n1")
-
-
-@pytest.mark.parametrize(("findings", "explained"), NEEDS.values(), ids=NEEDS)
-def test_a_script_is_told_which_cleanup_it_does_not_get(findings, explained):
-    reasons = [why for _, why in held_back_cleanups(with_causes(*findings))]
-    assert reasons == (["it needs a terminal, or the correction on n2"] if explained else [])

@@ -16,7 +16,6 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
 )
 from hadoctor.collect.probe.world import World
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.node_plan import Plan, plan_node
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.step import Argv, Repair, Run
@@ -45,7 +44,6 @@ def planned(
     addresses: str = "",
     sbd: bytes = b"",
     peers: SoundPeers | None = None,
-    lowest: Certainty = Certainty.PROVEN,
 ) -> Plan:
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
@@ -61,7 +59,7 @@ def planned(
     looked = alone(node)
     assert looked.report.broken == ()
     known = looked.facts.with_({SoundPeers: peers}) if peers else looked.facts
-    plans = plan_node(looked.report, known, world, Targets(), lambda _: True, lowest)
+    plans = plan_node(looked.report, known, world, Targets(), lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(plan_object(plans))) == plan_object(plans)
     if peers is None:  # Peers add repairs, but no procedures.

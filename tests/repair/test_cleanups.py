@@ -4,7 +4,6 @@ from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, Resour
 from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.failures import instances_in
-from hadoctor.repair.permit.accepted_work import work_digest
 from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import cleanup_commands, refresh_commands
@@ -54,10 +53,8 @@ def test_the_cleanup_on_one_node(resources, records, expected):
     assert " ".join(command) == f"crm_resource {expected} --node=n1"
     assert cleanups_of(job(command).work) == (Cleanup("app", "n1"),)
     assert is_cleanup(job(command).work)
-    assert work_digest(job(command)) == DIGEST_OF_0_9
 
 
-DIGEST_OF_0_9 = "3ead21cca33d036984498b541e9d895c8729b4d48b70525e995f1c2b975646de"
 """What 0.8 and 0.9 have saved for each of these jobs."""
 
 

@@ -9,7 +9,6 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.sound_peers import peers_of
 from hadoctor.repair.work.step import Disruption
@@ -195,12 +194,13 @@ def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not
     address: str, is_gone: bool
 ) -> None:
     plan = plan_in_maintenance(address, holder="n1")
-    assert ("end maintenance mode" in [repair.title for repair in plan.repairs]) != is_gone
+    (repair,) = (repair for repair in plan.repairs if repair.title == "end maintenance mode")
+    assert repair.is_proposed is is_gone
     assert any("may then restart vip" in work.why for work in plan.procedures) == is_gone
 
 
 def test_that_person_hears_of_the_restart() -> None:
-    plan = plan_in_maintenance("10.0.0.100", holder="n1", lowest=Certainty.PROPOSED)
+    plan = plan_in_maintenance("10.0.0.100", holder="n1")
     (repair,) = (repair for repair in plan.repairs if repair.title == "end maintenance mode")
     assert repair.is_proposed
     assert "may then restart vip" in repair.later_effect
@@ -213,5 +213,6 @@ def test_a_failure_on_another_node_also_keeps_the_maintenance(failed: str, block
     of_cluster = Report("", DEFAULT_TARGETS, (), (missing,), (), (), 0, 0, ())
     peers = peers_of("n1", {"n1": Facts({})}, lambda _: world(), of_cluster)
     plan = plan_in_maintenance("10.0.0.100", holder="n2", peers=peers)
-    assert ("end maintenance mode" in [repair.title for repair in plan.repairs]) != blocks
+    (repair,) = (repair for repair in plan.repairs if repair.title == "end maintenance mode")
+    assert repair.is_proposed is blocks
     assert any("may then restart vip" in work.why for work in plan.procedures) == blocks

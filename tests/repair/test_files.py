@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.work.step import Access, MakeFolder, SetAccess, WriteFile
 from tests.collect.probe.worlds import CONF, world
 
@@ -60,12 +59,9 @@ def test_the_key_of_remote_nodes() -> None:
     assert any(one.cures[0].code == "SEC022" for one in found.procedures)
 
 
-@pytest.mark.parametrize("lowest", Certainty)
-def test_a_person_is_offered_the_counter_of_the_backups_with_the_cib(lowest):
+def test_the_counter_of_the_backups_is_repaired_with_the_cib():
     cib, counter = "/var/lib/pacemaker/cib/cib.xml", "/var/lib/pacemaker/cib/cib.last"
     of_root = ("file", 0o600, "root", "root", 9, 0.0)
     files = ClusterFiles((FileState(cib, *of_root),), accounts=("user hacluster", "group haclient"))
-    repair = only(planned(world(stats={counter: of_root}), files, lowest=lowest))
-    assert [step.path for step in repair.steps] == (
-        [cib, counter] if lowest is Certainty.PROPOSED else [cib]
-    )
+    repair = only(planned(world(stats={counter: of_root}), files))
+    assert [step.path for step in repair.steps] == [cib, counter]

@@ -21,7 +21,6 @@ from hadoctor.model.address import parse
 from hadoctor.model.firewall.firewalld_zones import Zone
 from hadoctor.model.firewall.obstacles import obstacles_for
 from hadoctor.model.firewall.packets import Direction, Packet, single_port
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.firewall import exempt_from_uncertain_rules
@@ -151,20 +150,19 @@ class TestFirewalld:
         assert all(step.done_query for step in (later, now))
 
     @pytest.mark.parametrize(
-        ("lowest", "ports", "is_offered"),
+        ("ports", "is_offered"),
         [
-            (Certainty.PROPOSED, "2224/tcp 5404/udp 5405-5412/udp", True),
-            (Certainty.PROPOSED, "2224/tcp 5404/udp", False),
-            (Certainty.PROVEN, "2224/tcp 5404/udp 5405-5412/udp", False),
+            ("2224/tcp 5404/udp 5405-5412/udp", True),
+            ("2224/tcp 5404/udp", False),
         ],
     )
-    def test_a_person_gets_the_service_back(self, lowest, ports, is_offered) -> None:
+    def test_a_person_gets_the_service_back(self, ports, is_offered) -> None:
         there = world(
             commands={"firewall-cmd --info-service=high-availability": f"  ports: {ports}\n"}
         )
         pcsd = Services((Service("pcsd", True, "enabled", "active"),))
         facts = (self.CLOSED, Identity("alpha"), Names(()), Routes(()), pcsd)
-        first = planned(there, *facts, conf=CONF, addresses=ADDRESSES, lowest=lowest).repairs[0]
+        first = planned(there, *facts, conf=CONF, addresses=ADDRESSES).repairs[0]
         assert (first.steps[-1].do[-1] == "--add-service=high-availability") is is_offered
         assert first.is_proposed is is_offered
 

@@ -5,7 +5,6 @@ import pytest
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState, Voter
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import DEVICE
 from tests.repair.fake_clock import fake_clock
@@ -33,17 +32,16 @@ def test_no_start_is_offered_that_corosync_would_refuse(monkeypatch, error, ssh)
     assert bool(runs.fix(model, "n1", ssh=ssh).shown) == (not error)
 
 
-@table("state, unit, flags, lowest, is_offered", {
-    "a person": ("Connect failed", "active", "A,NV,NMW", Certainty.PROPOSED, True),
-    "it votes without its server": ("Connect failed", "active", "A,V,NMW", Certainty.PROPOSED, False),
-    "a script": ("Connect failed", "active", "A,NV,NMW", Certainty.PROVEN, False),
-    "it is connected": ("Connected", "active", "A,NV,NMW", Certainty.PROPOSED, False),
-    "it is stopped": ("Connect failed", "inactive", "NR", Certainty.PROPOSED, False),
+@table("state, unit, flags, is_offered", {
+    "it has no vote": ("Connect failed", "active", "A,NV,NMW", True),
+    "it votes without its server": ("Connect failed", "active", "A,V,NMW", False),
+    "it is connected": ("Connected", "active", "A,NV,NMW", False),
+    "it is stopped": ("Connect failed", "inactive", "NR", False),
 })  # fmt: skip
-def test_who_is_offered_a_restart_of_the_quorum_device(state, unit, flags, lowest, is_offered):
+def test_when_to_propose_a_restart_of_the_quorum_device(state, unit, flags, is_offered):
     device = QdeviceState("Net", state, "10.0.0.9:5403")
     services = Services((Service(DEVICE, True, "enabled", unit),))
     quorum = QuorumState(True, nodeid=1, voters=(Voter(1, 1, flags), Voter(0, 1)))
-    plan = planned(NOTHING, device, quorum, services, lowest=lowest)
+    plan = planned(NOTHING, device, quorum, services)
     restarts = [repair for repair in plan.repairs if RESTART_DEVICE in repair.steps]
     assert [repair.is_proposed for repair in restarts] == [True] * is_offered

@@ -18,7 +18,6 @@ from hadoctor.report.job_change import change_of
 from hadoctor.report.repairs import repair_object
 
 from . import planning
-from .decisions.fakes import FakeOperator
 from .fake_cluster import Cluster
 from .planned import only, planned
 from .tables import table
@@ -37,8 +36,8 @@ def test_a_firewall_at_boot_needs_more_than_yes():
     units = FirewallUnits((FirewallUnit("nftables", True, False),))
     job = job_of({"n1": planned(NOTHING, units)})
     script = Consent(yes=True, allowed=Disruption.FAILOVER)
-    assert "needs --select FW010; this needs your judgement" in script.refusal(job, FakeOperator())
-    assert script._replace(select=("FW010",)).refusal(job, FakeOperator()) == ""
+    assert "needs --select FW010; this needs your judgement" in script.refusal(job)
+    assert script._replace(select=("FW010",)).refusal(job) == ""
     assert change_of(job, 1, with_node=False).risks[0].startswith("at the next boot")
     assert covers(job, job)
     assert not covers(job._replace(intent=""), job)

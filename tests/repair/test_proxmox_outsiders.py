@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import pytest
-
-from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.verify.verification import added_errors
@@ -27,11 +25,11 @@ def databases(members, outsider):
     }
 
 
-def work(diagnosis, lowest=Certainty.PROPOSED):
+def work(diagnosis):
     hosts, findings = hosts_of(diagnosis), diagnosis.report.findings
-    copies = [copy for file in proposals(hosts, lowest) for copy in file.transfers]
-    planned = cluster_procedures(copies, hosts, findings, {item.code for item in findings}, lowest)
-    assert all(procedure.is_proposed for procedure in planned)
+    copies = [copy for file in proposals(hosts) for copy in file.transfers]
+    planned = cluster_procedures(copies, hosts, findings, {item.code for item in findings})
+    assert all(work.is_proposed for work in (*copies, *planned)), "a script must not get it"
     actions = (action for item in planned for action in flatten(item.rollouts[0].actions))
     return [
         *(f"{'key' if copy.is_key else 'file'} to {copy.node}" for copy in copies),
@@ -81,14 +79,8 @@ def test_who_is_brought_back(name, changes, expected, tmp_path):
 
 def test_the_source_has_two_copies_that_agree(tmp_path):
     hosts = hosts_of(diagnosed(tmp_path, "old-version", n1=pmxcfs(differs=True)))
-    (file,) = proposals(hosts, Certainty.PROPOSED)
+    (file,) = proposals(hosts)
     assert [copy.order.origin.node for copy in file.transfers] == ["n2"]
-
-
-@pytest.mark.parametrize("lowest", [Certainty.PROVEN, Certainty.FITS_HOSTS])
-@pytest.mark.parametrize("case", OUTSIDERS.values(), ids=OUTSIDERS)
-def test_a_script_changes_nothing(case, lowest, tmp_path):
-    assert work(diagnosed(tmp_path, case[0], **case[1]), lowest) == []
 
 
 @table("name, changes, is_postponed", {

@@ -3,18 +3,20 @@
 hadoctor never copies a file that corosync rejects, or one that lists a single node. Each node saves its old
 file, and tests the new corosync.conf with `corosync -t`.
 
+If neither a majority, the running cluster nor the hosts' addresses show which version is right, the choice
+is a guess. Its transfers are then marked with `is_proposed`.
+
 A masked comment that both files have is no obstacle: each node keeps its own.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from enum import IntEnum, auto
 from itertools import filterfalse
 from typing import NamedTuple
 
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.repair.choose.proxmox import conf_of_member, is_sound_member, only_to_outsider
 from hadoctor.repair.choose.transfer import (
@@ -41,17 +43,6 @@ from hadoctor.repair.on_node.unmask import (
     lines_with_stars,
 )
 from hadoctor.repair.work.step import CuredSymptom
-
-
-class Certainty(IntEnum):
-    """How sure a choice is."""
-
-    PROPOSED = auto()
-    """The evidence points this way, but a person must agree."""
-    FITS_HOSTS = auto()
-    """Only this version has the addresses of the hosts."""
-    PROVEN = auto()
-    """A majority has it, or the cluster runs with it."""
 
 
 class _SharedFile(NamedTuple):
@@ -88,10 +79,20 @@ class Proposal(NamedTuple):
     excluded: tuple[Excluded, ...] = ()  # the nodes that must not get the file
     alternatives: tuple[tuple[Transfer, ...], ...] = ()
     """If no version could be chosen, the transfers for each version that may be correct."""
+    undecided: Proposal | None = None
+    """If the choice is a guess between versions: the proposal without that guess."""
 
     @property
     def symptom(self) -> CuredSymptom:
         return CuredSymptom(self.code, f"{self.file} is not the same on all nodes")
+
+    @property
+    def has_guess(self) -> bool:
+        return any(copy.is_proposed for copy in self.transfers)
+
+    def without_guess(self) -> Proposal:
+        certain = tuple(copy for copy in self.transfers if not copy.is_proposed)
+        return self.undecided or self._replace(transfers=certain)
 
     @property
     def suspect_nodes(self) -> frozenset[str]:
@@ -101,21 +102,12 @@ class Proposal(NamedTuple):
             *(version.nodes for version in self.versions if version != correct)
         )
 
-    def by_hand(self, why_manual: Callable[[Transfer], str]) -> Proposal:
-        """Leaves the transfers to a person for which there is a reason."""
-        manual = (ManualTransfer(copy, why) for copy in self.transfers if (why := why_manual(copy)))
-        return self._replace(
-            transfers=tuple(filterfalse(why_manual, self.transfers)), manual=(*self.manual, *manual)
-        )
 
-
-def proposals(
-    hosts: Sequence[LiveHost], lowest: Certainty = Certainty.PROVEN
-) -> tuple[Proposal, ...]:
+def proposals(hosts: Sequence[LiveHost]) -> tuple[Proposal, ...]:
     """Returns a proposal for each file that differs; the key first, as corosync needs it for its test."""
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
     files = (_CONF_FILE,) if inline else (_KEY_FILE, _CONF_FILE)
-    return tuple(filter(None, (_proposal(file, hosts, lowest) for file in files)))
+    return tuple(filter(None, (_proposal(file, hosts) for file in files)))
 
 
 def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
@@ -129,31 +121,26 @@ def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
     return "" if same else f"the file still differs between {' and '.join(ends)}"
 
 
-def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -> Proposal | None:
-    versions, may_propose = file.versions(hosts), lowest is Certainty.PROPOSED
-    if may_propose and file is _KEY_FILE and any(not version.defect for version in versions):
+def _proposal(file: _SharedFile, hosts: Sequence[LiveHost]) -> Proposal | None:
+    versions = comparable = file.versions(hosts)
+    if file is _KEY_FILE and any(not version.defect for version in versions):
         versions = key_versions(hosts, with_weak=True)
     missing = tuple(host.name for host in hosts if host.lacks(file.fact))
     if len(versions) + bool(missing) < 2:
         return None
     is_proxmox = any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts)
-    # The key is an ordinary file there, which a node gets only once, when it joins.
-    if is_proxmox and file is _CONF_FILE and not may_propose:
-        why = f"Proxmox VE manages this file; its original is {PROXMOX_CONF}"
-        return Proposal(file.name, file.code, versions, missing, NoChoice(why))
+    # A weak key has no digest, so nothing proves that it is the wrong one.
+    is_guess = is_proxmox or versions != comparable
     compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
     unknown_count = max((len(hosts), *listed)) - len(compared)
     # A key is never `proven`: corosync does not reveal it, and its file may have changed since the start.
     choice = choose_version(versions, unknown_count, proven=file is _CONF_FILE)
-    if isinstance(choice, NoChoice) and file is _CONF_FILE and lowest <= Certainty.FITS_HOSTS:
+    if isinstance(choice, NoChoice) and file is _CONF_FILE:
         checked = tuple(check_addresses(version, hosts) for version in versions)
-        if isinstance(
-            by_addresses := choose_version(checked, unknown_count, proven=True), ChosenVersion
-        ):
+        by_addresses = choose_version(checked, unknown_count, proven=True)
+        if isinstance(by_addresses, ChosenVersion):
             versions, choice = checked, by_addresses
-    if isinstance(choice, NoChoice) and may_propose and not unknown_count:
-        choice = file.prefer(versions, hosts) or choice
     if is_proxmox and file is _CONF_FILE:
         choice = conf_of_member(versions, hosts)
         if isinstance(choice, NoChoice):
@@ -163,19 +150,25 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
     if isinstance(choice, NoChoice):
         groups = (_transfers(file, version, known) for version in versions if not version.defect)
         fitting = (tuple(copy for copy in group if isinstance(copy, Transfer)) for group in groups)
-        return proposal._replace(alternatives=tuple(filter(None, fitting)))
-    copies = [
-        Excluded(copy.node, copy.why_confirm)
-        if isinstance(copy, Transfer) and copy.is_proposed and not may_propose
-        else copy
-        for copy in _transfers(file, choice.version, known)
-    ]
+        undecided = proposal._replace(alternatives=tuple(filter(None, fitting)))
+        guess = None if unknown_count else file.prefer(versions, hosts)
+        if guess is None:
+            return undecided
+        choice, is_guess = guess, True
+        proposal = proposal._replace(choice=guess, undecided=undecided)
+    copies = list(_transfers(file, choice.version, known))
     if is_proxmox:
         copies = [only_to_outsider(copy, hosts) for copy in copies]
+    transfers = [
+        copy._replace(is_proposed=copy.is_proposed or is_guess)
+        for copy in copies
+        if isinstance(copy, Transfer)
+    ]
     return proposal._replace(
-        transfers=tuple(copy for copy in copies if isinstance(copy, Transfer)),
+        transfers=tuple(filterfalse(_why_secret, transfers)),
+        manual=tuple(ManualTransfer(copy, why) for copy in transfers if (why := _why_secret(copy))),
         excluded=tuple(copy for copy in copies if isinstance(copy, Excluded)),
-    ).by_hand(_why_ask_on_proxmox if is_proxmox and not may_propose else _why_secret)
+    )
 
 
 def _transfers(
@@ -198,7 +191,3 @@ def _why_secret(transfer: Transfer) -> str:
             return ""  # The node keeps its own copy of these lines.
     is_masked = any(may_be_masked(text) for text in (transfer.old, transfer.new) if text)
     return "the file may contain a secret, which hadoctor does not read" if is_masked else ""
-
-
-def _why_ask_on_proxmox(_: Transfer) -> str:
-    return "on Proxmox VE, hadoctor copies a key only if it can ask you"

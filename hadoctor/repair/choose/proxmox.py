@@ -71,4 +71,4 @@ def only_to_outsider(copy: Transfer | Excluded, hosts: Sequence[LiveHost]) -> Tr
         return Excluded(copy.node, "only its own file has its address")
     if not source.quorate and any(node.quorate for node in nodes.values()):
         return Excluded(copy.node, f"{source.name} has no quorum")
-    return copy if copy.is_key else copy._replace(is_proposed=True)
+    return copy

@@ -18,7 +18,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_link_key
 from hadoctor.model.reload import CorosyncChange, Requires, find_changes
 from hadoctor.phrase import listed
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.choose.correction import (
     Correction,
     IsWanted,
@@ -69,27 +68,16 @@ def choose(
     hosts: Sequence[LiveHost],
     findings: Sequence[Reported],
     selected: Collection[str],
-    lowest: Certainty = Certainty.PROPOSED,
 ) -> Wanted | None:
     """Returns the most urgent change for the `selected` codes; the next one depends on its result."""
     findings = [item for item in findings if item.code in selected]
-    wanted = _with_nodes(hosts, findings)
-    # Where no file shows its nodes, this proposal replaces what each node would plan for itself.
-    is_nameless = all(
-        isinstance(host.conf, Corosync) and not host.conf.nodes and host.release.since("3.0")
-        for host in hosts
-    )
-    if not wanted and (lowest is Certainty.PROPOSED or is_nameless):
-        wanted = corrected(hosts, findings, selected)
+    wanted = _with_nodes(hosts, findings) or corrected(hosts, findings, selected)
     if wanted is None:
         conf = hosts[0].conf
         is_keyless = any(item.code in NO_KEY_CODES for item in findings) and all(
             host.has_no_usable_key for host in hosts
         )
         if not (is_keyless and isinstance(conf, Corosync)) or conf_versions(hosts)[1:]:
-            return None
-        # A script cannot accept this proposal, but gets the new key of `get_key` if all nodes are down.
-        if lowest is not Certainty.PROPOSED and all(host.is_down for host in hosts):
             return None
         wanted = Wanted(conf, title=NEW_KEY_TITLE)
     # Corosync 2 needs no nodelist. Its votes and members then show whether a node was not reached.

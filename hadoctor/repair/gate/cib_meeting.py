@@ -37,10 +37,11 @@ class CibMeeting(NamedTuple):
         found = list(self._dangers())
         yield from found
         if not any(isinstance(item, Unmet) for item in found):
-            yield from self._limits_for_scripts()
+            yield from self._dangers_if_hacluster_edited()
 
-    def _limits_for_scripts(self) -> Iterator[Unmet | Risk]:
-        """Up to 0.6, each write as hacluster counted as an edit, and a script must not do more than then."""
+    def _dangers_if_hacluster_edited(self) -> Iterator[Unmet | Risk]:
+        """Yields the dangers if each write as hacluster was an edit. Pacemaker writes as that user, but so
+        does pcsd, and only a person knows whether anyone has used it."""
         strict = self._replace(cibs=[cib.distrusting_hacluster() for cib in self.cibs])
         for danger in strict._dangers():
             if isinstance(danger, Risk):

@@ -128,8 +128,7 @@ def opens_firewall_links(cures: Iterable[CuredSymptom]) -> bool:
 class Gate:
     """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock.
     `diagnosis` shows whether a node has what the resources need that it would take over. Without it,
-    `already_down` has the services that were down when the change was planned. `has_probes` says that the
-    resources are probed again before a repair ends maintenance."""
+    `already_down` has the services that were down when the change was planned."""
 
     def __init__(
         self,
@@ -138,10 +137,7 @@ class Gate:
         status: ClusterStatus | None = None,
         diagnosis: Diagnosis | None = None,
         already_down: frozenset[str] = frozenset(),
-        *,
-        has_probes: bool = True,
     ) -> None:
-        self.has_probes = has_probes
         self._down_when_planned = already_down
         self._access = access
         self._names = tuple(names)
@@ -334,12 +330,10 @@ class Gate:
         state = partition_health(access, answer[0], answer[1].cluster) if answer else None
         if not isinstance(state, ResourceHealth):
             return
-        yield from effects_of_monitors(access, status, state, has_probes=self.has_probes)
-        if not self.has_probes:
-            after = simulation.cluster or ClusterState("")
-            yield from EndOfMaintenance(
-                access, status, state, after, simulation.starts or ()
-            ).concerns()
+        yield from effects_of_monitors(access, status, state)
+        after = simulation.cluster or ClusterState("")
+        search = EndOfMaintenance(access, status, state, after, simulation.starts or ())
+        yield from search.concerns()
 
     def _effects_of_probes(
         self, cleanups: Sequence[Cleanup], starts: Collection[Instance]

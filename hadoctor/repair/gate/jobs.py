@@ -92,8 +92,8 @@ class Job(NamedTuple):
     """What its planner wants the user to know."""
     is_trial: bool = False
     """Whether it is a person's cleanup, which may leave the failures of some nodes on record."""
-    may_probe: bool = True
-    """False for a person, whose end of maintenance the gate has judged without probes."""
+    is_fallback: bool = False
+    """Whether a guess cures the same findings. This job then only runs if nobody can approve the guess."""
 
     @property
     def key(self) -> object:
@@ -125,11 +125,9 @@ class Job(NamedTuple):
         return frozenset() if isinstance(self.work, Transfer) else work_events(self.work)
 
     @property
-    def has_probes(self) -> bool:
-        """Returns whether the resources are probed first. Pacemaker does not notice what somebody starts or
-        stops during maintenance, and scripts rely on these probes."""
-        is_repair = isinstance(self.work, Repair)
-        return self.may_probe and is_repair and ClusterEvent.END_OF_MAINTENANCE in self.events
+    def is_guess(self) -> bool:
+        """Returns whether the job rests on a choice, or on a fact that could not be checked."""
+        return self.is_proposed or bool(self.prediction.doubts)
 
     @property
     def preview(self) -> tuple[str, ...]:
@@ -277,28 +275,24 @@ def repair_plan(
     facts: Mapping[str, Facts],
     gate: Gate,
     predict: Callable[[Rollout], Prediction],
-    *,
-    is_reviewed: bool = False,
 ) -> RepairPlan:
     """Turns all plans into ordered jobs. `cluster_procedures` has the procedures for the whole cluster,
     and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
-    all nodes. With `is_reviewed`, work for which only a fact is missing becomes a job with a question."""
+    all nodes. Work for which only a fact is missing becomes a job with a risk."""
     copies = [
         Job(copy.order.title, copy, copy.node, is_proposed=copy.is_proposed)
         for file in proposals
         for copy in file.transfers
     ]
-    sorter = _WorkSorter(plans, facts, gate, predict, is_reviewed=is_reviewed)
+    sorter = _WorkSorter(plans, facts, gate, predict)
     repairs = sorter.node_repairs()
     has_prerequisites = any(job.is_prerequisite for job in copies + repairs)
     shared = sorter.cluster_changes(cluster_procedures, after_other_jobs=has_prerequisites)
     by_urgency = sorter.node_procedures()
     repairs = sorter.cibs_to_set_aside() + repairs
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
-    cured = {symptom.key for job in shared for symptom in job.cures}
     later = by_urgency[Urgency.FIRST] + repairs + by_urgency[Urgency.AFTER]
-    later = [job for job in later if not _is_cured(job.cures, cured)]
-    jobs = _unique_jobs(copies + harmless + shared + later)
+    jobs = _unique_jobs([*copies, *harmless, *shared, *_unless_cured(later, shared)])
     return RepairPlan(tuple(proposals), jobs, sorter.plans_by_node(repairs))
 
 
@@ -312,14 +306,11 @@ class _WorkSorter:
         facts: Mapping[str, Facts],
         gate: Gate,
         predict: Callable[[Rollout], Prediction],
-        *,
-        is_reviewed: bool,
     ) -> None:
         self._plans = plans
         self._facts = facts
         self._gate = gate
         self._predict_rollout = predict
-        self._can_ask = is_reviewed
         self._manual: dict[str, list[Procedure]] = {name: [] for name in plans}
 
     def node_repairs(self) -> list[Job]:
@@ -339,8 +330,6 @@ class _WorkSorter:
         jobs = []
         cured_by_correction: set[object] = set()
         for procedure in procedures:
-            if _is_cured(procedure.cures, cured_by_correction):
-                continue
             predict = partial(self._predict, procedure)
             judged = _cluster_job(
                 procedure, self._facts, predict, after_other_jobs=after_other_jobs
@@ -349,7 +338,7 @@ class _WorkSorter:
                 first_node = procedure.rollouts[0].nodes[0]
                 self._manual.setdefault(first_node, []).append(judged)
                 continue
-            jobs.append(judged)
+            jobs.append(judged._replace(is_fallback=_is_cured(judged.cures, cured_by_correction)))
             if judged.edits_conf and judged.is_proposed:
                 cured_by_correction.update(symptom.key for symptom in judged.cures)
         return jobs
@@ -388,11 +377,11 @@ class _WorkSorter:
         # With a join, scripts have always made this change: see `Job.reveals`.
         if sets_two_node and not prediction.joining and self._gate.reports_fencing_off():
             prediction = prediction.with_risks([_SPLIT_BRAIN])
-        return self._for_this_user(prediction)
+        return prediction.with_doubts_as_risks()
 
     def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
         prediction = self._after_stop([node], repair, self._gate.repair(node, repair))
-        prediction = self._for_this_user(prediction)
+        prediction = prediction.with_doubts_as_risks()
         return _node_job(node, repair, self._plans[node], self._gate, prediction)
 
     def _after_stop(
@@ -409,9 +398,6 @@ class _WorkSorter:
             for risk in prediction.risks
         )
         return prediction._replace(risks=tuple(risks))
-
-    def _for_this_user(self, prediction: Prediction) -> Prediction:
-        return prediction.for_a_person() if self._can_ask else prediction
 
     def _judge(self, node: str, procedure: Procedure) -> Job | Procedure:
         if procedure.urgency is Urgency.LATER:
@@ -478,7 +464,6 @@ def _node_job(
         who=who,
         note=note,
         is_trial=is_trial,
-        may_probe=gate.has_probes,
     )
 
 
@@ -601,12 +586,28 @@ def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool
     return bool(cures) and all(symptom.key in keys for symptom in cures)
 
 
-def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
-    """Removes duplicate jobs: several nodes may plan the same change of the cluster."""
-    unique: dict[object, Job] = {}
+def _unless_cured(jobs: Iterable[Job], earlier: Sequence[Job]) -> Iterator[Job]:
+    """Leaves out the jobs that the `earlier` ones make needless. If only a guess does, they stay as its
+    fallbacks."""
+    cured = {symptom.key for job in earlier for symptom in job.cures}
+    surely_cured = {symptom.key for job in earlier if not job.is_guess for symptom in job.cures}
     for job in jobs:
-        unique.setdefault((_work(job), "" if job.only_edits_cib else job.node), job)
-    return tuple(unique.values())
+        if not _is_cured(job.cures, surely_cured):
+            yield job._replace(is_fallback=_is_cured(job.cures, cured))
+
+
+def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
+    """Removes duplicate jobs: several nodes may plan the same change of the cluster. The duplicate of a
+    guess stays as its fallback, unless it is a guess too."""
+    unique: list[Job] = []
+    latest: dict[object, Job] = {}
+    for job in jobs:
+        change = _work(job), "" if job.only_edits_cib else job.node
+        earlier = latest.get(change)
+        if earlier is None or (earlier.is_guess and not job.is_guess):
+            latest[change] = job._replace(is_fallback=True) if earlier else job
+            unique.append(latest[change])
+    return tuple(unique)
 
 
 def _work(job: Job) -> object:

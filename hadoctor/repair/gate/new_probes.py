@@ -58,12 +58,9 @@ def effects_of_probes(
 
 
 def effects_of_monitors(
-    access: NodeAccess, status: ClusterStatus, state: ResourceHealth, *, has_probes: bool
+    access: NodeAccess, status: ClusterStatus, state: ResourceHealth
 ) -> Iterator[Unchecked]:
-    """Yields the restart of what may have stopped during maintenance, and whose monitor resumes. In
-    maintenance mode for the whole cluster, the probes show that before."""
-    if has_probes and state.cluster.maintenance:
-        return
+    """Yields the restart of what may have stopped during maintenance, and whose monitor resumes."""
     seen = {
         (sighting.resource, status.uname(name))
         for name in status.nodes
@@ -76,10 +73,9 @@ def effects_of_monitors(
         if any((resource.id, node) not in seen for node in _serving_nodes(resource))
     ]
     if unseen:
-        probed = " or whose new probe fails," if has_probes else ""
         text = (
             f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
-            f"{probed} with all that depends on it"
+            " with all that depends on it"
         )
         yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))
 

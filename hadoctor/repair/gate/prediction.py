@@ -146,7 +146,7 @@ class Prediction(NamedTuple):
     def needs_person(self) -> bool:
         return any(risk.needs_person for risk in self.risks)
 
-    def for_a_person(self) -> Prediction:
+    def with_doubts_as_risks(self) -> Prediction:
         """Turns the objections into a risk, if all of them only lack a fact."""
         doubts = tuple(item for item in self.unmet if item.risk)
         rest = self.without_answered(item.risk for item in doubts)

@@ -8,18 +8,14 @@ from enum import Enum
 from hashlib import sha256
 from typing import NamedTuple
 
-from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
-from hadoctor.repair.plan.planners.cib import NO_EFFECT, UNMONITORED
+from hadoctor.repair.observe.health import Approval, LiveLoss
+from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Rollout, TextEdit
 from hadoctor.repair.work.cib_patch import patch_diff
-from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
 from hadoctor.util.secrets import mask_named_secrets
-
-_SHOWN_AS_LINES = (LossKind.MOVE, LossKind.INTERRUPTION)
 
 
 class AcceptedEffects(NamedTuple):
@@ -59,16 +55,9 @@ class AcceptedEffects(NamedTuple):
             lasting = (loss for loss in job.prediction.lasting_losses if not implied.covers(loss))
             return _named(lasting) <= {*self.losses}
         lines = job.work.preview if isinstance(job.work, Repair) else ()
-        if UNMONITORED in self.prediction:
-            # That line has accepted the starts that the probes bring to light. A stop is a loss.
-            lines = ()
-        losses = job.prediction.losses
-        if job.clears_failures and not self.losses:
-            # Up to 0.7, a saved cleanup has its moves only as lines, and as the resources that they affect.
-            losses = frozenset(loss for loss in losses if loss.kind not in _SHOWN_AS_LINES)
         return (
             job.disruption <= self.disruption
-            and _named(losses) <= {*self.losses}
+            and _named(job.prediction.losses) <= {*self.losses}
             and job.prediction.affected <= {*self.affected}
             and {*lines} <= {*self.prediction, NOTHING_MOVES, NO_EFFECT}
         )
@@ -130,9 +119,6 @@ def _changes(part: object) -> object:
     if isinstance(part, Run) and (elements := patch_diff(part)):
         # The undo has the positions of deleted elements, which an earlier job may shift.
         part = part._replace(undo=tuple(elements))
-    if isinstance(part, Run) and isinstance(effect := cib_effect(part.do), Cleanup):
-        # Plans of 0.9 and earlier have this command for every cleanup, and the others clear no more.
-        part = part._replace(do=forced_cleanup(*effect))
     if isinstance(part, TextEdit):
         return _changed_lines(part.before, part.after)
     return (type(part).__name__, *map(_changes, part)) if isinstance(part, tuple) else part

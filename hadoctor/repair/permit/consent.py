@@ -53,27 +53,28 @@ class Consent(NamedTuple):
             return "this is a dry run"
         if not is_root:
             return "repairs need root"
-        if not self.is_given_in_advance and not operator.can_be_asked():
+        if self.is_given_in_advance:
+            return ""
+        if self.prints_json:
+            return "a run that prints JSON shows no prompts (add --yes, or --approve with a saved plan)"
+        if not operator.can_be_asked():
             return "there is no terminal to ask (--yes applies repairs that disrupt nothing)"
         return ""
 
-    def refusal(self, job: Job, operator: RepairOperator) -> str:
-        """Returns why a job is not applied: it needs more than was allowed, or the answer was no. Returns
-        an empty string if it may be applied."""
-        if job.disruption is Disruption.FENCE_RISK:
-            return "not applied: a node could be fenced"
-        if missing := self._missing_permissions(job):
-            return f"not applied: needs {' and '.join(missing)}{intent_clause(job)}"
-        return "" if self.yes or operator.confirm_job(job) else "skipped"
+    def refusal(self, job: Job) -> str:
+        """Returns which options --yes lacks for a job; empty if it may be applied."""
+        if job.prediction.needs_person:
+            missing = [_ways_for_a_person(job)]
+        else:
+            missing = self._missing_options(job)
+        return f"not applied: needs {' and '.join(missing)}{intent_clause(job)}" if missing else ""
 
-    def _missing_permissions(self, job: Job) -> list[str]:
-        if job.prediction.needs_person and self.yes:
-            return [_ways_for_a_person(job)]
-        cost, missing = job.disruption, []
-        if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
-            missing.append(f"--allow {cost.word}")
+    def _missing_options(self, job: Job) -> list[str]:
+        missing = []
+        if job.disruption > self.allowed:
+            missing.append(f"--allow {job.disruption.word}")
         # --yes alone accepts no risk, and ends nothing that a person may have set on purpose.
-        if job.intent and self.yes and not self._selects(job):
+        if job.intent and not self._selects(job):
             codes = job.selection
             missing.append(f"--select {codes}" if codes else "a confirmation without --yes")
         return missing

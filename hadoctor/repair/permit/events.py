@@ -76,12 +76,6 @@ class ResourcesVanished(NamedTuple):
     loss: str
 
 
-class ProbesDidHarm(NamedTuple):
-    """The probes before the end of maintenance have interrupted a service, so the run ends."""
-
-    losses: tuple[str, ...]
-
-
 class HistoryUnread(NamedTuple):
     """It is not known whether a rollout was interrupted on a node."""
 
@@ -119,7 +113,6 @@ Event = (
     | JobNotTried
     | RepairRecovered
     | ResourcesVanished
-    | ProbesDidHarm
     | HistoryUnread
     | InterruptedRunFound
     | InterruptedRunLeft

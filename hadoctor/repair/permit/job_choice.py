@@ -26,6 +26,12 @@ def cure_the_same(first: Job, second: Job) -> bool:
     return not set(first.cures).isdisjoint(second.cures)
 
 
+def is_replaced(job: Job, others: Sequence[Job]) -> bool:
+    """Returns whether the fallbacks among the `others` cure all that a job cures."""
+    cured = {symptom.key for other in others if other.is_fallback for symptom in other.cures}
+    return bool(job.cures) and all(symptom.key in cured for symptom in job.cures)
+
+
 def outage_first(jobs: Sequence[Job], report: Report) -> tuple[Job, ...]:
     """Moves the repairs that cannot help to end an outage behind the jobs that do."""
     if not any(repairs_outage(job, report) for job in jobs):

@@ -39,11 +39,6 @@ class JobConsent:
         return self._answers is not None
 
     @property
-    def asks_for_each_job(self) -> bool:
-        """Returns whether `refusal` asks about its job, as on a terminal with --format json."""
-        return not self.is_dialogue and not self._options.is_given_in_advance
-
-    @property
     def is_declined(self) -> bool:
         """Returns whether the person has said no to a whole plan."""
         return self._answers is not None and self._answers.is_declined
@@ -84,10 +79,10 @@ class JobConsent:
             self._approvals.use(job)
 
     def _refusal_by_options(self, job: Job) -> str:
-        if why := self._options.refusal(job, self._operator):
+        if why := self._options.refusal(job):
             return why
         if not job.stops_cluster:
             return ""
-        if why := self._stop_consent.refusal(self._operator, yes=self._options.yes):
+        if why := self._stop_consent.refusal(self._operator, yes=True):
             return f"not applied: {why}"
         return ""

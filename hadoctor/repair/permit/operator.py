@@ -34,9 +34,6 @@ class Operator(Protocol):
 
 
 class RepairOperator(Operator, Protocol):
-    def confirm_job(self, job: Job) -> bool:
-        """Asks whether to apply a job, in a run that prints a document and so shows no plan."""
-
     def confirm_keeping(self) -> bool:
         """Asks whether to keep a repair that could have cut the connection. No answer in time is no."""
 

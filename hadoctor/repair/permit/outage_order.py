@@ -1,4 +1,4 @@
-"""Chooses and orders the jobs for a person who is asked during an outage of services.
+"""Chooses and orders the jobs during an outage of services.
 
 1. The repairs of the cause come first.
 2. Then the failed resource is tried again, once. Each replica has its own turn.
@@ -6,9 +6,7 @@
 4. Whichever of these two may promote old data comes last, as the other may bring back the newest.
 
 Once it is back, the run leaves alone what may be intentional, and keeps each failure whose cause is not
-seen to be gone. Unrelated warnings wait, also if the service has only moved.
-
-Scripts and saved plans do not come here."""
+seen to be gone. Unrelated warnings wait, also if the service has only moved."""
 
 from __future__ import annotations
 

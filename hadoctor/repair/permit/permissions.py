@@ -1,20 +1,15 @@
-"""Says which jobs each command line may apply. `consent` then asks, or compares them with --allow.
-
-A row for scripts must never permit more than in an earlier release."""
+"""Says which jobs of a plan each command line may apply. `consent` then checks their effects."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection
 from enum import Enum, Flag, auto
 from typing import NamedTuple
 
-from hadoctor.repair.choose.copies import Certainty, Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
-from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.work.actions import Rollout
-
-_MIN_PYTHON = (3, 10)
+from hadoctor.repair.work.step import Disruption
 
 
 class Scope(Enum):
@@ -39,8 +34,6 @@ class WorkKind(Flag):
     NODE_REPAIR = auto()
     SHARE = auto()
     COPY = auto()
-    COPY_TO_OLD_NODE = auto()
-    """The node has corosync 2 or an old Python."""
     CLUSTER_CHANGE = auto()
 
 
@@ -48,18 +41,10 @@ class Permission(NamedTuple):
     """All that differs between the scopes while their jobs run."""
 
     kinds: WorkKind
-    lowest: Certainty
-    """How sure a choice must be at least."""
-    locks_all_nodes: bool = True
-    """If not, only the nodes that have a job in the first plan are locked."""
     goes_on_after_failure: bool = False
     """Whether the jobs are independent, so that the next one is tried after a failure that did no harm."""
     needs_every_node: bool = True
     """Whether the run has failed if a node cannot be locked, or cannot roll back an interrupted repair."""
-
-    @property
-    def has_rollouts(self) -> bool:
-        return WorkKind.SHARE in self.kinds or WorkKind.CLUSTER_CHANGE in self.kinds
 
     def may_finish(self, interrupted: Rollout) -> bool:
         if WorkKind.CLUSTER_CHANGE in self.kinds:
@@ -67,46 +52,47 @@ class Permission(NamedTuple):
         is_share = bool(interrupted.peers)
         return is_share and WorkKind.SHARE in self.kinds
 
-    def copies(self, proposal: Proposal, hosts: Sequence[LiveHost]) -> Proposal:
-        """Leaves the copies that are not permitted to a person."""
-        if WorkKind.COPY_TO_OLD_NODE in self.kinds:
-            return proposal
-        by_name = {host.name: host for host in hosts}
-        return proposal.by_hand(lambda copy: _why_too_old(copy, by_name[copy.node]))
-
     def jobs(self, plan: RepairPlan) -> RepairPlan:
+        """Returns the plan without the jobs of other kinds."""
         return plan._replace(jobs=tuple(job for job in plan.jobs if _kind(job, plan) in self.kinds))
 
 
-_PERMISSIONS = {
-    Scope.NODE: Permission(WorkKind.NODE_REPAIR, Certainty.PROVEN, goes_on_after_failure=True),
-    Scope.OWN_SHARE: Permission(WorkKind.NODE_REPAIR | WorkKind.SHARE, Certainty.PROVEN),
-    Scope.FILES: Permission(WorkKind.COPY, Certainty.PROVEN, locks_all_nodes=False),
-    Scope.CLUSTER: Permission(~WorkKind.SHARE, Certainty.FITS_HOSTS, needs_every_node=False),
+PERMISSIONS = {
+    Scope.NODE: Permission(WorkKind.NODE_REPAIR, goes_on_after_failure=True),
+    Scope.OWN_SHARE: Permission(WorkKind.NODE_REPAIR | WorkKind.SHARE),
+    Scope.FILES: Permission(WorkKind.COPY),
+    Scope.CLUSTER: Permission(~WorkKind.SHARE, needs_every_node=False),
 }
 
 
-def permission_for(scope: Scope, *, is_reviewed: bool) -> Permission:
-    """A person who is asked, on a terminal or with a saved plan, may also accept what is only proposed."""
-    permission = _PERMISSIONS[scope]
-    return permission._replace(lowest=Certainty.PROPOSED) if is_reviewed else permission
+def without_fallbacks(plan: RepairPlan) -> RepairPlan:
+    """Returns the plan for a person, who can approve a guess."""
+    return plan._replace(jobs=tuple(job for job in plan.jobs if not job.is_fallback))
 
 
-def for_scripts(plan: RepairPlan) -> RepairPlan:
-    """Returns the plan without the work that only a person's answer allows."""
+def without_guesses(plan: RepairPlan) -> RepairPlan:
+    """Returns the plan for a script, which has the fallbacks in place of the guesses."""
+    guessed_files = {file.file for file in plan.proposals if file.has_guess}
+    jobs = [job for job in plan.jobs if not (job.is_guess or _needs_file(job, guessed_files))]
+    left_out = [job.work for job in plan.jobs if job not in jobs]
     return plan._replace(
-        proposals=tuple(
-            file._replace(transfers=tuple(copy for copy in file.transfers if not copy.is_proposed))
-            for file in plan.proposals
-        ),
-        jobs=tuple(job for job in plan.jobs if not job.is_proposed),
+        proposals=tuple(file.without_guess() for file in plan.proposals),
+        jobs=tuple(jobs),
         by_node={
             name: node._replace(
-                repairs=tuple(repair for repair in node.repairs if not repair.is_proposed)
+                repairs=tuple(item for item in node.repairs if item not in left_out)
             )
             for name, node in plan.by_node.items()
         },
     )
+
+
+def _needs_file(job: Job, files: Collection[str]) -> bool:
+    """Returns whether a job was planned on the assumption that the chosen version of these files is right.
+    Every repair reads corosync.conf, but only a daemon reads the key."""
+    if not files or isinstance(job.work, Transfer):
+        return False
+    return "corosync.conf" in files or job.work.disruption is not Disruption.NONE
 
 
 def _kind(job: Job, plan: RepairPlan) -> WorkKind:
@@ -115,12 +101,3 @@ def _kind(job: Job, plan: RepairPlan) -> WorkKind:
     if any(job.work in node.repairs for node in plan.by_node.values()):
         return WorkKind.NODE_REPAIR
     return WorkKind.SHARE if job.is_share else WorkKind.CLUSTER_CHANGE
-
-
-def _why_too_old(copy: Transfer, host: LiveHost) -> str:
-    if host.python < _MIN_PYTHON:
-        version = ".".join(map(str, host.python))
-        return f"{host.name} has Python {version}, so only --fix-cluster installs it"
-    if not copy.is_key and host.release.before("3.0"):
-        return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
-    return ""

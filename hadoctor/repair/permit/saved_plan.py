@@ -33,6 +33,7 @@ from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.util.formats import REPAIR_PLAN
 
 MAX_BYTES = 16 * 1024 * 1024
+SAVE_AGAIN = "save the plan again"
 
 
 class SavedNode(NamedTuple):
@@ -115,12 +116,6 @@ class SavedPlan(NamedTuple):
     nodes: tuple[SavedNode, ...]
     not_included: tuple[str, ...] = ()
     """The urgent work that needs a further plan, or a person."""
-
-    @property
-    def has_key_copy(self) -> bool:
-        """Returns whether it has a transfer of the key. A rollout names no node."""
-        on_one_node = [change for change in self.changes if change.node]
-        return any(cure.code == "CLU002" for change in on_one_node for cure in change.cures)
 
     def predates_intent(self, job: Job, diagnosis: Diagnosis) -> bool:
         """Returns whether the job ends a state that was set after the plan, such as another standby."""

@@ -18,7 +18,7 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
-from hadoctor.repair.choose.copies import Certainty, Proposal, proposals, why_unverified
+from hadoctor.repair.choose.copies import Proposal, proposals, why_unverified
 from hadoctor.repair.choose.correction import is_drift
 from hadoctor.repair.choose.proxmox import nodes_that_may_rejoin
 from hadoctor.repair.choose.transfer import Transfer
@@ -79,7 +79,6 @@ def cluster_procedures(
     hosts: Sequence[LiveHost],
     findings: Sequence[Reported],
     selected: Collection[str],
-    lowest: Certainty = Certainty.PROPOSED,
 ) -> list[Procedure]:
     """Returns procedures that have a rollout but no manual instructions, in the order in which they run.
 
@@ -91,13 +90,11 @@ def cluster_procedures(
     if not any(copy.is_key for copy in transfers):
         planned += _key_of_quorate_node(causes, hosts)
     pending = [copy for copy in transfers if why_unverified(copy, hosts)]
-    if all(copy.is_key for copy in pending) and (
-        wanted := choose(hosts, findings, selected, lowest)
-    ):
+    if all(copy.is_key for copy in pending) and (wanted := choose(hosts, findings, selected)):
         planned += _reach(observe(hosts, wanted.conf), wanted, problems)
     if settled := settled_cluster(transfers, hosts):
         observed, conf = settled
-        if observed.cluster.proxmox and lowest is Certainty.PROPOSED:
+        if observed.cluster.proxmox:
             cluster = observed.cluster._replace(may_rejoin=nodes_that_may_rejoin(hosts))
             observed = observed._replace(cluster=cluster)
         planned += _Activation(observed, conf, transfers, problems, selected).procedures()
@@ -432,11 +429,12 @@ def _would_fence(host: LiveHost) -> bool:
 def without_separate_key_copy(
     files: Sequence[Proposal], hosts: Sequence[LiveHost], findings: Sequence[Reported]
 ) -> tuple[Proposal, ...]:
-    """Leaves out a proposed transfer of the key, if a script would get one rollout that copies the same key
-    and restarts the node. The gate can predict that as a whole."""
+    """Leaves out a proposed transfer of the key, if one rollout copies the same key and restarts the node.
+    The gate can predict that rollout as a whole."""
     causes = [item for item in findings if item.severity > Severity.INFO and not item.follows_from]
     has_rollout = any(procedure.rollouts for procedure in _key_of_quorate_node(causes, hosts))
-    if not has_rollout or any(file.transfers for file in proposals(hosts)):
+    is_proven = any(not copy.is_proposed for file in proposals(hosts) for copy in file.transfers)
+    if is_proven or not has_rollout:
         return tuple(files)
     quorate = {host.name for host in hosts if host.quorate}
     remaining = []

@@ -10,7 +10,6 @@ from typing import NamedTuple, TypeVar, get_type_hints
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.finding import Reported
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.work.procedure import Procedure, ProcedurePart, Script
 from hadoctor.repair.work.step import CuredSymptom, Disruption, MakeFolder, Repair, Step, WriteFile
 from hadoctor.rule import fact_kinds
@@ -30,8 +29,6 @@ class Context(NamedTuple):
     """All findings with these codes, even consequences and infos. Check them for reasons not to repair."""
     world: World
     targets: Targets
-    lowest: Certainty = Certainty.PROVEN
-    """How certain it must be that a step is wanted."""
 
     def repair(
         self,

@@ -1,7 +1,7 @@
-"""Plans one start of Pacemaker on all nodes that were reached, for a person, while it runs on none.
+"""Plans one start of Pacemaker on all nodes that were reached, while it runs on none.
 
 With fencing, the first Pacemaker starts nothing until the others are there. Without, it does not see a copy
-that runs on one of them. Scripts and saved plans keep a job for each node."""
+that runs on one of them."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def start_together(
         return
     masked = [(name, unit) for name in nodes for unit in stopped[name] if is_masked(unit)]
     if not (observed.running or masked):
-        return  # That is the start of the whole cluster, which scripts get too.
+        return  # That is the start of the whole cluster, which `cluster_procedures` plans.
     cluster, down = observed.cluster, observed.down
     unmasks = (
         unmask_action(cluster._replace(local=name), unit.name, unit.unit_file_state)
@@ -58,7 +58,7 @@ def start_together(
     masks = _masks([(name, unit.name) for name, unit in masked])
     title = f"unmask {masks}, and {title}" if masks else title
     yield rollout_procedure(title, cures, cluster, *actions)._replace(
-        is_proposed=True, who=f"somebody has masked {masks}" if masks else ""
+        is_proposed=bool(masked), who=f"somebody has masked {masks}" if masks else ""
     )
 
 

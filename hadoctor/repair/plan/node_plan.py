@@ -18,7 +18,6 @@ from hadoctor.facts.node.proxmox_ve import PAUSE_HA, may_use_ha_on
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.dependent_units import running_dependents
 from hadoctor.repair.plan.context import Context, Planner
@@ -62,7 +61,6 @@ def plan_node(
     world: World,
     targets: Targets,
     is_shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
-    lowest: Certainty = Certainty.PROVEN,
     *,
     has_ssh: bool = True,
 ) -> Plan:
@@ -97,9 +95,7 @@ def plan_node(
             if isinstance(value, ClusterContext):
                 arguments[name] = _for_printed_steps(value, dependents(), has_ssh=has_ssh)
         try:
-            for item in planner.make(
-                Context(causes, matching, world, targets, lowest), **arguments
-            ):
+            for item in planner.make(Context(causes, matching, world, targets), **arguments):
                 if isinstance(item, Procedure):
                     procedures.append(item)
                 elif procedure := manual_edit(item, files):

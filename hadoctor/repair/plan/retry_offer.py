@@ -1,4 +1,4 @@
-"""Decides whether a person is offered to try a failed resource again.
+"""Decides whether a run offers to retry a failed resource.
 
 The plan, the order of its jobs and the last line all read this answer. So "run this again" is only said if
 a retry will follow."""

@@ -46,7 +46,6 @@ from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import Consent
-from hadoctor.repair.permit.permissions import permission_for
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work import actions
 from hadoctor.repair.work.actions import Rollout, WhileStopped
@@ -174,13 +173,12 @@ class FakeCluster:
     """How an undo or a resumed run ends, if it goes wrong. `why` is the reason."""
     why: str = ""
     losses: tuple[LiveLoss, ...] = ()
-    """The losses that an undo, a resumed run or new probes cause."""
+    """The losses that an undo or a resumed run causes."""
     status: ClusterStatus = field(default_factory=lambda: ClusterStatus({}, {}))
     undo_commands: tuple = ()
     is_reacting: bool = False
     cautions: tuple = ()
     earlier_losses: tuple[str, ...] = ()
-    at_probe: Callable[[], object] = lambda: None
     at_lock: Callable[[], object] = lambda: None
     """What happens when the nodes are locked."""
 
@@ -214,7 +212,6 @@ class FakeCluster:
             undo_run=self._undo_run,
             read_local_runs=lambda: self.runs,
             find_cautions=lambda _job, _access: self.cautions,
-            probe_again=self._probe_again,
             losses_after_waiting=lambda _: self.earlier_losses,
             relay_key=self.relay_key,
             force_new_connection=self.force_new_connection,
@@ -259,11 +256,6 @@ class FakeCluster:
             self.applied.remove(fault)
             self.damage += fault.scars
         return answer, "" if answer is usual else f"cannot {verb}"
-
-    def _probe_again(self, sessions, affected, notify):
-        self.orders.append("probe")
-        self.at_probe()
-        return self.losses
 
     def _poll(self, access, names):
         assert access is self.locked_access
@@ -435,19 +427,15 @@ class FakePlanner:
     def causes(self):
         return {}
 
-    def has_faults(self):
-        return bool(self._jobs)
-
     def checks(self, _code):
         return True
 
     def plan(self, access):
         self.accesses.append(access)
-        return self.plan_for(access, self.scope, is_reviewed=False)
+        return RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()})
 
-    def plan_for(self, access, scope, *, is_reviewed):
-        plan = RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()})
-        return permission_for(scope, is_reviewed=is_reviewed).jobs(plan)
+    def find_unlisted_nodes(self, *, may_guess):
+        self.may_guess = may_guess
 
     def plan_here(self, *_):
         works = (job.work for job in self._jobs if job.node == "n1")
@@ -479,7 +467,8 @@ class FakeOperator:
         answer = self.answers.pop(0)
         return answer() if callable(answer) else answer
 
-    confirm_job = confirm_keeping = confirm_undo = confirm_standby = ask_cluster_name = _answer
+    confirm_changes = confirm_connecting = confirm_keeping = _answer
+    confirm_undo = confirm_standby = ask_cluster_name = _answer
 
     def _note(self, *what):
         self.notes.append(what)

@@ -111,16 +111,14 @@ def test_the_yes_to_the_plan_covers_the_announcement(diagnose, sent):
     assert COMMAND not in ending
 
 
-def test_a_script_only_gets_the_command(diagnose, sent):
+def test_a_script_announces_the_address_too(diagnose, sent):
     options = "--fix-cluster --yes --allow failover"
-    *_, advice, command = diagnose(SplitBrain([rollout()]), options).stdout.splitlines()
-    assert (advice.partition(":")[0], command) == ("now, as root on n1", f"  $ {COMMAND}")
     report = json.loads(
         diagnose(SplitBrain([rollout()]), f"{options} --format json-summary").stdout
     )
-    expected = {"address": ADDRESS, "node": "n1", "command": COMMAND, "sent": False}
+    expected = {"address": ADDRESS, "node": "n1", "command": COMMAND, "sent": True}
     assert report["announcements"] == [expected]
-    assert not sent
+    assert sent
 
 
 @pytest.mark.parametrize("when_saved", [SplitBrain, FakeCluster])

@@ -104,10 +104,6 @@ WITH_YES = {
     FAILOVER: {NONE, RELOAD, RESTART, FAILOVER},
     FENCE_RISK: {NONE, RELOAD, RESTART, FAILOVER},
 }
-OFFERED = {
-    **dict.fromkeys((NONE, RELOAD, RESTART), WITH_YES[RESTART]),
-    FAILOVER: WITH_YES[FAILOVER],
-}
 
 
 @pytest.mark.parametrize("make_job", [repair, rollout])
@@ -120,11 +116,10 @@ def test_yes_applies_only_what_is_allowed(make_job, allowed, disruption):
 
 @pytest.mark.parametrize("answer", [True, False])
 @pytest.mark.parametrize("disruption", Disruption, ids=lambda level: level.name)
-@pytest.mark.parametrize("allowed", OFFERED, ids=lambda level: f"allow {level.name}")
-def test_a_failover_is_only_offered_with_allow(allowed, disruption, answer):
-    answers = [answer] if disruption in OFFERED[allowed] else []
+def test_a_person_is_asked_about_any_disruption_but_a_fencing(disruption, answer):
+    answers = [] if disruption is FENCE_RISK else [answer]
     expected = APPLIED if answers == [True] else []
-    assert orders(repair("a", disruption), Consent(allowed=allowed), *answers) == expected
+    assert orders(repair("a", disruption), Consent(), *answers) == expected
 
 
 @table(

@@ -204,24 +204,22 @@ def test_with_yes_the_options_decide(diagnose, options, scope, expected, format_
     assert "[y/N]" not in done.stdout + done.stderr
 
 
-@table(
-    "options, scope, in_json",
-    {
-        "--fix": ("--fix", NODE, ["a"]),
-        "--all": ("--fix --all", FILES, ["copy"]),
-        "--fix-cluster": ("--fix-cluster", CLUSTER, ["copy", "a"]),
-        "with --allow": ("--fix-cluster --allow failover", CLUSTER, ["copy", "a", "c"]),
-    },
-)
-def test_without_a_terminal_or_with_json_there_is_no_dialogue(diagnose, options, scope, in_json):
+@table("options, scope", {
+    "--fix": ("--fix", NODE),
+    "--all": ("--fix --all", FILES),
+    "--fix-cluster": ("--fix-cluster", CLUSTER),
+    "with --allow": ("--fix-cluster --allow failover", CLUSTER),
+})  # fmt: skip
+def test_without_a_terminal_or_with_json_there_is_no_dialogue(diagnose, options, scope):
     jobs = [transfer(), A, repair("b", is_proposed=True), RESTART]
     cluster = FakeCluster(jobs)
     diagnose(cluster, options)
     assert (cluster.scopes, cluster.locks) == ([scope], [])
     cluster = FakeCluster(jobs)
     done = diagnose(cluster, f"{options} --format json", "y\n" * 9)
-    assert (cluster.scopes, applied(cluster)) == ([scope], in_json)
-    assert done.stdout.count("[y/N]") == len(in_json)
+    assert (cluster.scopes, cluster.locks) == ([scope], [])
+    assert "[y/N]" not in done.stdout
+    assert "add --yes" in done.stderr
 
 
 def test_a_person_may_allow_what_no_option_does(diagnose):

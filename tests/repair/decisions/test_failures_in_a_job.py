@@ -185,14 +185,9 @@ def test_only_the_failed_start_of_a_trial_is_no_harm(is_trial, failures, loss, i
     assert bool(result.worse) is is_worse
 
 
-@table("afterwards, second, is_applied", {
-    "it would erase the new failure": (state(DOWN, again(START)), {"is_trial": False}, False),
-    "a trial leaves that on record": (state(DOWN, again(START)), {"node": "n2"}, True),
-    "it is for another resource": (state(DOWN, again(START)), {"resource": "db", "is_trial": False}, True),
-    "nothing has failed again": (state(DOWN), {"is_trial": False}, True),
-})  # fmt: skip
-def test_a_second_cleanup(afterwards, second, is_applied):
+@table("second", {"on the same node": {}, "on another node": {"node": "n2"}})
+def test_a_script_keeps_the_failure_of_its_retry_on_record(second):
     faults = [Fault(cleanup(), helps=False), cleanup(title="b", **second)]
-    cluster = ChangingCluster(faults, state(DOWN, START), lambda _: afterwards)
+    cluster = ChangingCluster(faults, state(DOWN, START), lambda _: state(DOWN, again(START)))
     run_loop(cluster, Scope.NODE)
-    assert ("apply b" in cluster.orders) is is_applied
+    assert cluster.orders == ROLLED_BACK

@@ -7,7 +7,6 @@ import signal
 import pytest
 
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RunOutcome, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import EntryState
@@ -18,7 +17,6 @@ from hadoctor.repair.work.actions import InMaintenance
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import (
     NO_EVENT,
-    ClusterEvent,
     Disruption,
     Run,
 )
@@ -52,7 +50,7 @@ def applied(cluster):
     "scope, expected, locks",
     {
         "--fix": (Scope.NODE, ["a"], ["n1"]),
-        "--all --fix": (Scope.FILES, ["copy"], ["n2"]),
+        "--all --fix": (Scope.FILES, ["copy"], ["n1", "n2"]),
         "--fix-cluster": (Scope.CLUSTER, ["copy", "a", "b", "c"], ["n1", "n2"]),
     },
 )
@@ -74,18 +72,12 @@ def test_a_healthy_cluster_is_left_alone(scope):
     assert outcome.first_plan is not None
 
 
-@table(
-    "scope, is_locked",
-    {
-        "the cluster": (Scope.CLUSTER, True),
-        "files, as not all nodes are locked": (Scope.FILES, False),
-    },
-)
-def test_through_which_connections_the_next_plan_is_made(scope, is_locked):
+@table("scope", {"the cluster": Scope.CLUSTER, "files": Scope.FILES})
+def test_the_next_plan_is_made_through_the_locked_connections(scope):
     """Those of a lock see each change, whereas the others read the state only once."""
     cluster = FakeCluster([transfer()])
     run_loop(cluster, scope)
-    assert cluster.planner.accesses[-1] is (cluster.locked_access if is_locked else cluster.access)
+    assert cluster.planner.accesses[-1] is cluster.locked_access
 
 
 def test_a_failed_rollout_is_followed_by_a_new_diagnosis():
@@ -106,10 +98,11 @@ def test_a_job_may_reveal_the_next_one():
     ]
 
 
-def test_each_job_needs_its_own_answer():
-    cluster = FakeCluster([A, B, C])
+def test_each_job_that_may_undo_planned_work_needs_its_own_answer():
+    jobs = tuple(job._replace(intent="root set it") for job in (A, B, C))
+    cluster = FakeCluster([*jobs])
     outcome = run_loop(cluster, Scope.NODE, Consent(), FakeOperator(True, False, True))
-    assert (applied(cluster), outcome.shown, outcome.failed) == (["a", "c"], (A, B, C), False)
+    assert (applied(cluster), outcome.shown, outcome.failed) == (["a", "c"], jobs, False)
 
 
 @table("consent, answers", {"asked": (Consent(), (True, True)), "--yes": (ALLOW_ALL, ())})
@@ -165,17 +158,15 @@ def test_only_a_verified_copy_counts_as_installed(helps):
     assert cluster.planner.installed == ([transfer().work] if helps else [])
 
 
-@table(
-    "first, answers, expected",
-    {
-        "a copy is applied": (transfer("a"), (True, True, True), ["a", "b", "c"]),
-        "a copy is declined": (transfer("a"), (False, True), ["c"]),
-        "the firewall is opened": (repair(code="FW001"), (True, True, True), ["a", "b", "c"]),
-        "the firewall stays closed": (repair(code="FW001"), (False, True), ["c"]),
-        "another repair is declined": (A, (False, True, True), ["b", "c"]),
-    },
-)
+@table("first, answers, expected", {
+    "a copy is applied": (transfer("a"), (True, True), ["a", "b", "c"]),
+    "a copy is declined": (transfer("a"), (False, True), ["c"]),
+    "the firewall is opened": (repair(code="FW001"), (True, True), ["a", "b", "c"]),
+    "the firewall stays closed": (repair(code="FW001"), (False, True), ["c"]),
+    "another repair is declined": (A, (False, True), ["b", "c"]),
+})  # fmt: skip
 def test_a_rollout_waits_for_its_prerequisites(first, answers, expected):
+    first = first._replace(intent="it has a prompt of its own")
     cluster, operator = FakeCluster([first, rollout("b"), C]), FakeOperator(*answers)
     run_loop(cluster, Scope.CLUSTER, Consent(), operator)
     assert applied(cluster) == expected
@@ -226,10 +217,13 @@ def test_an_answer_counts_only_for_the_plan_that_was_shown(jobs_afterwards, expe
         cluster.faults = [*map(Fault, jobs_afterwards)]
         return True
 
-    operator = FakeOperator(answer_late)
+    is_asked_again = jobs_afterwards not in ([], [A])
+    operator = FakeOperator(answer_late, *[False] * is_asked_again)
     outcome = run_loop(cluster, Scope.NODE, Consent(), operator)
     assert (applied(cluster), outcome.failed) == (expected, False)
-    assert [event.job for event in operator.told(events.JobRefused)] == ([] if expected else [A])
+    assert [event.job for event in operator.told(events.JobRefused)] == (
+        [] if jobs_afterwards else [A]
+    )
 
 
 @table(
@@ -265,63 +259,6 @@ def test_a_rollback_on_one_of_two_nodes_leads_to_a_new_diagnosis():
     assert applied(cluster) == ["b"]
 
 
-END_OF_MAINTENANCE = A._replace(
-    work=A.work._replace(steps=(Run(("end",), (ClusterEvent.END_OF_MAINTENANCE,)),)),
-    prediction=Prediction(affected=frozenset({"db"})),
-)
-FENCING = LiveLoss(LossKind.FENCED, "n2", "n2 was fenced")
-
-
-@table("losses, expected", {
-    "no loss": ((), ["a", "b"]),
-    "what has stopped needs the job": ((OUTAGE,), ["a", "b"]),
-    "a fencing ends the run": ((FENCING,), []),
-    "an outage and a fencing end the run": ((OUTAGE, FENCING), []),
-})  # fmt: skip
-def test_what_follows_the_probes_before_the_end_of_maintenance(losses, expected):
-    cluster, operator = FakeCluster([END_OF_MAINTENANCE, B], losses=losses), FakeOperator()
-    outcome = run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
-    assert (cluster.orders[0], applied(cluster)) == ("probe", expected)
-    assert outcome.failed == outcome.is_worse == bool(losses)
-    told = [text for (texts,) in operator.told(events.ProbesDidHarm) for text in texts]
-    assert sorted(told) == sorted(loss.text for loss in losses)
-
-
-def test_a_rollout_is_not_probed_for_as_its_maintenance_mode_has_yet_to_begin():
-    job = rollout()
-    cluster = FakeCluster([job._replace(work=job.work._replace(actions=(InMaintenance(()),)))])
-    run_loop(cluster, Scope.CLUSTER)
-    assert cluster.orders == ["apply a", "keep a"]
-
-
-def test_the_probes_cover_what_the_job_would_stop():
-    cluster, asked = FakeCluster([END_OF_MAINTENANCE]), []
-    cluster._probe_again = lambda sessions, affected, _: (
-        asked.append((sessions.is_open, affected)) or ()
-    )
-    run_loop(cluster, Scope.NODE)
-    assert asked == [(True, {"db"})]
-
-
-@table("jobs_afterwards, refused", {
-    "it is still planned": ([END_OF_MAINTENANCE, B], []),
-    "only another job is": ([B], [END_OF_MAINTENANCE]),
-})  # fmt: skip
-def test_a_job_that_the_probes_rule_out_is_named(jobs_afterwards, refused):
-    cluster, operator = FakeCluster([END_OF_MAINTENANCE, B]), FakeOperator()
-    cluster.at_probe = lambda: setattr(cluster, "faults", [*map(Fault, jobs_afterwards)])
-    run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
-    assert applied(cluster) == [job.title for job in jobs_afterwards]
-    assert [event.job for event in operator.told(events.JobRefused) if event.why] == refused
-
-
-def test_probes_that_end_the_run_are_followed_by_a_new_diagnosis():
-    cluster = FakeCluster([END_OF_MAINTENANCE], losses=(FENCING,))
-    cluster.at_probe = lambda: cluster.faults.append(Fault(B))
-    run_loop(cluster, Scope.NODE)
-    assert B.cures[0].code in [found.code for found in cluster.planner.diagnosis.report.findings]
-
-
 OLD = stored_run(identity="old")
 STOPS_ALL = stored_run(identity="old", job=rollout(stops=NODES))
 MOVES = {"prediction": Prediction(losses=frozenset([MOVE]))}
@@ -336,7 +273,13 @@ RESUMED = ["resume old", "apply a", "keep a"]
         "it is confirmed": (OLD, {}, Consent(), (True, True), RESUMED),
         "it is declined": (OLD, {}, Consent(), (False,), []),
         "it disrupts too much": (OLD, {}, Consent(yes=True), (), []),
-        "its rest moves a resource": (OLD, MOVES, Consent(allowed=Disruption.RESTART), (), []),
+        "its rest moves a resource": (
+            OLD,
+            MOVES,
+            Consent(yes=True, allowed=Disruption.RESTART),
+            (),
+            [],
+        ),
         "that move is allowed": (OLD, MOVES, ALLOW_ALL, (), RESUMED),
         "it stops all nodes": (STOPS_ALL, {}, ALLOW_ALL, (), []),
         "it may stop all nodes": (
@@ -397,11 +340,18 @@ def test_a_second_interrupted_rollout_depends_on_the_first(answer, expected):
     assert cluster.orders == expected
 
 
-@table("scope, job", {"--fix": (Scope.NODE, A), "--all --fix": (Scope.FILES, transfer("a"))})
-def test_only_fix_cluster_resumes_a_rollout(scope, job):
-    cluster = FakeCluster([job], runs=(OLD,))
-    run_loop(cluster, scope)
+def test_plain_fix_repairs_its_node_beside_an_interrupted_rollout():
+    cluster = FakeCluster([A], runs=(OLD,))
+    run_loop(cluster, Scope.NODE)
     assert cluster.orders == ["apply a", "keep a"]
+
+
+def test_no_file_is_copied_over_an_interrupted_rollout():
+    cluster, operator = FakeCluster([transfer()], runs=(OLD,)), FakeOperator()
+    outcome = run_loop(cluster, Scope.FILES, ALLOW_ALL, operator)
+    (refused,) = operator.told(events.InterruptedRunRefused)
+    assert (cluster.orders, outcome.failed) == ([], True)
+    assert "--fix-cluster" in refused.why
 
 
 @table(

@@ -17,14 +17,14 @@ from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.retry_offer import RetryOffer
 from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Run
+from hadoctor.repair.work.step import EDITS_CIB, Run
 from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.source import Source
@@ -230,7 +230,10 @@ def test_a_script_is_sent_to_a_plan(consent, command):
     "nothing moves": ("", f"create /srv; then: {CLEANUP}"),
     "it moves": ("it moves db", "/srv; then type this cleanup, if you accept that it moves db: clear db"),
 })  # fmt: skip
-def test_a_cleanup_that_a_script_does_not_get_is_printed_with_its_prediction(warning, ending):
+def test_a_cleanup_that_no_run_will_offer_is_printed_with_its_prediction(
+    warning, ending, monkeypatch
+):
+    monkeypatch.setattr(next_steps, "retry_offer", lambda *_: RetryOffer.BY_HAND)
     outcome = ended(procedures=(HARD_ERROR,))
     typed = (TypedCleanup("db", (("clear", "db"),), warning), TypedCleanup("ip", (), "it moves ip"))
     outcome = outcome._replace(last_plan=outcome.last_plan._replace(typed_cleanups=typed))
@@ -250,22 +253,6 @@ def test_a_program_gets_a_command_where_a_person_gets_the_fix():
 def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
     step = step_for_a_person(diagnosed(causes)._replace(has_looked_for_remedies=True))
     assert "".join(text for _, text in next_line(step)) == line
-
-
-def test_after_a_failed_probe_the_end_of_maintenance_is_the_way_back(monkeypatch):
-    setting = '<nvpair id="m" name="maintenance" value="true"/>'
-    cib = (
-        '<cib><configuration><resources><primitive id="db"><meta_attributes id="s">'
-        f"{setting}</meta_attributes></primitive></resources></configuration></cib>"
-    )
-    patch, _ = patch_steps(cib.encode(), cib.replace(setting, "").encode())
-    job = repair(code="RES022")
-    step = patch._replace(events=(ClusterEvent.END_OF_MAINTENANCE,))
-    job = job._replace(work=job.work._replace(steps=(step,)))
-    paused = cause("RES022", at=Source("cib.xml", cib.encode()).span(0, 1))
-    monkeypatch.setattr(next_steps, "has_outage", lambda _: True)
-    said, _ = last_lines(ended(is_worse=True, failed=True)._replace(shown=(job,)), (paused,))
-    assert said.endswith("crm_resource --resource db --meta --delete-parameter maintenance")
 
 
 @table("causes, ending", {

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import nullcontext
 from functools import partial
 from types import SimpleNamespace
 
@@ -22,14 +21,13 @@ from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity, proposed
 from hadoctor.repair import offer, planning, remote_plan
-from hadoctor.repair.choose.copies import Certainty, Proposal
+from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.left_out import jobs_for_a_person
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.permit.consent import Consent
-from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.permissions import PERMISSIONS, Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import RefusedError
@@ -87,9 +85,10 @@ class Scene:
         )
 
     def jobs(self, scope, **options):
-        return [(job.title, job.node) for job in self.planner(scope, **options).plan(ACCESS).jobs]
+        plan = PERMISSIONS[scope].jobs(self.planner(scope, **options).plan(ACCESS))
+        return [(job.title, job.node) for job in plan.jobs]
 
-    def _gate(self, access, names, diagnosis, has_probes=None):
+    def _gate(self, access, names, diagnosis):
         assert diagnosis.snapshots.members
         assert access is ACCESS
         assert "n1" in names
@@ -104,7 +103,6 @@ class Scene:
             predict_printed=predict,
             procedure=predict,
             members_before=lambda *_: 0,
-            has_probes=has_probes,
         )
 
     def _poll(self, access, names):
@@ -112,27 +110,25 @@ class Scene:
         self.busy_polls -= 1
         return SimpleNamespace(in_transition=self.busy_polls >= 0)
 
-    def _proposals(self, hosts, lowest):
+    def _proposals(self, hosts):
         assert hosts == live_hosts()
-        self.asked["lowest"] = lowest
         return self.files
 
-    def _cluster_procedures(self, copies, hosts, findings, selected, lowest):
-        assert lowest is self.asked["lowest"]
+    def _cluster_procedures(self, copies, hosts, findings, selected):
         assert hosts == live_hosts()
         assert set(selected) <= set(CODES)
         self.asked |= {"copies": copies, "findings": [reported.code for reported in findings]}
         return ()
 
     def _plan_remote_node(
-        self, result, targets, codes, rules, settings, *, selected, upgrade_to, lowest, peers
+        self, result, targets, codes, rules, settings, *, selected, upgrade_to, peers
     ):
         assert result.name not in [peer.name for peer in peers.peers]
         assert (targets, rules.codes, settings) == (DEFAULT_TARGETS, CODES, SETTINGS)
         self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
 
-    def _plan_node(self, report, facts, world, targets, is_shown, lowest, **_):
+    def _plan_node(self, report, facts, world, targets, is_shown, **_):
         assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULT_TARGETS)
         return self._plan(filter(is_shown, report.findings))
 
@@ -194,16 +190,12 @@ def scene(monkeypatch):
     return Scene(monkeypatch)
 
 
-@table("is_dialogue", {"a person who is asked": True, "a script or a saved plan": False})
-def test_only_a_person_gets_trials_one_start_and_no_probes(scene, is_dialogue, monkeypatch):
+def test_a_script_gets_the_retries_and_the_joint_start(scene, monkeypatch):
     calls = []
-    monkeypatch.setattr(planning, "with_trials", lambda plan, *_: calls.append("trials") or plan)
+    monkeypatch.setattr(planning, "with_trials", lambda plan, *_: calls.append("retries") or plan)
     monkeypatch.setattr(planning, "start_together", lambda *_: calls.append("start") or ())
-    planner = scene.planner(Scope.CLUSTER)
-    planner._request = planner._request._replace(is_dialogue=is_dialogue)
-    repairs = [job for job in planner.plan(ACCESS).jobs if job.node]
-    assert calls == ["trials", "start"] * is_dialogue
-    assert {job.may_probe for job in repairs} == {not is_dialogue}
+    scene.jobs(Scope.CLUSTER)
+    assert calls == ["retries", "start"]
 
 
 def wrong_on_n2(file, code):
@@ -269,27 +261,11 @@ def test_an_info_is_only_repaired_on_request(scene, scope, options, is_repaired)
     assert bool(scene.jobs(scope, **options)) == is_repaired
 
 
-@pytest.mark.parametrize("scope", [Scope.NODE, Scope.CLUSTER])
-@table(
-    "explained, is_dialogue, is_planned",
-    {
-        "a script, and no node lacks a need": ((), False, True),
-        "a script, and n2 lacks one": (("n2",), False, False),
-        "a person, and n2 lacks one": (("n2",), True, True),
-    },
-)
-def test_a_need_of_one_node_holds_back_only_a_script(
-    scene, scope, explained, is_dialogue, is_planned
-):
+def test_a_need_of_one_node_holds_back_no_retry_on_another(scene):
     failure = finding("SEC003")
-    data = FailedOn(("n1", "n2"), explained_nodes=explained)
+    data = FailedOn(("n1", "n2"), explained_nodes=("n2",))
     scene.findings = [failure._replace(finding=failure.finding._replace(data=data))]
-    collector = FakeCollector(scene, Options(), ())
-    request = planning.PlanRequest(scope, DEFAULT_TARGETS, is_dialogue=is_dialogue)
-    operator = RepairDialogue(Options(), scope, (), Consent(yes=True))
-    planner = planning.RepairPlanner(request, collector.poll(), collector, collector, operator)
-    assert bool(planner.causes()) == is_planned
-    assert planner.has_faults() == is_planned
+    assert scene.planner(Scope.CLUSTER).causes()
 
 
 def test_a_cause_without_a_node_is_planned_on_all_nodes(scene):
@@ -327,24 +303,6 @@ def test_a_repair_of_another_node_is_judged_by_that_node_alone(scene):
         planner.report_on("n3")
 
 
-@table("files, does_more", {"other repairs": ((KEY,), True), "only the copy": ((CONF,), False)})
-def test_whether_fix_cluster_would_do_more(scene, files, does_more):
-    scene.files = files
-    planner = scene.planner(Scope.FILES)
-    planner.access = lambda: nullcontext(ACCESS)
-    assert bool(jobs_for_a_person(planner, planner.plan(ACCESS).jobs, pytest.fail)) == does_more
-
-
-def test_it_is_said_if_the_left_out_repairs_cannot_be_planned(scene):
-    def access():
-        raise RefusedError("n2 no longer answers")
-
-    planner, said = scene.planner(Scope.FILES), []
-    planner.access = access
-    assert jobs_for_a_person(planner, (), said.append) == ()
-    assert said == ["not checked: which repairs were left out: n2 no longer answers"]
-
-
 @table(
     "scope, running_nodes, polls",
     {
@@ -355,12 +313,14 @@ def test_it_is_said_if_the_left_out_repairs_cannot_be_planned(scene):
             ["n2"],
             ["by known routes from ['n2']"] * 2,
         ),
-        "files go only to listed nodes": (Scope.FILES, ["n2"], ["by known routes from ()"]),
     },
 )
 def test_which_nodes_are_diagnosed_again(scene, scope, running_nodes, polls):
     scene.running_nodes = running_nodes
-    scene.planner(scope).diagnose_again()
+    planner = scene.planner(scope)
+    if not scope.is_local:
+        planner.find_unlisted_nodes(may_guess=False)
+    planner.diagnose_again()
     assert scene.polls == ["first", *polls]
 
 
@@ -373,8 +333,9 @@ def test_only_a_person_is_led_to_the_peers_of_a_sample_file(scene, monkeypatch, 
     scene.running_nodes = ["n1", "n2"]
     collector = FakeCollector(scene, Options(), ())
     first = collector.diagnose(Snapshots((member("n1"),), ssh_results=[node_result("n1")]))
-    request = planning.PlanRequest(Scope.CLUSTER, DEFAULT_TARGETS, is_reviewed=is_reviewed)
-    planning.RepairPlanner(request, first, collector, collector, None)
+    request = planning.PlanRequest(Scope.CLUSTER, DEFAULT_TARGETS)
+    planner = planning.RepairPlanner(request, first, collector, collector, None)
+    planner.find_unlisted_nodes(may_guess=is_reviewed)
     assert scene.polls == polls
 
 
@@ -389,14 +350,6 @@ def test_guessed_peers_do_not_count_as_named_by_the_user(monkeypatch, named):
     with pytest.raises(LookupError) as asked:
         collector.poll()
     assert asked.value.args == (named, ["n2"])
-
-
-@pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
-def test_only_fix_cluster_lets_the_addresses_decide(scene, scope):
-    scene.jobs(scope)
-    assert scene.asked["lowest"] is (
-        Certainty.FITS_HOSTS if scope is Scope.CLUSTER else Certainty.PROVEN
-    )
 
 
 def test_the_procedures_of_the_cluster_know_the_files_of_this_run(scene):
@@ -442,10 +395,9 @@ def test_an_edit_may_need_a_second_rule(scene, scope, code, edits, select, is_re
     {
         "--fix-cluster": (Scope.CLUSTER, ["SEC003"], True),
         "nothing to prepare": (Scope.CLUSTER, [], False),
-        "--all --fix": (Scope.FILES, ["SEC003"], False),
     },
 )
-def test_only_fix_cluster_prepares_an_upgrade(scene, scope, preparations, is_prepared):
+def test_a_run_with_ssh_prepares_an_upgrade(scene, scope, preparations, is_prepared):
     scene.findings = [finding("PCM005")]
     scene.upgrade = SimpleNamespace(preparations=[*map(finding, preparations)])
     plan = scene.planner(scope, target=UPGRADE).plan(ACCESS)

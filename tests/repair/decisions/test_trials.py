@@ -148,11 +148,11 @@ RESTARTS = Prediction(losses=frozenset({LiveLoss(LossKind.INTERRUPTION, "site", 
 PROBES = Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subject="app"),))
 
 
-def typed(causes, prediction, procedures=(), *, is_dialogue=True, **fields):
+def typed(causes, prediction, procedures=(), **fields):
     snapshots = examined(failed_everywhere(SERVER), causes, **fields)
     gate = SimpleNamespace(repair=lambda *_: prediction)
     plan = RepairPlan(by_node={"n1": Plan((), procedures)})
-    return with_typed_cleanups(plan, snapshots, gate, is_dialogue=is_dialogue)
+    return with_typed_cleanups(plan, snapshots, gate)
 
 
 @table("prediction, warning, is_suggested", {
@@ -175,7 +175,6 @@ def test_a_printed_cleanup_passes_the_gate(prediction, warning, is_suggested):
 
 @table("causes, options", {
     "a retry is offered": ("there ?", {}),
-    "a script": ("there there", {"is_dialogue": False}),
     "a copy may be left": ("there there", {"task": "stop"}),
 })  # fmt: skip
 def test_no_cleanup_is_suggested(causes, options):
@@ -193,6 +192,6 @@ def test_the_steps_for_a_cleanup_begin_with_its_prediction(
 ):
     cures = (CuredSymptom("RUN044", "", thing.resources(resource)),)
     procedure = Procedure("clear", cures, "", ("  clear",), is_cleanup=is_cleanup)
-    plan = typed("? ?", prediction, (procedure,), is_dialogue=False)
+    plan = typed("? ?", prediction, (procedure,))
     assert ("moves ip" in plan.by_node["n1"].procedures[0].lines[0]) is is_warned
     assert not any(item.is_suggested for item in plan.typed_cleanups)

@@ -73,7 +73,7 @@ def test_a_fault_of_corosync(monkeypatch, request, faults, here, options, answer
     runs.connect_to(model := Model(faults), monkeypatch)
 
     def make_planner(scope):
-        return runs.planner(model, here, scope, is_reviewed=bool(answers))
+        return runs.planner(model, here, scope)
 
     operations = runs.operations_of(model)
     assert_recorded(

@@ -32,7 +32,9 @@ def node(number, *, is_down=False, members=(1, 2, 3), stack=RUNNING, runs=GOOD, 
 
 def steps(hosts, findings=(STOPPED,), selected=("RUN018",)):
     procedures = list(start_together(hosts, findings, selected))
-    assert all(item.is_proposed and not list(violations(item.rollouts[0])) for item in procedures)
+    for procedure in procedures:
+        assert procedure.is_proposed is procedure.title.startswith("unmask")
+        assert not list(violations(procedure.rollouts[0]))
     actions = (action for item in procedures for action in item.rollouts[0].actions)
     return [
         f"{action.units[0] if isinstance(action, Start) else action.do[1]} {' '.join(action.nodes)}"

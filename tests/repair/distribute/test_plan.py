@@ -8,10 +8,9 @@ from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.choose.copies import Certainty, proposals, why_unverified
+from hadoctor.repair.choose.copies import proposals, why_unverified
 from hadoctor.repair.choose.transfer import key_transfer
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion, NoChoice, choose_version
-from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.work.step import Disruption
 from hadoctor.source import Source
@@ -25,7 +24,7 @@ PAIR, SLOW_PAIR = conf((1, 2)), conf((1, 2), token=9000)
 
 
 def moves(hosts):
-    every = (one for proposal in proposals(hosts) for one in proposal.transfers)
+    every = (one for proposal in proposals(hosts) for one in proposal.without_guess().transfers)
     return " ".join(f"{one.order.origin.node}>{one.node}" for one in every)
 
 
@@ -80,14 +79,15 @@ def with_address(number, text, address):
 def test_the_address_of_a_host_decides_a_tie(address, expected):
     other = PAIR.replace(b"192.0.2.2", b"192.0.2.22")
     hosts = [with_address(1, PAIR, "192.0.2.1"), with_address(2, other, address)]
-    (proposal,) = proposals(hosts, Certainty.FITS_HOSTS)
-    assert [transfer.node for transfer in proposal.transfers] == expected
-    assert moves(hosts) == ""
+    (proposal,) = proposals(hosts)
+    assert [transfer.node for transfer in proposal.without_guess().transfers] == expected
 
 
 @pytest.mark.parametrize(("texts", "runs", "why"), UNDECIDED.values(), ids=UNDECIDED)
 def test_undecided(texts, runs, why):
     (proposal,) = proposals(cluster(*texts, runs=runs))
+    assert all(copy.is_proposed for copy in proposal.transfers)
+    proposal = proposal.without_guess()
     assert isinstance(proposal.choice, NoChoice)
     assert why in proposal.choice.why
     assert not proposal.transfers
@@ -113,11 +113,12 @@ def test_a_choice_is_safe_and_independent_of_the_order(drawn, unseen, proven):
         assert choice.version.running or all(one.defect for one in versions if one.running)
 
 
-def test_quorum_does_not_decide_between_two_keys():
+def test_quorum_only_allows_a_guess_between_two_keys():
     """The file of the running node may be the one that has changed."""
     (proposal,) = proposals([host(1, PAIR, runs=PAIR), host(2, PAIR, key=OTHER_KEY)])
-    assert isinstance(proposal.choice, NoChoice)
-    assert len(proposal.alternatives) == 2
+    assert proposal.has_guess
+    assert isinstance(proposal.without_guess().choice, NoChoice)
+    assert len(proposal.without_guess().alternatives) == 2
 
 
 @pytest.mark.parametrize(
@@ -145,14 +146,12 @@ def test_an_edit_that_never_ran_needs_consent():
 PROXMOX = [ClusterFiles((FileState("/etc/pve/corosync.conf", "file", 0o640, "root", "root"),))]
 
 
-@pytest.mark.parametrize("is_reviewed", [False, True])
-@pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
-def test_on_proxmox_a_file_is_only_copied_after_a_question(scope, is_reviewed, tmp_path):
+def test_on_proxmox_a_file_is_only_copied_after_a_question(tmp_path):
     outsider = proxmox_facts.key("0123456789abcdef")
     hosts = proxmox_facts.hosts_of(proxmox_facts.diagnosed(tmp_path, "old-version", n3=outsider))
-    key, file = proposals(hosts, permission_for(scope, is_reviewed=is_reviewed).lowest)
-    assert (len(file.transfers), file.manual, file.alternatives) == (is_reviewed, (), ())
-    assert (len(key.transfers), len(key.manual)) == ((1, 0) if is_reviewed else (0, 1))
+    key, file = proposals(hosts)
+    assert [copy.is_proposed for copy in (*key.transfers, *file.transfers)] == [True, True]
+    assert (file.without_guess().manual, file.without_guess().alternatives) == ((), ())
 
 
 @pytest.mark.parametrize("also", [[], PROXMOX])
@@ -182,13 +181,12 @@ def test_nodes_that_must_not_get_the_file(odd, why):
 @pytest.mark.parametrize(
     ("hosts", "why"),
     [
-        (cluster(GOOD, GOOD, SLOW, python=(3, 6)), "Python 3.6"),
         (cluster(*[conf(key="0f" * 80)] * 2, None), "secret"),
         (cluster(*[b"# password=****\n" + GOOD] * 2, None), "secret"),
     ],
 )
 def test_by_hand(hosts, why):
-    proposal = permission_for(Scope.FILES, is_reviewed=False).copies(proposals(hosts)[0], hosts)
+    proposal = proposals(hosts)[0]
     assert (proposal.transfers, why in proposal.manual[0].why) == ((), True)
 
 

@@ -24,13 +24,12 @@ from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.choose.new_file import new_file
 from hadoctor.repair.choose.wanted import choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
-from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.work.actions import (
     CONF,
@@ -185,7 +184,7 @@ ASKED = {
 
 
 def moves(hosts, *, is_reviewed):
-    files = proposals(hosts, permission_for(Scope.CLUSTER, is_reviewed=is_reviewed).lowest)
+    files = [file if is_reviewed else file.without_guess() for file in proposals(hosts)]
     return " ".join(f"{copy.order.origin.node}>{copy.node}" for f in files for copy in f.transfers)
 
 
@@ -204,7 +203,7 @@ def test_nothing_is_proposed_for_a_change_under_way_or_without_all_nodes():
 
 def test_members_reload_if_the_key_that_all_get_is_new_too():
     hosts = [node(1, times=WRITTEN), node(2, key=OTHER_KEY, times=WRITTEN)]
-    (proposal,) = proposals(hosts, Certainty.PROPOSED)
+    (proposal,) = proposals(hosts)
     assert actions(cluster_procedures(proposal.transfers, hosts, (), ()))[0][-1] == Reload("n1")
 
 

@@ -4,7 +4,6 @@ permission ends when a piece of its evidence is missing."""
 from __future__ import annotations
 
 import ast
-from contextlib import nullcontext
 from copy import deepcopy
 from functools import partial
 from pathlib import Path
@@ -41,7 +40,7 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.refusal import RefusedError, Unmet
+from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import (
     FINDS_TIME,
     JOINS,
@@ -52,7 +51,6 @@ from hadoctor.repair.work.step import (
     Run,
     Step,
 )
-from hadoctor.report.job_steps import short_steps
 from tests.repair.changes import execute, maintenance, patch, restart, rollout, standby, start
 from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, POWER, Cluster, Resource, _crm_mon
@@ -309,113 +307,28 @@ def places(text: str) -> list[str]:
     "a resource was edited": (in_maintenance(APP, NGINX), ["app"], places("app2 app3 web1 web2 web3")),
     "one was deleted":
         (in_maintenance(APP._replace(flags={"orphaned": "true"}), NGINX), (), places("web1 web2 web3")),
-    "a resource keeps its known place": (Cluster().running(UNMANAGED, NGINX), (), places("app2 app3")),
-    "the hosts show that it runs nowhere else": (Cluster().running(UNMANAGED_WEB), (), []),
-    "one of them has its process":
-        (Cluster().running(UNMANAGED_WEB).on("3", also="nginx"), (), places("web3")),
-    "its agent would not start its unit":
-        (Cluster("12").running(UNMANAGED._replace(agent="ocf:heartbeat:asterisk")), (), places("app2")),
-    "its monitor only restarts it": (Cluster().running(UNMANAGED_WEB._replace(on_fail="restart")), (), []),
-    "its monitor has the node fenced":
-        (Cluster().running(UNMANAGED_WEB._replace(on_fail="fence")), (), places("web1")),
-    "the roles may have been swapped": (Cluster("12").running(UNMANAGED_DB), (), places("db2")),
     "a failed replica keeps its failure":
         (in_maintenance(UNMANAGED_DB).having(failures=(("db", "start", "n3"),)), (), places("db1 db2")),
     "so does a service on a node without a copy": (web_has_failed_on_n3(), (), places("web2 web1")),
     "but not on a node with one": (web_has_failed_on_n3().on("3", also="nginx"), (), [""]),
     "nor if its agent alone could tell": (web_has_failed_on_n3(agent=APP.agent), (), [""]),
     "nor where it runs": (web_has_failed_on_n3(on="3").on("3", also="nginx"), (), [""]),
-    "a node": (Cluster().running(APP).on("2", flags="maintenance"), (), places("app2")),
+    "somebody has ended maintenance mode meanwhile": (Cluster().running(UNMANAGED, NGINX), (), []),
 })  # fmt: skip
-def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
+def test_what_a_resumed_rollout_probes_again(cluster, affected, options, clock):
     sessions = FakeSessions(cluster)
     probe_again(sessions, affected, [].append)
     refreshes = [line for line in sessions.log if "--refresh" in line]
     assert refreshes == [f"n1: crm_resource --refresh{words}" for words in options]
-    needs_maintenance = bool(options) and not cluster.properties
-    assert sessions.made("maintenance-mode") is needs_maintenance
-
-
-@table("resource, found, probed", {
-    "it runs there": (UNMANAGED, {"on": "12"}, "app2 app1"),
-    "it is promoted there": (UNMANAGED_DB, {"promoted": "12"}, "db2 db1 db2"),
-})  # fmt: skip
-def test_the_known_place_is_probed_once_another_node_has_the_resource(
-    resource, found, probed, clock
-):
-    cluster = Cluster("12").running(resource)
-    sessions = FakeSessions(cluster)
-    sessions.after("--node=n2", lambda: cluster.running(resource._replace(**found)))
-    probe_again(sessions, (), [].append)
-    refreshes = [line for line in sessions.log if "--refresh" in line]
-    assert refreshes == [f"n1: crm_resource --refresh{words}" for words in places(probed)]
-
-
-def test_the_journal_says_why_maintenance_mode_has_ended(clock):
-    sessions = FakeSessions(Cluster().running(UNMANAGED))
-    probe_again(sessions, (), [].append)
-    assert sessions.withdrawn == ["it was only needed for the probes"]
-
-
-@table("properties", {"it was not set": {}, "it was false": {"maintenance-mode": "false"}})
-@table("error", {"it works": None, "a probe fails": RefusedError, "Ctrl-C": KeyboardInterrupt})
-def test_a_history_is_only_erased_in_maintenance_mode_which_then_ends(properties, error, clock):
-    cluster = Cluster().running(UNMANAGED, NGINX).having(properties=properties)
-    modes = []
-    sessions = FakeSessions(cluster)
-    sessions.after("--refresh", lambda: modes.append(cluster.properties["maintenance-mode"]))
-    if error:
-        sessions.failing("--node=n3", error=error)
-    with pytest.raises(error) if error else nullcontext():
-        probe_again(sessions, (), [].append)
-    assert (modes, cluster.properties) == (["true"], properties)
-
-
-def test_maintenance_mode_that_was_on_is_left_alone(clock):
-    sessions = FakeSessions(in_maintenance(UNMANAGED))
-    probe_again(sessions, (), [].append)
     assert not sessions.made("maintenance-mode")
 
 
-def test_maintenance_mode_that_does_not_end_is_named_with_its_command(clock):
-    sessions = FakeSessions(Cluster().running(UNMANAGED)).failing("--delete")
-    with pytest.raises(RefusedError, match=r"may still be on.*maintenance-mode --delete"):
-        probe_again(sessions, (), [].append)
-
-
-@table("kind, orders", {
-    "a restart ends the run": (LossKind.INTERRUPTION, ["probe"]),
-    "what has stopped needs the job": (LossKind.OUTAGE, ["probe", "apply a", "keep a"]),
-})  # fmt: skip
-def test_probes_that_harm_a_service_fail_the_run(kind, orders, clock):
+def test_a_script_ends_maintenance_without_any_other_command(clock):
     job = fakes.repair()
-    job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
-    cluster = fakes.FakeCluster([job], losses=(fakes.OUTAGE._replace(kind=kind),))
-    outcome = fakes.run_loop(cluster, Scope.NODE)
-    assert (cluster.orders, outcome.failed, outcome.is_worse) == (orders, True, True)
-
-
-@table("is_still_planned, orders", {
-    "nothing has moved": (True, ["probe", "apply a", "keep a"]),
-    "the gate now objects": (False, ["probe"]),
-})  # fmt: skip
-def test_maintenance_ends_only_after_new_probes_and_a_new_plan(is_still_planned, orders, clock):
-    job = fakes.repair()
-    job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
-    cluster = fakes.FakeCluster([job], at_probe=lambda: is_still_planned or cluster.faults.clear())
-    fakes.run_loop(cluster, Scope.NODE)
-    assert cluster.orders == orders
-
-
-def test_a_job_that_the_gate_has_judged_without_probes_gets_none(clock):
-    job = fakes.repair(may_probe=False)
     job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
     cluster = fakes.FakeCluster([job])
     fakes.run_loop(cluster, Scope.NODE)
     assert cluster.orders == ["apply a", "keep a"]
-    for has_probes in (True, False):
-        shown = str(list(short_steps(job._replace(may_probe=has_probes))))
-        assert ("probe the unmanaged" in shown) is has_probes
 
 
 @table("job, saved_after", {"a join": (fakes.rollout(), [0]), "no join": (fakes.repair(), [])})

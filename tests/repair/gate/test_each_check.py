@@ -14,6 +14,7 @@ from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.second_copies import copies_after_edit, copies_after_join
 from hadoctor.repair.gate.share_gate import ShareGate
 from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.permit.permissions import without_fallbacks, without_guesses
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER, Need, Reload, Require, Start
@@ -227,24 +228,16 @@ CHANGE = Procedure("change", CURES, "it needs all nodes", ("$ true",), rollouts=
 STOPPED_IN_ORDER = Changes(origins=(Origin(STOP_INTENTS["corosync"].key, 0.0),), now=600.0)
 
 
-def planned(for_cluster=(), plans=None, prediction=HARMLESS, facts=None, *, is_reviewed=False):
+def planned(for_cluster=(), plans=None, prediction=HARMLESS, facts=None):
     gate = corosync_only().gate
-    return repair_plan(
-        (),
-        for_cluster,
-        plans or {},
-        facts or {},
-        gate,
-        lambda _: prediction,
-        is_reviewed=is_reviewed,
-    )
+    return repair_plan((), for_cluster, plans or {}, facts or {}, gate, lambda _: prediction)
 
 
-@table("is_reviewed, jobs", {"a person": (True, 1), "a script": (False, 0)})
-def test_a_rollout_that_only_lacks_a_fact(is_reviewed, jobs):
+def test_a_rollout_that_only_lacks_a_fact_is_a_guess():
     doubt = Unmet("n2 was not read", (), risk="n2 may run it")
     prediction = Prediction(objections=(doubt.why,), unmet=(doubt,))
-    assert len(planned([CHANGE], prediction=prediction, is_reviewed=is_reviewed).jobs) == jobs
+    (job,) = planned([CHANGE], prediction=prediction).jobs
+    assert job.is_guess
 
 
 @table("changes, stake", {
@@ -313,7 +306,19 @@ OTHER_CHANGE = CHANGE._replace(title="other", rollouts=(rollout(Reload("n2")),))
     "another change, after a proposed correction": ([CHANGE._replace(is_proposed=True), OTHER_CHANGE], {}),
 })  # fmt: skip
 def test_what_a_change_of_the_cluster_cures_needs_no_further_job(for_cluster, plans):
-    assert [job.title for job in planned(for_cluster, plans).jobs] == ["change"]
+    assert [job.title for job in without_fallbacks(planned(for_cluster, plans)).jobs] == ["change"]
+
+
+@table("for_cluster, plans, for_script", {
+    "a repair of the same finding": ([], {"n1": Plan((RESTART,), ())}, [RESTART.title]),
+    "another change of the cluster": ([OTHER_CHANGE], {}, ["other"]),
+    "the same change, planned by a node": ([], {"n1": Plan((), (CHANGE._replace(cures=()),))}, ["change"]),
+    "another guess": ([OTHER_CHANGE._replace(is_proposed=True)], {}, []),
+})  # fmt: skip
+def test_a_guess_hides_no_certain_job_from_a_script(for_cluster, plans, for_script):
+    plan = planned([CHANGE._replace(is_proposed=True), *for_cluster], plans)
+    assert [job.is_proposed for job in without_fallbacks(plan).jobs] == [True]
+    assert [job.title for job in without_guesses(plan).jobs] == for_script
 
 
 def test_a_change_that_two_nodes_have_planned_is_printed_once():

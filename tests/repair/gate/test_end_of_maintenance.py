@@ -4,12 +4,11 @@ import pytest
 
 from hadoctor.repair.gate import end_of_maintenance
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.jobs import RepairPlan, repair_plan
+from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.unwatched import strict_monitors
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Repair, Run, Stake
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
@@ -18,7 +17,7 @@ from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, POWER, Cluster, Resource
 from tests.repair.tables import table
 
-from .scripted_scheduler import at_once, containing, react, script
+from .scripted_scheduler import containing, react, script
 
 EDIT = "the-edit"
 PATCH = patch(create("crm_config", f'<cluster_property_set id="{EDIT}"/>'))
@@ -37,10 +36,10 @@ def pair(*resources, nginx_on=""):
 def judge(monkeypatch):
     """The end gives all resources back to Pacemaker, or those in `after`, which then run as they say."""
 
-    def predict(cluster, *after, asked="n1 n2", has_probes=False):
+    def predict(cluster, *after, asked="n1 n2"):
         managed = [item._replace(flags={}) for item in after or cluster.resources]
         script(monkeypatch, cluster, react(containing(EDIT), *managed))
-        return Gate(cluster.access, asked.split(), has_probes=has_probes).repair("n1", END)
+        return Gate(cluster.access, asked.split()).repair("n1", END)
 
     return predict
 
@@ -88,11 +87,6 @@ def test_a_stopped_service_that_was_started_by_hand(starts_on, steps, judge):
 
 def test_a_resource_that_stays_unmanaged_is_no_obstacle(judge):
     assert not judge(pair(WEB, OWN_AGENT, nginx_on="2"), OWN_AGENT).objections
-
-
-def test_a_script_is_left_to_its_probes(judge):
-    prediction = judge(pair(WEB, OWN_AGENT, nginx_on="2"), has_probes=True)
-    assert (prediction.objections, stakes(prediction)) == ((), set())
 
 
 @table("on_fail, nginx_on, steps", {
@@ -182,21 +176,9 @@ def test_a_person_is_offered_ssh_for_the_search(cluster, need, judge):
     assert need_to_look(plan, fakes.FakeCluster().diagnosis(Scope.NODE)) is need
 
 
-@table(
-    "has_probes, is_named", {"a person": (False, True), "the probes have shown it": (True, False)}
-)
-def test_the_restart_of_what_was_not_seen_in_maintenance_mode(has_probes, is_named, judge):
+def test_the_restart_of_what_was_not_seen_in_maintenance_mode(judge):
     cluster = pair(OWN_AGENT).having(properties={"maintenance-mode": "true"})
-    assert (Stake.RESTART in judge(cluster, has_probes=has_probes).stakes) is is_named
-
-
-@table("has_probes", {"a script": True, "a person": False})
-def test_a_job_gets_probes_only_if_the_gate_has_counted_on_them(has_probes, monkeypatch):
-    cluster = pair(APP)
-    script(monkeypatch, cluster, react(at_once))
-    gate = Gate(cluster.access, cluster.nodes, has_probes=has_probes)
-    (job,) = repair_plan((), (), {"n1": Plan((END,), ())}, {}, gate, gate.rollout).jobs
-    assert job.has_probes is has_probes
+    assert Stake.RESTART in judge(cluster).stakes
 
 
 BLOCKED = {"managed": "false", "blocked": "true"}
@@ -207,7 +189,7 @@ def test_a_resource_that_is_blocked_only_seems_unmanaged(before, steps, monkeypa
     web = WEB._replace(on_fail="block", flags=before)
     cluster = pair(web)
     script(monkeypatch, cluster, react(containing(EDIT), web._replace(flags=BLOCKED)))
-    gate = Gate(cluster.access, cluster.nodes, has_probes=False)
+    gate = Gate(cluster.access, cluster.nodes)
     assert commands(gate.repair("n1", END)) == steps
 
 
@@ -222,7 +204,7 @@ def test_a_new_primary_whose_old_one_was_not_read_asks_for_ssh(judge, monkeypatc
     (unmet,) = prediction.unmet
     assert (unmet.needs_ssh, unmet.stake) == (True, Stake.WRITES)
     assert "Or run this on n2:" in unmet.way_forward
-    assert not prediction.for_a_person().objections
+    assert not prediction.with_doubts_as_risks().objections
 
 
 def test_a_replica_may_be_started_by_hand_where_pacemaker_would_start_it(judge):

@@ -6,18 +6,17 @@ from hadoctor.collect.probe.world import Mounts
 from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
 from hadoctor.repair.gate.erased_history import after_restart, stops_before_probe
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.jobs import Job, RepairPlan, repair_plan
+from hadoctor.repair.gate.jobs import RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.second_copies import copies_after_edit, mounts_before_join
-from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
-from hadoctor.repair.permit.accepted_work import covers
+from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.standby import online_command, standby_command
-from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Disruption, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Repair, Run, Stake
 from hadoctor.scheduler.graph import GraphAction
 from hadoctor.scheduler.history import failed_instances
 from tests.repair.changes import maintenance, patch, restart, tasks
@@ -229,20 +228,7 @@ def test_a_person_is_offered_ssh_before_storage_starts_and_a_script_is_told(
     job = fakes.repair(prediction=Prediction(unchecked=gaps))
     diagnosis = fakes.FakeCluster().diagnosis(Scope.NODE)
     assert need_to_look(RepairPlan(jobs=(job,)), diagnosis) is (Need.START if is_named else None)
-    assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator()) == ""
-
-
-@table("loss, is_covered", {
-    "a move that it names": (LiveLoss(LossKind.MOVE, "ip", ""), True),
-    "a restart that it names": (LiveLoss(LossKind.INTERRUPTION, "ip", ""), True),
-    "a move of another": (LiveLoss(LossKind.MOVE, "db", ""), False),
-    "an outage": (LiveLoss(LossKind.OUTAGE, "ip", ""), False),
-})  # fmt: skip
-def test_a_cleanup_that_was_saved_without_its_losses_still_applies(loss, is_covered):
-    work = cleanup("web")._replace(disruption=Disruption.FAILOVER)
-    saved = Job("a cleanup", work, "n1", prediction=Prediction(affected=frozenset({"ip"})))
-    prediction = Prediction(losses=frozenset({loss}), affected=frozenset({loss.subject}))
-    assert covers(saved, saved._replace(prediction=prediction)) is is_covered
+    assert fakes.ALLOW_ALL.refusal(job) == ""
 
 
 def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
@@ -252,5 +238,5 @@ def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
     gate = Gate(cluster.access, ["n1", "n2"])
     gate.repair = lambda *_, **__: predicted
     plans = {"n1": Plan((trial,), (), trials=(trial,))}
-    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=True).jobs
+    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout).jobs
     assert (job.preview, job.is_trial) == (("app moves",), True)

@@ -175,7 +175,7 @@ def test_a_join_with_an_unread_node_needs_a_person_if_data_is_at_stake(
 def test_the_refusal_of_such_a_join_names_both_ways_for_a_script():
     gate = Gate(apart(unit("mariadb")).access, ["n2"])
     job = fakes.repair(prediction=gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps))
-    refusal = fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator())
+    refusal = fakes.ALLOW_ALL.refusal(job)
     assert "approved plan" in refusal
     assert "ssh to n1 (--all --fix-cluster)" in refusal
 

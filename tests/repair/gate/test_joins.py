@@ -16,7 +16,7 @@ from hadoctor.repair.observe.status import NodeAccess, poll
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.needs import need_for_other_nodes
-from hadoctor.repair.permit.permissions import Scope, for_scripts
+from hadoctor.repair.permit.permissions import Scope, without_guesses
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC
@@ -257,7 +257,7 @@ def test_only_a_person_can_set_a_cib_aside_and_the_join_waits_for_that():
     assert sets_cib_aside(job.work)
     assert (job.node, job.work.steps[0], job.is_prerequisite) == ("n2", STOP_PACEMAKER, True)
     assert "lacks app" in job.intent
-    assert for_scripts(plan).jobs == ()
+    assert without_guesses(plan).jobs == ()
     (refused,) = plan.by_hand["n1"].procedures
     assert not any(line.startswith("$") for line in refused.lines)
 
@@ -279,16 +279,16 @@ def test_the_resources_are_counted_after_a_join(after, kinds):
     assert len(list(losses_after_waiting(cluster.access))) == len(kinds)
 
 
-def planned_alone(cluster, *, is_reviewed):
+def planned_alone(cluster):
     gate = Gate(cluster.access, ["n1"])
     plans = {"n1": Plan((OPEN_FIREWALL,), ())}
-    return repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=is_reviewed)
+    return repair_plan((), (), plans, {}, gate, gate.rollout)
 
 
 def test_a_person_may_keep_resources_that_were_made_while_cut_off():
     cluster = with_cibs(Cluster("1|2"), [cib(4, "", quorum=0, by="crmd"), cib(5, quorum=0)])
-    assert planned_alone(cluster, is_reviewed=False).jobs == ()
-    (job,) = planned_alone(cluster, is_reviewed=True).jobs
+    assert without_guesses(planned_alone(cluster)).jobs == ()
+    (job,) = planned_alone(cluster).jobs
     (doubt,) = job.prediction.doubts
     assert ("n1" in doubt.risk, "app" in doubt.risk) == (True, True)
     assert job.prediction.needs_person
@@ -296,12 +296,12 @@ def test_a_person_may_keep_resources_that_were_made_while_cut_off():
     fresh = Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL)
     assert not fresh.without_answered([doubt.risk]).objections
     assert fresh.without_answered(["another risk"]).objections
-    assert fresh.with_objections(["two primaries"]).for_a_person().doubts == ()
+    assert fresh.with_objections(["two primaries"]).with_doubts_as_risks().doubts == ()
 
 
 def test_a_loss_that_was_seen_stays_a_refusal():
     prediction = split([cib(8)], [cib(11, "")]).gate.repair("n1", OPEN_FIREWALL)
-    assert prediction.for_a_person().objections
+    assert prediction.with_doubts_as_risks().objections
 
 
 @table("client, option, is_edited, is_for_scripts", {
@@ -312,11 +312,11 @@ def test_a_loss_that_was_seen_stays_a_refusal():
 def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_scripts):
     versions = [cib(1, "", quorum=0, by=""), cib(4, "", quorum=0, by=client, option=option)]
     cluster = with_cibs(Cluster("1|2"), versions)
-    (job,) = planned_alone(cluster, is_reviewed=True).jobs
+    (job,) = planned_alone(cluster).jobs
     assert sets_cib_aside(job.work) is is_edited
     assert ("edited" in job.intent) is is_edited
     assert is_edited or not any("edited" in risk.sentence for risk in job.prediction.risks)
-    assert bool(for_scripts(planned_alone(cluster, is_reviewed=False)).jobs) is is_for_scripts
+    assert bool(without_guesses(planned_alone(cluster)).jobs) is is_for_scripts
 
 
 @table("client, is_risk", {

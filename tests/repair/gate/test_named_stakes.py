@@ -50,11 +50,11 @@ def test_a_join_without_ssh(resource, constraints, work, facts, names_writes):
     cluster.on("2", files={CIB_PATH: cluster.nodes["n1"].run("cibadmin", "--query").out.encode()})
     gate = Gate(cluster.access, ["n2"])
     plans = {"n2": Plan((work,), ())}
-    (job,) = repair_plan((), (), plans, facts, gate, gate.rollout, is_reviewed=True).jobs
+    (job,) = repair_plan((), (), plans, facts, gate, gate.rollout).jobs
     assert ("lose writes" in question_about(job)) is names_writes
     assert "may lose writes" in job.prediction.risk
     assert job.prediction.needs_person
-    assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator(present=False))
+    assert fakes.ALLOW_ALL.refusal(job)
 
 
 N2 = Thing(ThingKind.NODE, "n2")

@@ -13,7 +13,6 @@ from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.observe.last_primary import data_ages
 from hadoctor.repair.permit.accepted_work import covers
-from hadoctor.repair.plan.planners.cib import UNMONITORED
 from hadoctor.repair.work.step import Disruption, Stake
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
@@ -86,7 +85,7 @@ def test_any_start_may_become_a_promotion(before, started, names_writes, stops_s
     prediction = starts_without_primary(before, health(REPLICAS._replace(on=started)), before)
     job = fakes.repair(prediction=prediction, intent=prediction.risk)
     assert ("may lose writes" in question([change_of(job, 1, with_node=False)])) is names_writes
-    assert bool(fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator())) is stops_script
+    assert bool(fakes.ALLOW_ALL.refusal(job)) is stops_script
     assert covers(job, job)
 
 
@@ -106,7 +105,7 @@ def test_a_new_probe_can_fail(resource, node, is_mended, stakes, monkeypatch):
     assert [doubt.stake for doubt in doubts] == stakes
     job = fakes.repair(prediction=Prediction(unchecked=doubts))
     assert covers(fakes.repair(), job), "a saved plan needs nothing more"
-    assert not fakes.ALLOW_ALL._replace(allowed=0).refusal(job, fakes.FakeOperator())
+    assert not fakes.ALLOW_ALL._replace(allowed=0).refusal(job)
 
 
 RESCUE = Prediction(
@@ -140,21 +139,6 @@ WAITING = Join(True, unsearched_services=("app",), may_start_second_copy=True)
 def test_what_a_question_names(prediction, ending):
     job = fakes.repair(prediction=prediction)
     assert question([change_of(job, 1, with_node=False)]).endswith(ending)
-
-
-@table("accepted, losses, is_covered", {
-    "a start": ((UNMONITORED,), (), True),
-    "a stop": ((UNMONITORED,), (fakes.OUTAGE,), False),
-    "a start after another edit": ((), (), False),
-})  # fmt: skip
-def test_a_yes_to_the_end_of_maintenance_covers_what_the_probes_start(accepted, losses, is_covered):
-    job = fakes.repair()
-    shown = job._replace(work=job.work._replace(preview=accepted))
-    probed = job._replace(
-        work=job.work._replace(preview=("start db on n1", *accepted)),
-        prediction=Prediction(losses=frozenset(losses)),
-    )
-    assert covers(shown, probed) is is_covered
 
 
 @table("properties", {"before maintenance mode": {}, "during it": {"maintenance-mode": "true"}})

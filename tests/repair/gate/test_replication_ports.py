@@ -37,9 +37,7 @@ def join(rules, work=START, resource=DRBD):
     answers = {DRBD_DUMP: DUMP, "iptables-save": rules}
     cluster.on("2", files={CIB_PATH: cib, "/etc/drbd.conf": b""}, answers=answers)
     gate = Gate(cluster.access, ["n2"])
-    (job,) = repair_plan(
-        (), (), {"n2": Plan((work,), ())}, {}, gate, gate.rollout, is_reviewed=True
-    ).jobs
+    (job,) = repair_plan((), (), {"n2": Plan((work,), ())}, {}, gate, gate.rollout).jobs
     return job
 
 
@@ -70,9 +68,9 @@ def test_so_does_one_whose_pacemaker_is_waiting_already():
     )
     gate = Gate(cluster.access, ["n1", "n2"])
     plans = {"n2": Plan((OPEN_FIREWALL,), ())}
-    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout, is_reviewed=True).jobs
+    (job,) = repair_plan((), (), plans, {}, gate, gate.rollout).jobs
     assert any(COMMAND in risk.way_out for risk in job.prediction.risks)
-    assert fakes.ALLOW_ALL.refusal(job, fakes.FakeOperator(present=False))
+    assert fakes.ALLOW_ALL.refusal(job)
 
 
 @table("rules, resource", {

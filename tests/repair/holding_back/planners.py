@@ -3,7 +3,6 @@
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
@@ -18,9 +17,9 @@ def reported(code, data=None, *, severity=Severity.ERROR, origin="") -> Reported
     return Reported(code, "", severity, Finding("it is wrong", evidence(origin), data=data))
 
 
-def plan_with(planner, findings, *facts, lowest=Certainty.PROVEN, **answers) -> Plan:
+def plan_with(planner, findings, *facts, **answers) -> Plan:
     """`answers` are the arguments of `world`."""
-    context = Context(tuple(findings), tuple(findings), world(**answers), Targets(), lowest)
+    context = Context(tuple(findings), tuple(findings), world(**answers), Targets())
     items = list(planner.make(context, *facts))
     return Plan(
         tuple(item for item in items if isinstance(item, Repair) and item.steps),

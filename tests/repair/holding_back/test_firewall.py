@@ -10,7 +10,6 @@ from hadoctor.model.firewall.corosync_traffic import Host
 from hadoctor.model.firewall.firewalld_zones import Zone, ZoneDifference
 from hadoctor.model.firewall.obstacles import obstacles
 from hadoctor.model.firewall.passage import Passage
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.plan.planners import firewall as planners
 from hadoctor.repair.plan.planners import firewall_procedures as procedures
@@ -190,7 +189,6 @@ def service_plan(firewall=ZONE, code="FW001", service="pcsd", commands=PORTS, **
         planners.restore_firewalld_service,
         findings,
         network(firewall),
-        lowest=Certainty.PROPOSED,
         commands=commands,
     )
 

@@ -11,7 +11,7 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.traffic import Capture, Flow, Traffic
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.repair.choose.copies import Certainty, proposals
+from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.choose.transfer import Excluded, conf_transfer, key_transfer
 from hadoctor.repair.choose.wanted import Wanted, _free_group, _with_free_group, choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
@@ -155,28 +155,26 @@ def keyless(text=PAIR, **fields):
 UNLISTED = PAIR.partition(b"nodelist")[0]
 THREE_VOTES = UNLISTED + b"quorum {\nprovider: corosync_votequorum\nexpected_votes: 3\n}\n"
 FIRST, SECOND = keyless()
-PERSON, SCRIPT = Certainty.PROPOSED, Certainty.PROVEN
 
 
-@table("hosts, lowest, expected", {
-    "no node has one": (keyless(), PERSON, True),
-    "one is a byte too short": ([FIRST, node(2, key=KEY[:127])], PERSON, True),
-    "one is just long enough": ([FIRST, node(2, key=KEY[:128])], PERSON, None),
-    "one cannot be read": ([FIRST, without(Authkey, SECOND)], PERSON, None),
-    "a node was not reached": ([FIRST], PERSON, None),
-    "the file is unknown": ([without(CorosyncFile, FIRST), SECOND], PERSON, None),
-    "the files differ": ([FIRST, node(2, with_totem("token: 9000"), key=None)], PERSON, None),
-    "all are down": (keyless(runs=None), PERSON, True),
-    "all are down, in a script": (keyless(runs=None), SCRIPT, None),
-    "one is down, in a script": ([FIRST, keyless(runs=None)[1]], SCRIPT, True),
-    "two hosts without a nodelist": (keyless(UNLISTED, runs=None), PERSON, True),
-    "only one such host": (keyless(UNLISTED, runs=None)[:1], PERSON, None),
-    "two that expect three votes": (keyless(THREE_VOTES, runs=None), PERSON, None),
-    "encryption is off": (keyless(PLAIN), PERSON, False),
-    "the key is in corosync.conf": (keyless(with_totem("key: " + "0f" * 128)), PERSON, False),
+@table("hosts, expected", {
+    "no node has one": (keyless(), True),
+    "one is a byte too short": ([FIRST, node(2, key=KEY[:127])], True),
+    "one is just long enough": ([FIRST, node(2, key=KEY[:128])], None),
+    "one cannot be read": ([FIRST, without(Authkey, SECOND)], None),
+    "a node was not reached": ([FIRST], None),
+    "the file is unknown": ([without(CorosyncFile, FIRST), SECOND], None),
+    "the files differ": ([FIRST, node(2, with_totem("token: 9000"), key=None)], None),
+    "all are down": (keyless(runs=None), True),
+    "one is down": ([FIRST, keyless(runs=None)[1]], True),
+    "two hosts without a nodelist": (keyless(UNLISTED, runs=None), True),
+    "only one such host": (keyless(UNLISTED, runs=None)[:1], None),
+    "two that expect three votes": (keyless(THREE_VOTES, runs=None), None),
+    "encryption is off": (keyless(PLAIN), False),
+    "the key is in corosync.conf": (keyless(with_totem("key: " + "0f" * 128)), False),
 })  # fmt: skip
-def test_whether_all_nodes_get_a_new_key(hosts, lowest, expected):
-    wanted = choose(hosts, [reported("SEC005")], ["SEC005"], lowest)
+def test_whether_all_nodes_get_a_new_key(hosts, expected):
+    wanted = choose(hosts, [reported("SEC005")], ["SEC005"])
     assert (wanted and wanted.new_key) is expected
     if expected:
         assert [cure.code for cure in wanted.cures] == ["SEC005"]
@@ -204,9 +202,9 @@ def test_no_key_is_created_for_a_finding_that_is_not_selected():
     "its key is in corosync.conf": (host(3, conf(key="0f" * 128), key=None), [], []),
 })  # fmt: skip
 def test_whether_a_node_gets_the_key_of_the_majority(third, for_person, for_script):
-    for lowest, expected in ((PERSON, for_person), (SCRIPT, for_script)):
-        files = proposals([host(1), host(2), third], lowest)
-        assert [copy.node for file in files for copy in file.transfers if copy.is_key] == expected
+    copies = [copy for file in proposals([host(1), host(2), third]) for copy in file.transfers]
+    assert [copy.node for copy in copies if copy.is_key] == for_person
+    assert [copy.node for copy in copies if copy.is_key and not copy.is_proposed] == for_script
 
 
 @table("size, asks", {"corosync rejects it": (127, False), "it is just long enough": (128, True)})
@@ -243,7 +241,7 @@ def test_a_key_that_may_have_another_use_stays(target, is_excluded):
 })  # fmt: skip
 def test_whether_a_script_follows_the_majority_of_keys(key, runs, expected):
     (proposal,) = proposals([host(1, key=key), host(2, key=key), host(3, key=OTHER_KEY, runs=runs)])
-    assert [copy.node for copy in proposal.transfers] == expected
+    assert [copy.node for copy in proposal.without_guess().transfers] == expected
 
 
 REWRITTEN = Changes((Change(NodeChangeKind.FILE, 9, "", AUTHKEY),))
@@ -291,18 +289,17 @@ def test_whether_a_node_gets_the_file_of_its_peer(text, facts, why):
 LACKING = [node(number, NO_TWO_NODE, runs=NO_TWO_NODE) for number in (1, 2)]
 
 
-@table("others, lowest, is_set", {
-    "a person is asked": (LACKING[1:], PERSON, True),
-    "a script": (LACKING[1:], SCRIPT, False),
-    "the other node was not reached": ([], PERSON, False),
-    "its file is unknown": ([without(CorosyncFile, LACKING[1])], PERSON, False),
-    "its file would be rejected": ([node(2, conf((1, 2), version=3), runs=NO_TWO_NODE)], PERSON, False),
-    "its file would still differ": ([node(2, conf((1, 2), token=9000), runs=NO_TWO_NODE)], PERSON, False),
+@table("others, is_set", {
+    "both lack it": (LACKING[1:], True),
+    "the other node was not reached": ([], False),
+    "its file is unknown": ([without(CorosyncFile, LACKING[1])], False),
+    "its file would be rejected": ([node(2, conf((1, 2), version=3), runs=NO_TWO_NODE)], False),
+    "its file would still differ": ([node(2, conf((1, 2), token=9000), runs=NO_TWO_NODE)], False),
     "its corosync reads another file":
-        ([node(2, NO_TWO_NODE, runs=NO_TWO_NODE, also=[READS_ANOTHER])], PERSON, False),
+        ([node(2, NO_TWO_NODE, runs=NO_TWO_NODE, also=[READS_ANOTHER])], False),
 })  # fmt: skip
-def test_whether_two_node_is_set_on_all_nodes(others, lowest, is_set):
-    wanted = choose([LACKING[0], *others], in_file(NO_TWO_NODE, "QUO001"), ["QUO001"], lowest)
+def test_whether_two_node_is_set_on_all_nodes(others, is_set):
+    wanted = choose([LACKING[0], *others], in_file(NO_TWO_NODE, "QUO001"), ["QUO001"])
     assert bool(wanted) is is_set
     assert not (wanted and wanted.new_key)
 

@@ -22,7 +22,6 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.hosts import LiveHost
@@ -324,13 +323,7 @@ def test_the_quorum_device_starts_with_corosync(quorum, unit, stack, starts):
     facts = diagnosis.facts.with_({Services: Services((unit, *units)), Stack: stack})
     report = diagnosed(cluster, rules=["RUN017"]).report
     world = Model(State(2, (), False, RUNS, STOPS)).nodes["n2"]
-
-    def plan_with(lowest):
-        return plan_node(report, facts, world, DEFAULT_TARGETS, lowest=lowest)
-
-    (for_scripts,) = plan_with(Certainty.FITS_HOSTS).repairs
-    assert started_units(for_scripts) == start("1").units
-    plan = plan_with(Certainty.PROPOSED)
+    plan = plan_node(report, facts, world, DEFAULT_TARGETS)
     expected = start("1", UNITS) if starts else start("1")
     assert started_units(plan.repairs[0]) == expected.units
     shares = planned(cluster, plan=plan, diagnosis=diagnosis).procedures

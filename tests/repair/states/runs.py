@@ -199,7 +199,7 @@ class Person:
     def _yes(self, *_):
         return True
 
-    can_be_asked = confirm_job = confirm_keeping = confirm_changes = _yes
+    can_be_asked = confirm_keeping = confirm_changes = _yes
     say = tell = tell_step = _yes
 
     def ask_cluster_name(self, name):
@@ -225,9 +225,9 @@ def connect_to(model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(offer, "defer_failed_here", lambda plan, _journal: plan)
 
 
-def planner(model: Model, here: str, scope: Scope, *, is_reviewed: bool) -> planning.RepairPlanner:
+def planner(model: Model, here: str, scope: Scope) -> planning.RepairPlanner:
     diagnoser = Diagnoser(model, here, is_local=scope.is_local)
-    request = planning.PlanRequest(scope, DEFAULT_TARGETS, is_reviewed=is_reviewed)
+    request = planning.PlanRequest(scope, DEFAULT_TARGETS)
     return planning.RepairPlanner(request, diagnoser.poll(), diagnoser, diagnoser, Person())
 
 
@@ -253,7 +253,7 @@ def fix(
 ) -> RepairOutcome:
     """Runs `diagnose --fix` on a terminal; with ssh, it adds --all."""
     course = RepairCourse(
-        lambda scope: planner(model, here, scope, is_reviewed=True),
+        lambda scope: planner(model, here, scope),
         consent or Consent(),
         Person(allows_ssh=ssh),
         operations_of(model, agents, baseline),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashlib import sha256
 
-from hadoctor.repair.permit.permissions import Scope, for_scripts
+from hadoctor.repair.permit.permissions import PERMISSIONS, Scope, without_guesses
 from hadoctor.repair.work.actions import Install, Reload, Start, WhileStopped, flatten
 
 from .runs import planner
@@ -17,9 +17,9 @@ def permitted_changes(model) -> dict[str, dict[str, int]]:
     applies it. --stop-cluster adds 10."""
     found = {}
     for options, scope in COMMAND_LINES.items():
-        repairs = planner(model, "n2", scope, is_reviewed=False)
+        repairs = planner(model, "n2", scope)
         with repairs.access() as access:
-            jobs = for_scripts(repairs.plan(access)).jobs
+            jobs = PERMISSIONS[scope].jobs(without_guesses(repairs.plan(access))).jobs
         for job in jobs:
             level = job.disruption + 10 * job.stops_cluster
             for change in _changes(job):

@@ -7,7 +7,13 @@ from pathlib import Path
 import pytest
 
 from hadoctor.repair.permit.consent import Consent
-from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan, plan_fields, read_plan
+from hadoctor.repair.permit.saved_plan import (
+    SAVE_AGAIN,
+    SavedChange,
+    SavedPlan,
+    plan_fields,
+    read_plan,
+)
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model
@@ -17,6 +23,10 @@ from .state import STATES
 
 __all__ = ["fake_clock"]
 RELEASED = Path(__file__).parents[3] / "fixtures/released"
+RELEASES = ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"]
+NO_LONGER_MATCHING = {
+    ("v0.5.0", "wrong-key"),  # It has the copy of the key and the restart as two changes.
+}
 
 
 @pytest.mark.sweep
@@ -50,12 +60,16 @@ def test_plan_and_approve(state, ssh, monkeypatch):
 
 
 @pytest.mark.parametrize("name", PLANS)
-@pytest.mark.parametrize("release", ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"])
+@pytest.mark.parametrize("release", RELEASES)
 def test_a_plan_of_an_earlier_release_is_applied(release, name, monkeypatch):
     state, ssh = PLANS[name]
     connect_to(model := Model(state), monkeypatch)
     plan = read_plan((RELEASED / release / f"plans/{name}.json").read_bytes())
     outcome = fix(model, "n2", ssh=ssh, consent=Consent(approved=plan))
+    if (release, name) in NO_LONGER_MATCHING:
+        assert (outcome.results, model.is_one_cluster) == ((), False)
+        assert [why.endswith(SAVE_AGAIN) for _, why in outcome.missed] == [True] * len(plan.changes)
+        return
     assert not outcome.missed
     assert len(outcome.results) == len(plan.changes) > 0
     assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)

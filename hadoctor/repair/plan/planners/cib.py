@@ -18,7 +18,6 @@ from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, either, listed
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.down_services import down_among
 from hadoctor.repair.observe.status import why_busy
@@ -148,7 +147,7 @@ def plan_fix(
     if why := _objection(context, reported, prediction, state):
         yield _manual_procedure(context, reported, cluster, why)
         would_fence = prediction.disruption is Disruption.FENCE_RISK
-        if would_fence and _resumes_monitors(reported) and context.lowest is Certainty.PROPOSED:
+        if would_fence and _resumes_monitors(reported):
             # The gate refuses this, and knows the steps for a resource that was stopped by hand.
             repair = _repair(context, reported, steps, prediction, min_disruption, risk)
             yield repair._replace(is_proposed=True)
@@ -156,15 +155,14 @@ def plan_fix(
         yield _manual_procedure(
             context, reported, cluster, unpredicted_restart.text, condition=_IF_RESTART_IS_ACCEPTED
         )
-        if context.lowest is Certainty.PROPOSED:
-            # The resource has failed already, so a person may well want that restart.
-            repair = _repair(context, reported, steps, prediction, min_disruption, risk)
-            yield repair._replace(
-                is_proposed=True,
-                later_effect=unpredicted_restart.text,
-                later_stake=Stake.OUTAGE,
-                later_sentence=unpredicted_restart.sentence,
-            )
+        # The resource has failed already, so a person may well want that restart.
+        repair = _repair(context, reported, steps, prediction, min_disruption, risk)
+        yield repair._replace(
+            is_proposed=True,
+            later_effect=unpredicted_restart.text,
+            later_stake=Stake.OUTAGE,
+            later_sentence=unpredicted_restart.sentence,
+        )
     else:
         repair = _repair(context, reported, steps, prediction, min_disruption, risk)
         yield _despite_error(repair, find_error(context, reported, prediction.touched), prediction)

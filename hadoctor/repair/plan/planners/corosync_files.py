@@ -139,6 +139,15 @@ def reload_conf(
 
 @repairs(*CONF_CODES, _DRIFT)
 def correct_errors(context: Context, host: LiveHost, cluster: ClusterContext) -> Repairs:
+    """Corrects the errors in corosync.conf. If that file lists no nodes although corosync 3 needs them,
+    the nodes that get the correction are a guess."""
+    lists_no_nodes = isinstance(host.conf, Corosync) and not host.conf.nodes
+    is_guess = lists_no_nodes and host.release.since("3.0")
+    for correction in _corrections(context, host, cluster):
+        yield correction._replace(is_proposed=True) if is_guess else correction
+
+
+def _corrections(context: Context, host: LiveHost, cluster: ClusterContext) -> Repairs:
     if not is_editable(host, context.world):
         return
     errors = _in_text(context, host, Severity.ERROR)

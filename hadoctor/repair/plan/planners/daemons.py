@@ -21,7 +21,6 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.distributions import settings_files
 from hadoctor.phrase import INTENTIONAL, listed, masked_reason
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cib_choice import listed_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
@@ -104,8 +103,7 @@ def start_daemons(
     overrides = [item for unit in units for item in start_overrides(context.world, unit, peers)]
     why = why or next((override.why for override in overrides), "")
     # No finding names the device's daemon while corosync is down, and nothing else starts it.
-    may_add_device = COROSYNC in names and context.lowest is Certainty.PROPOSED
-    device = [DEVICE] if may_add_device and _can_start_device(conf, stack, services) else []
+    device = [DEVICE] if COROSYNC in names and _can_start_device(conf, stack, services) else []
     started = [name for name in UNITS if name in (*names, *device)]
     start = _start_repair(context, [*filter(None, map(services.get, started))], cures)
     if len(units) < len(names) or why:

@@ -18,7 +18,6 @@ from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.failures import nodes_with_failures
 from hadoctor.repair.observe.status import why_busy
@@ -75,9 +74,8 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         ]
         if hard:
             # The cause may be gone, and only a new start can show that.
-            is_wanted = not rsc.nodes or context.lowest is Certainty.PROPOSED
             cleanups = _cleanup(context, cib, state, rsc, cures)
-            cleanup = next(cleanups, None) if is_wanted and not may_have_left_copy(rsc) else None
+            cleanup = None if may_have_left_copy(rsc) else next(cleanups, None)
             cleanup = cleanup and cleanup._replace(is_proposed=True)
             if cleanup and not rsc.nodes:
                 yield cleanup

@@ -40,7 +40,6 @@ from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles_after_
 from hadoctor.model.firewall.packets import ConnectionState, Packet
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.clock import forbidding_steps
 from hadoctor.repair.plan.planners.firewall_boot_files import boot_file_steps
@@ -84,7 +83,7 @@ def restore_firewalld_service(context: Context, network: FirewallContext) -> Rep
     than the rules below, so a person must agree."""
     obstacles = [obstacle for obstacle, _ in context.with_data(FirewallObstacle)]
     blocks_pcsd = any(obstacle.service == "pcsd" for obstacle in obstacles)
-    if context.lowest is not Certainty.PROPOSED or not (blocks_pcsd and context.with_code("FW001")):
+    if not (blocks_pcsd and context.with_code("FW001")):
         return
     if any(obstacle.passage not in _CERTAINLY_BLOCKED for obstacle in obstacles):
         return

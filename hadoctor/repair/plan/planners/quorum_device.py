@@ -7,10 +7,9 @@ from collections.abc import Iterator
 from hadoctor.command import is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services, unit_of
-from hadoctor.facts.node.votequorum import DecisiveVote, QdeviceState, QuorumState
+from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import DEVICE
@@ -39,10 +38,9 @@ def reconnect_qnetd(
     ):
         return
     unit = unit_of(services, DEVICE)
-    is_wanted = context.lowest is Certainty.PROPOSED or context.with_data(DecisiveVote)
     # With some settings, the daemon goes on voting without its server. A restart would end that.
     has_no_vote = isinstance(quorum, QuorumState) and not quorum.has_device_vote
-    if is_wanted and has_no_vote and device.out_of_reach and unit and unit.active_state == "active":
+    if has_no_vote and device.out_of_reach and unit and unit.active_state == "active":
         # The daemon reads its certificates only at its start.
         yield context.repair(
             f"restart {DEVICE}",

@@ -13,7 +13,6 @@ from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log_storage import LogStorage
-from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import distribution_lines
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cluster_files import access_steps
@@ -73,7 +72,7 @@ def restore_folders(context: Context, files: ClusterFiles, identity: Identity | 
 def _counter_steps(context: Context, cib: FileState) -> Iterator[SetAccess]:
     """Yields the step for cib.last, if it has the same wrong owner as the CIB. Pacemaker runs without it,
     but each backup of the CIB then replaces the one before."""
-    if cib.path == CIB_PATH and context.lowest is Certainty.PROPOSED:
+    if cib.path == CIB_PATH:
         path = f"{STATE_DIR}cib/cib.last"
         state = context.world.stat(path)
         if not isinstance(state, Unknown) and state.kind == "file" and state.owner == cib.owner:
