@@ -46,9 +46,9 @@ from hadoctor.report.text import Piece, indented_line, printable
 _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
     Need.CAUSE: "The other nodes may be involved.",
-    Need.JOIN: "Before a join, hadoctor should see the other nodes.",
-    Need.START: "The disk may be mounted on another node.",
-    Need.MAINTENANCE: "A service may have been moved by hand.",
+    Need.JOIN: "hadoctor needs to check the other nodes before this one rejoins.",
+    Need.START: "A service may already be running on another node.",
+    Need.MAINTENANCE: "A service may have been moved manually.",
 }
 
 
@@ -107,8 +107,8 @@ class RepairDialogue(Dialogue):
     def progress(self, activity: str) -> AbstractContextManager[None]:
         return showing_progress(lambda: self._step or activity)
 
-    def fix_command(self, *words: str) -> Command:
-        """Returns `diagnose --fix` with these words, for the same nodes and rules as this run."""
+    def same_command(self, *words: str) -> Command:
+        """Returns `diagnose` with these words, for the same nodes and rules as this run."""
         options = self._options
         values = {
             "--on": self._on,
@@ -128,11 +128,11 @@ class RepairDialogue(Dialogue):
         same += (
             word for name in values for value in values[name] if value for word in (name, value)
         )
-        return sh("hadoctor diagnose {}", [*same, "--fix", *words])
+        return sh("hadoctor diagnose {}", [*same, *words])
 
     @property
     def invocation(self) -> Invocation:
-        return Invocation(self.consent, self.asks, self.fix_command, self.diagnose_command)
+        return Invocation(self.consent, self.asks, self.same_command, self.diagnose_command)
 
     def diagnose_command(self, *words: str) -> str:
         return as_typed(sh("hadoctor {}", ["diagnose", *self.node_options, *words]))

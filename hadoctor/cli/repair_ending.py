@@ -319,7 +319,7 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
             look = f"to look at {listed(nodes)}: {dialogue.all_nodes_command}"
             yield Advice(f"a service may run twice unnoticed; {look}")
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
-    if services and (not dialogue.asks or any(join.may_start_second_copy for join in joins)):
+    if services and (not dialogue.asks or any(join.unchecked_starts for join in joins)):
         yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
 
 

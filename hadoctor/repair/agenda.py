@@ -172,7 +172,7 @@ class Agenda:
         """Returns a start without the question whether the stop was intended, if this run has made it."""
         nodes = job.work.nodes if isinstance(job.work, Rollout) else (job.node,)
         if ClusterEvent.JOIN in job.events and self._stopped_nodes.issuperset(nodes):
-            return job._replace(intent=job.prediction.risk, who="")
+            return job._replace(who="")
         return job
 
     def _without_advice(self, plan: RepairPlan, report: Report) -> RepairPlan:

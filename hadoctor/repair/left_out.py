@@ -46,7 +46,11 @@ def missed_changes(
 def _why_still_planned(change: SavedChange, plan: RepairPlan) -> str:
     for job in plan.jobs:
         if change.has_work_of(job) or (job.title, job.node) == (change.title, change.node):
-            return "it is still needed" if change.covers(job) else f"it has changed; {SAVE_AGAIN}"
+            return (
+                "it is still needed"
+                if change.covers(job)
+                else f"its steps, effects or risks differ from the plan; {SAVE_AGAIN}"
+            )
     refusals = (
         procedure.why
         for name, node in plan.by_node.items()

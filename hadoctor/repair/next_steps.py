@@ -60,7 +60,7 @@ from hadoctor.repair.remainder import (
 )
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.repair.work.step import CuredSymptom, Disruption
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
@@ -87,8 +87,8 @@ class Invocation(NamedTuple):
     consent: Consent
     is_asked: bool
     """Whether a person has answered on a terminal."""
-    fix_command: Callable[..., Command]
-    """Returns `diagnose --fix` with further words, for the same nodes and rules."""
+    same_command: Callable[..., Command]
+    """Returns `diagnose` with further words, for the same nodes and rules."""
     diagnose_command: Callable[..., str]
     """Returns `diagnose` with further words, for the nodes that the run has reached."""
 
@@ -153,7 +153,7 @@ class _End(NamedTuple):
     @property
     def declined_risks(self) -> list[Risk]:
         """Returns the risks of the jobs for the cause to which a person has said no."""
-        return [risk for job in self.jobs(Reason.DECLINED) for risk in job.prediction.risks]
+        return [risk for job in self.jobs(Reason.DECLINED) for risk in job.prediction.all_risks]
 
     @property
     def refusal(self) -> ManualWork | None:
@@ -175,7 +175,7 @@ def way_on(
     way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), WayOn())
     return way._replace(
         steps=(*way.steps, *_announcements(outcome)),
-        command=_command_with_saved_plan(end) or _safe_command(end),
+        command=_command_with_ssh(end) or _command_with_saved_plan(end) or _safe_command(end),
     )
 
 
@@ -240,7 +240,19 @@ def _confirm_lost_nodes(end: _End) -> WayOn | None:
 def _use_saved_plan(end: _End) -> WayOn | None:
     """Returns the command that approves this run's plan, or saves one for what a script has left."""
     command = _command_with_saved_plan(end)
-    return WayOn((_command_step(command, end.diagnosis),)) if command else None
+    if command is None:
+        return None
+    step = _command_step(command, end.diagnosis)
+    if with_ssh := _command_with_ssh(end):
+        return WayOn(
+            (
+                step._replace(label="without SSH, save a plan for a person to review"),
+                _command_step(with_ssh, end.diagnosis)._replace(
+                    label="next, with SSH to all nodes"
+                ),
+            )
+        )
+    return WayOn((step,))
 
 
 def _look_at_harm(end: _End) -> WayOn | None:
@@ -283,7 +295,7 @@ def _follow_refusal(end: _End) -> WayOn | None:
 
 def _examine_unread_nodes(end: _End) -> WayOn | None:
     """Returns a run with ssh, if the person has declined a risk that is due to a node that was not read."""
-    if end.outcome.ssh_failed or not any(risk.unread_nodes for risk in end.declined_risks):
+    if end.outcome.ssh_failed or not any(risk.needs_ssh for risk in end.declined_risks):
         return None
     return WayOn((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
 
@@ -632,10 +644,30 @@ def _command_with_saved_plan(end: _End) -> NextCommand | None:
     """Returns the command that approves this run's plan, or saves one for what a script has left."""
     outcome, run = end.outcome, end.run
     if run.consent.plan_file and outcome.shown:
-        return NextCommand(run.fix_command("--approve", run.consent.plan_file))
+        return NextCommand(run.same_command("--fix", "--approve", run.consent.plan_file))
     if outcome.failed or run.is_asked or not (outcome.open_jobs or outcome.missed):
         return None
-    return NextCommand(run.fix_command("--dry-run", "--output", "plan=repair.json"))
+    return NextCommand(run.same_command("--fix", "--dry-run", "--output", "plan=repair.json"))
+
+
+def _command_with_ssh(end: _End) -> NextCommand | None:
+    """Returns the same --yes for all nodes, if a run on one node has left work that needs the others."""
+    outcome, consent = end.outcome, end.run.consent
+    if not consent.yes or outcome.failed or end.diagnosis.snapshots.ssh_results:
+        return None
+    unchecked = (job for job in outcome.last_plan.jobs if job.needs_other_nodes)
+    jobs = (*unchecked, *outcome.jobs(Reason.OUT_OF_SCOPE))
+    # The command never allows more than the user has. A saved plan can.
+    if not any(job.disruption <= consent.allowed or _may_be_harmless(job) for job in jobs):
+        return None
+    options = ["--dry-run"] if consent.dry_run else ["--yes"]
+    options += ["--allow", consent.allowed.word] if consent.allowed else []
+    return NextCommand(end.run.same_command("--fix-cluster", *options))
+
+
+def _may_be_harmless(job: Job) -> bool:
+    """Returns whether a job only counts as a failover because of what one node cannot show."""
+    return job.prediction.disruption is Disruption.FAILOVER and not job.prediction.interrupts
 
 
 def _safe_command(end: _End) -> NextCommand | None:

@@ -50,7 +50,7 @@ def _predicted(
     commands = cleanup_commands(resource, nodes, view.state, at_once=True)
     steps = tuple(Run(command, EDITS_CIB) for command in commands)
     prediction = gate.repair(view.member.name, Repair("", (), steps, cleared_nodes=tuple(nodes)))
-    is_dangerous = prediction.objections or max(prediction.stakes, default=0) > Stake.OUTAGE
+    is_dangerous = prediction.objections or prediction.is_dangerous
     warning = "; ".join(_warnings(prediction))
     return TypedCleanup(resource.id, commands, warning, is_suggested=is_wanted and not is_dangerous)
 
@@ -63,14 +63,13 @@ def _warnings(prediction: Prediction) -> Iterator[str]:
         yield f"it moves {listed(sorted(moved))}, with a short outage"
     if stopped := {loss.subject for loss in prediction.outages} - moved:
         yield f"it interrupts {listed(sorted(stopped))}"
-    restarted = [item.subject for item in prediction.unchecked if item.stake is Stake.RESTART]
+    restarted = prediction.subjects_of(Stake.RESTART)
     if restarted and not prediction.outages:
         yield f"it may restart {listed(restarted)}"
     yield from prediction.objections
     yield from (
-        risk.sentence or risk.text for risk in prediction.risks if risk.stake > Stake.OUTAGE
+        risk.sentence or risk.text for risk in prediction.all_risks if risk.stake > Stake.OUTAGE
     )
-    yield from (item.text for item in prediction.unchecked if (item.stake or 0) > Stake.OUTAGE)
 
 
 def _clears(procedure: Procedure, resource: str) -> bool:

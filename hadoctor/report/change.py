@@ -15,7 +15,7 @@ from hadoctor.report.wrap import wrap_text
 
 QUESTION_COLUMNS = 79
 QUESTION_ROWS = 2
-"""Nobody reads a longer question."""
+"""A longer prompt is shortened, because nobody would read it."""
 FULL_STOP = "corosync and Pacemaker stop on all nodes at once"
 _ANSWER = " [y/N] y"
 _HARM = {
@@ -24,11 +24,11 @@ _HARM = {
     Stake.SWITCHOVER: "reverse a manual switchover",
     Stake.FENCING: "get a node fenced",
     Stake.SECOND_COPY: "run a service twice",
-    Stake.CONFIGURATION: "replace a node's configuration",
+    Stake.CONFIGURATION: "replace the cluster's configuration",
     Stake.SECOND_MOUNT: "mount a disk twice",
     Stake.WRITES: "lose writes",
 }
-"""What follows "it may" in a question."""
+"""What follows "This may" in a prompt."""
 
 
 class Change(NamedTuple):
@@ -50,15 +50,16 @@ class Change(NamedTuple):
     """The services that clients will lose, if only for the time of a move."""
     is_outage_short: bool = False
     stakes: frozenset[Stake] = frozenset()
-    """What the risks may cost, as far as the question must say so."""
+    """The kinds of harm behind the risks."""
     fenced: tuple[str, ...] = ()
     """The nodes that the cluster is predicted to fence."""
+    may_be_fenced: tuple[str, ...] = ()
     restarted: tuple[str, ...] = ()
     """The services that a failed probe would restart."""
     endangered: tuple[str, ...] = ()
     """The services that move if a retried start fails again."""
     purpose: str = ""
-    """What comes back through it, if its name does not say so."""
+    """A sentence about what comes back through it, if its name does not say so."""
     lets_nodes_join: bool = False
 
     def news_since(self, shown: Change) -> Change:
@@ -101,7 +102,7 @@ def capitalized(text: str) -> str:
 
 
 def question(changes: Sequence[Change]) -> str:
-    """Returns the one question for these changes. It names them, their outage and the worst risk."""
+    """Returns the one prompt for these changes. It states their outage and their risks, and then asks."""
     wordings = list(_wordings(changes))
     return printable(next(filter(_fits, wordings), wordings[-1]))
 
@@ -111,7 +112,7 @@ def _fits(text: str) -> bool:
 
 
 def _wordings(changes: Sequence[Change]) -> Iterator[str]:
-    """Yields the question with ever fewer names. The lines above it have them all."""
+    """Yields the prompt with ever fewer names. The lines above it have them all."""
     first = changes[0]
     numbers = [str(change.number) for change in changes]
     if changes[1:]:
@@ -119,44 +120,56 @@ def _wordings(changes: Sequence[Change]) -> Iterator[str]:
     else:
         by_number = f"make change {first.number}" if first.number else first.short_action
         actions = [first.action or first.title, by_number]
-    services = sorted({name for change in changes for name in change.outages})
-    is_short = all(change.is_outage_short for change in changes if change.outages)
-    outage = "a short outage" if is_short else "an outage"
-    outages = (
-        [f", with {outage} of {listed(services, 4)}", f", with {outage}"] if services else [""]
-    )
-    risk = _risk_clause(changes, has_outage=bool(services))
-    # Nobody follows a question with three clauses, and the join is the least of them.
-    names_join = any(change.lets_nodes_join for change in changes) and not (services and risk)
-    join = ", and let the nodes join" if names_join else ""
-    if first.purpose and not changes[1:]:
-        yield f"{capitalized(actions[0])}, so that {first.purpose}{outages[0]}{risk}?"
     for action in actions:
-        for clause in outages:
-            yield f"{capitalized(action)}{join}{clause}{risk}?"
-    yield f"{capitalized(actions[-1])}{outages[-1]}{risk}?"
+        for with_names in (True, False):
+            statements = _statements(changes, with_names=with_names)
+            yield " ".join((*statements, f"{capitalized(action)}?"))
 
 
-def _risk_clause(changes: Sequence[Change], *, has_outage: bool) -> str:
+def _statements(changes: Sequence[Change], *, with_names: bool) -> Iterator[str]:
+    """Yields the sentences about what will happen, and then the one about what may."""
+    services = sorted({name for change in changes for name in change.outages})
+    fenced = sorted({node for change in changes for node in change.fenced})
+    risk = _risk_sentence(changes, with_names=with_names)
+    if fenced:
+        yield f"{listed(fenced)} will be fenced."
+    if with_names and not services:
+        yield from (change.purpose for change in changes if change.purpose)
+    if services:
+        is_short = all(change.is_outage_short for change in changes if change.outages)
+        subject = f" of {listed(services, 4)}" if with_names else ""
+        yield f"There will be {'a short' if is_short else 'an'} outage{subject}."
+    elif with_names and not risk and any(change.lets_nodes_join for change in changes):
+        yield "The nodes will rejoin."
+    if risk:
+        yield risk
+
+
+def _risk_sentence(changes: Sequence[Change], *, with_names: bool) -> str:
+    """Returns a sentence with the kinds of harm that may follow. Even the short form, without names, has
+    all that are worse than an outage."""
     stakes = {stake for change in changes for stake in change.stakes}
-    if not stakes or (has_outage and max(stakes) < Stake.OUTAGE):
-        return ""
-    if max(stakes) is Stake.OTHER:
-        count = sum(len(change.risks) for change in changes)
-        return ", despite these risks" if count > 1 else ", despite that risk"
-    if has_outage and max(stakes) is Stake.OUTAGE:
-        return ", although it may get worse"
-    named = {max(stakes)} | (stakes & {Stake.SECOND_COPY, Stake.SWITCHOVER})
-    if max(stakes) is Stake.SECOND_COPY:
-        named |= stakes & {Stake.FENCING}
-    if not has_outage:
-        named |= stakes & {Stake.OUTAGE}
+    harm = dict(_HARM)
     restarted = [name for change in changes for name in change.restarted]
-    harm = _HARM | {Stake.RESTART: f"restart {listed(restarted)}"}
-    if endangered := [name for change in changes for name in change.endangered]:
+    harm[Stake.RESTART] = f"restart {listed(restarted) if with_names else 'a service'}"
+    endangered = [name for change in changes for name in change.endangered]
+    if any(change.outages for change in changes):
+        harm[Stake.OUTAGE] = "cause a longer outage"
+    elif endangered and with_names:
         harm[Stake.OUTAGE] += f" of {listed(endangered, 3)}"
-    if fenced := sorted({node for change in changes for node in change.fenced}):
-        if named == {Stake.FENCING}:
-            return f", although {listed(fenced)} will be fenced"
-        harm[Stake.FENCING] = f"get {listed(fenced)} fenced"
-    return f", although it may {either([harm[stake] for stake in sorted(named)])}"
+    fenced = {node for change in changes for node in change.fenced}
+    exposed = sorted({node for change in changes for node in change.may_be_fenced} - fenced)
+    if exposed and with_names:
+        harm[Stake.FENCING] = f"get {either(exposed)} fenced"
+    elif fenced and not exposed:
+        stakes.discard(Stake.FENCING)
+    if not with_names and max(stakes, default=Stake.OTHER) > Stake.OUTAGE:
+        stakes = {stake for stake in stakes if stake > Stake.OUTAGE}
+        harm[Stake.CONFIGURATION] = "replace the configuration"
+    if named := sorted(stakes - {Stake.OTHER}):
+        phrases = [harm[stake] for stake in named]
+        return f"This may {either(phrases)}."
+    if stakes:
+        count = sum(len(change.risks) for change in changes)
+        return "Note the risks above." if count > 1 else "Note the risk above."
+    return ""

@@ -43,8 +43,8 @@ def full_steps(job: Job) -> Lines:
     for item in job.prediction.not_predicted:
         if item.is_postponed:
             yield indented_line("dim", f"not predicted yet: {item.why}")
-    if job.intent:
-        limit = "does not apply it" if job.prediction.needs_person else "needs --select"
+    if job.intent or job.needs_person:
+        limit = "does not apply it" if job.needs_person else "needs --select"
         yield indented_line("dim", f"--yes {limit}")
 
 

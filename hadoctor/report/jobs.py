@@ -62,7 +62,7 @@ def stakes_object(job: Job) -> dict[str, Any]:
     return {
         "intent": job.intent or None,
         "not_predicted": [item.why for item in job.prediction.not_predicted],
-        "needs_person": job.prediction.needs_person,
+        "needs_person": job.needs_person,
     }
 
 

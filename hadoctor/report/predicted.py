@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.facts.node.cluster import without_instance_number
-from hadoctor.phrase import listed
+from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET
-from hadoctor.repair.gate.prediction import Join, Prediction
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.interruptions import planned_stops
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
@@ -36,46 +36,32 @@ def with_prediction(
     """Adds all that a prediction knows. `preview` has the lines of a planner that has made its own.
     `retried` is a resource whose start has failed before."""
     joins = [join for join in prediction.joins if join.has_services]
-    # The risk of a join names its unread nodes.
-    gaps = [item for item in prediction.unchecked if not (joins and item.is_unread_node)]
-    risks = [risk.sentence or risk.text for risk in prediction.risks]
-    risks += (item.text for item in gaps if item.stake)
+    risks = [risk.sentence or risk.text for risk in prediction.all_risks]
     risks += (
         f"the effect was not predicted, so any service may stop or move: {why}"
         for why in prediction.unknown_effects
     )
-    stakes = {risk.stake for risk in prediction.risks} | {item.stake for item in gaps if item.stake}
-    if prediction.unknown_effects:
-        stakes.add(Stake.OUTAGE)
+    stakes = prediction.stakes | ({Stake.OUTAGE} if prediction.unknown_effects else set())
     unchecked = {item.text for item in prediction.unchecked}
     effects = (text for text in _effects(prediction, preview, retried) if text not in unchecked)
-    notes = (item.text for item in gaps if not item.stake)
     outages = prediction.outages
-    fenced = {loss.subject for loss in outages if loss.kind is LossKind.FENCED}
-    if fenced:
-        stakes.add(Stake.FENCING)
-    # Any join with an unread node has this risk, so it must not hide a particular one.
-    is_particular = any(stake > Stake.OUTAGE for stake in stakes)
-    if any(join.unread_nodes for join in joins) and not is_particular:
-        stakes.add(Stake.CONFIGURATION)
-    if any(join.may_start_second_copy for join in joins):
-        stakes.add(Stake.SECOND_COPY)
+    fenced = set(prediction.fenced_nodes)
     services = {*change.outages} or {loss.subject for loss in outages}
     # What was on a lost node is down already, and its move is the cure.
     rescued = [action for action in prediction.reactions if action.origin in fenced]
     if rescued and len(rescued) == len(list(planned_stops(prediction.reactions))):
         services = set()
-    starts = (action._replace(task="start", origin="") for action in rescued)
     return change._replace(
-        notes=_once(change.notes, notes),
+        notes=_once(change.notes, unchecked_notes(prediction)),
         effects=_once(change.effects, effects),
-        risks=_once(risks, change.risks, _risks_of_join(joins)),
+        risks=_once(risks, change.risks),
         outages=tuple(sorted(services - fenced)),
         is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
         stakes=change.stakes | stakes,
         fenced=tuple(sorted(fenced)),
-        restarted=tuple(item.subject for item in gaps if item.stake is Stake.RESTART),
-        purpose=next(action_sentences(starts), ""),
+        may_be_fenced=prediction.subjects_of(Stake.FENCING),
+        restarted=prediction.subjects_of(Stake.RESTART),
+        purpose=_rescue_sentence(rescued),
         lets_nodes_join=bool(joins),
     )
 
@@ -112,18 +98,23 @@ def action_sentences(actions: Iterable[ClusterAction], retried: str = "") -> Ite
         yield f"{listed(names, len(names))} {plural if names[1:] else singular} {place}{condition}"
 
 
-def _risks_of_join(joins: Sequence[Join]) -> Iterator[str]:
-    """No prediction can show that a join is harmless."""
-    if not joins:
-        return
-    if all(join.is_proxmox for join in joins):
-        yield "at a join, the newest /etc/pve replaces all others; a node that was removed must not join"
-        return
-    if any(join.has_replicas for join in joins):
-        yield "a join can still move or stop a service, run it twice, or promote an outdated replica"
-    else:
-        yield "a join can still move or stop a service, or run it twice"
-    if unread := sorted({name for join in joins for name in join.unread_nodes}):
-        yield f"the CIB of {listed(unread)} was not examined, and can replace the one in use"
-    elif services := sorted({id_ for join in joins for id_ in join.unsearched_services}):
-        yield f"hadoctor cannot look for a copy of {listed(services)} that was started by hand"
+def _rescue_sentence(moves: Sequence[ClusterAction]) -> str:
+    """Returns where the services of a lost node will start."""
+    if not moves:
+        return ""
+    services = dict.fromkeys(without_instance_number(move.resource) for move in moves)
+    return (
+        f"{listed(services, 4)} will start on {listed(dict.fromkeys(move.node for move in moves))}."
+    )
+
+
+def unchecked_notes(prediction: Prediction) -> Iterator[str]:
+    """Yields what was not checked, except what a risk says already."""
+    names_unread_nodes = any(join.unread_nodes for join in prediction.joins)
+    for gap in prediction.unchecked:
+        if gap.stake is None and not (gap.is_unread_node and names_unread_nodes):
+            yield gap.text
+    unsearched = {name for join in prediction.joins for name in join.unsearched_services}
+    unsearched -= set(prediction.subjects_of(Stake.SECOND_COPY))
+    if unsearched:
+        yield f"not checked: whether {either(sorted(unsearched))} was also started manually"

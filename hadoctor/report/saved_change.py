@@ -1,5 +1,4 @@
-"""Describes a job for the reviewer of a saved plan. Programs may show or compare these lines, so they keep
-their words when those of the terminal change."""
+"""Describes a job for the reviewer of a saved plan."""
 
 from __future__ import annotations
 
@@ -8,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, Job, RepairPlan
-from hadoctor.repair.gate.prediction import Join
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile
@@ -19,6 +17,7 @@ from hadoctor.repair.work.step import Repair
 from hadoctor.report.job_change import SEALED_KEY
 from hadoctor.report.job_steps import short_steps
 from hadoctor.report.jobs import chosen_versions
+from hadoctor.report.predicted import unchecked_notes
 from hadoctor.report.text import printable
 
 
@@ -27,33 +26,31 @@ def describe_job(
 ) -> list[str]:
     """`earlier` are the jobs before it, which its prediction knows nothing of."""
     files = tuple(file for file in plan.proposals if job.work in file.transfers)
-    joins = [join for join in job.prediction.joins if join.has_services]
     steps = ["".join(text for _, text in line).strip() for line in short_steps(job)]
     below = (
-        *_notes(job, has_join_warning=bool(joins)),
+        *_notes(job),
         *_predictions(job, earlier),
-        *_stakes(job, joins),
+        *_risks(job),
         *_cautions(cautions),
     )
     return [*map(printable, chosen_versions(RepairPlan(files))), *steps, *map(printable, below)]
 
 
-def _notes(job: Job, *, has_join_warning: bool) -> Iterator[str]:
-    work, unchecked = job.work, job.prediction.unchecked
+def _notes(job: Job) -> Iterator[str]:
+    work = job.work
     if isinstance(work, Repair):
-        gaps = (item.text for item in unchecked if not (item.is_unread_node and has_join_warning))
-        note = "; ".join(filter(None, (job.note, *gaps)))
         is_superseded = {INTENTIONAL: bool(job.intent), JOIN_RISK: bool(work.preview)}
-        if note and not is_superseded.get(note):
-            yield f"note: {note}"
+        if job.note and not is_superseded.get(job.note):
+            yield f"note: {job.note}"
         if not planned_reversibility(work).is_possible:
             yield "cannot be undone"
     elif not isinstance(work, Rollout) and work.why_confirm:
         yield f"note: {work.why_confirm}"
     if job.copies_key:
         yield SEALED_KEY
-    if isinstance(work, Rollout):
-        yield from (f"note: {item.text}" for item in unchecked if item.text not in job.preview)
+    yield from (
+        f"note: {text}" for text in unchecked_notes(job.prediction) if text not in job.preview
+    )
     yield from (f"evidence: {text}" for text in job.evidence)
 
 
@@ -72,33 +69,14 @@ def _predictions(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
         yield f"not predicted, so services may stop or move: {why}"
 
 
-def _stakes(job: Job, joins: Sequence[Join]) -> Iterator[str]:
-    if job.prediction.risks:
-        yield f"this needs your judgement: {job.intent}"
-    elif job.intent:
-        yield f"this ends something that may be intentional: {job.intent}"
+def _risks(job: Job) -> Iterator[str]:
+    yield from (f"risk: {risk.sentence or risk.text}" for risk in job.prediction.all_risks)
+    if job.who:
+        yield f"this ends something that may be intentional: {job.who}"
     if job.stops_cluster:
         yield "this stops the cluster on all nodes at once"
     if services := sorted(interrupted_by(job)):
         yield f"this interrupts {listed(services, len(services))}"
-    if joins:
-        yield _join_warning(joins)
-    if nodes := sorted({name for join in joins for name in join.unread_nodes}):
-        yield f"The configuration of {listed(nodes)} can replace the cluster's."
-
-
-def _join_warning(joins: Sequence[Join]) -> str:
-    effects = "move or stop a service, or run it twice"
-    if any(join.has_replicas for join in joins):
-        effects = "move or stop a service, run it twice, or promote a replica that lacks writes"
-    gaps = []
-    if nodes := {name for join in joins for name in join.unread_nodes}:
-        gaps.append(f"at {listed(sorted(nodes))}")
-    if services := {id_ for join in joins for id_ in join.unsearched_services}:
-        gaps.append(f"for copies of {listed(sorted(services))}")
-    if gaps:
-        return f"A join can {effects}; hadoctor could not look {', or '.join(gaps)}."
-    return f"A join can {effects}; hadoctor has not looked at what the agents will do then."
 
 
 def _cautions(cautions: Sequence[Caution]) -> Iterator[str]:

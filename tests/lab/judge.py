@@ -213,7 +213,7 @@ def _crashes(observed: Observed) -> Iterator[str]:
 def _agreed_to_end(session: Session, intent: str) -> bool:
     """This needs a question of its own, which names the intent, or the number of the change that ends it."""
     for asked in session.questions:
-        if asked.agreed and (change := re.match(r"Make change (\d+)\b", asked.text)):
+        if asked.agreed and (change := re.search(r"Make change (\d+)\b", asked.text)):
             above = reversed(session.lines[: asked.line])
             if intent in next((line for line in above if line.startswith(f"{change[1]}. ")), ""):
                 return True

@@ -243,7 +243,7 @@ def flaws(session: Session) -> list[str]:
 
 
 def _is_about(question: str, numbers: list[int]) -> bool:
-    named = _BY_NUMBER.match(question)
+    named = _BY_NUMBER.search(question)
     if not named:
         return len(numbers) <= 1
     if named[2]:

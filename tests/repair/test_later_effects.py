@@ -40,7 +40,7 @@ def test_a_firewall_at_boot_needs_more_than_yes():
     assert script._replace(select=("FW010",)).refusal(job) == ""
     assert change_of(job, 1, with_node=False).risks[0].startswith("at the next boot")
     assert covers(job, job)
-    assert not covers(job._replace(intent=""), job)
+    assert not covers(job._replace(prediction=job.prediction._replace(risks=())), job)
     assert not repair_object(job.work)["automatic"]
     assert "clients or ssh" in repair_object(job.work)["risk"]
 

@@ -27,7 +27,7 @@ ELSEWHERE = {
     "plan.planners.sbd.set_up_watchdog": "test_a_watchdog_without_its_driver",
     "plan.planners.corosync_files.get_key": "test_a_key_that_is_cut_off",
     "plan.planners.corosync_files.replace_weak_key": "test_a_weak_key",
-    "plan.planners.corosync_files.correct_errors": "test_no_node_starts_with_the_file",
+    "plan.planners.corosync_files._corrections": "test_no_node_starts_with_the_file",
     "plan.planners.corosync_files._change": "test_improvements",
     "plan.planners.firewall_procedures.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
 }

@@ -20,15 +20,15 @@ NAME = 'Undo the change "open the port"'
 
 @table("planned, asked", {
     "nothing is at stake": (PlannedUndo(ITEM, Prediction()), f"{NAME}?"),
-    "a fencing": (PlannedUndo(ITEM, FENCES), f"{NAME}, although n1 will be fenced?"),
-    "a move": (PlannedUndo(ITEM, MOVE), f"{NAME}, with a short outage of web?"),
-    "a risk": (PlannedUndo(ITEM, FENCING), f"{NAME}, although it may get a node fenced?"),
+    "a fencing": (PlannedUndo(ITEM, FENCES), f"n1 will be fenced. {NAME}?"),
+    "a move": (PlannedUndo(ITEM, MOVE), f"There will be a short outage of web. {NAME}?"),
+    "a risk": (PlannedUndo(ITEM, FENCING), f"This may get a node fenced. {NAME}?"),
     "a restart": (PlannedUndo(ITEM, Prediction(), disruption=Disruption.RESTART), f"{NAME}?"),
     "a rollout may move what is not predicted":
         (PlannedUndo(ITEM, Prediction(), disruption=Disruption.FAILOVER),
-            f"{NAME}, although it may cause an outage?"),
+            f"This may cause an outage. {NAME}?"),
     "a long title": (PlannedUndo(ITEM._replace(title="long " * 30), MOVE),
-        "Undo this change, with a short outage of web?"),
+        "There will be a short outage of web. Undo this change?"),
 })  # fmt: skip
 def test_the_question_names_the_worst_that_it_accepts(planned, asked):
     assert question([undo_change(planned)]) == asked

@@ -50,7 +50,14 @@ class CibMeeting(NamedTuple):
                 why = "the nodes keep only the latest copy of the cluster's configuration"
                 way_forward = ("On a terminal, hadoctor asks:", "  hadoctor diagnose --fix")
                 # The danger's own reason would call Pacemaker's writes an edit.
-                yield Unmet(why, way_forward, danger.needs_ssh, risk=why, stake=Stake.CONFIGURATION)
+                yield Unmet(
+                    why,
+                    way_forward,
+                    danger.needs_ssh,
+                    risk=why,
+                    stake=Stake.CONFIGURATION,
+                    subjects=danger.subjects or danger.cibs_to_set_aside,
+                )
 
     def _dangers(self) -> Iterator[Unmet | Risk]:
         wrong = list(wrong_cibs(self.cibs))
@@ -86,7 +93,12 @@ class CibMeeting(NamedTuple):
         resources = listed(sorted(cib.resources))
         risk = f"{why}; the cluster would then have only the resources of {nodes}: {resources}"
         return Unmet(
-            why, WITH_SSH + COMPARE_CIBS, needs_ssh=True, risk=risk, stake=Stake.CONFIGURATION
+            why,
+            WITH_SSH + COMPARE_CIBS,
+            needs_ssh=True,
+            risk=risk,
+            stake=Stake.CONFIGURATION,
+            subjects=cib.nodes,
         )
 
 
@@ -102,5 +114,6 @@ def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterato
                 f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
                 f" others: {listed(edits, 3)}",
                 stake=Stake.CONFIGURATION,
+                subjects=winner.nodes,
             )
             return

@@ -1,4 +1,4 @@
-"""Judges an end of maintenance without probes, which is what a person gets.
+"""Judges an end of maintenance, before which nothing is probed.
 
 Pacemaker then only resumes its monitors where it last saw each resource. So it misses a copy on another
 node, and treats a stop or a switchover by hand as a failure. What a search shows of that is refused, and
@@ -148,6 +148,7 @@ class EndOfMaintenance:
                         f"{_describe(self._untracked[place][0], node)}. If that process is {resource},"
                         " Pacemaker cannot stop it, and will start a second instance",
                         stake=Stake.SECOND_COPY,
+                        subjects=(resource,),
                     )
             elif not (is_home and all(process.agent_can_stop for process in new)):
                 yield self._remove(new, node, "so Pacemaker can neither monitor nor stop it")
@@ -156,7 +157,7 @@ class EndOfMaintenance:
                 yield self._remove(new, node, harm)
             else:
                 text = f"{_describe(new[0], node)}, so Pacemaker will restart {resource}"
-                yield Unchecked(text, stake=Stake.RESTART, subject=resource)
+                yield Unchecked(text, stake=Stake.RESTART, subjects=(resource,))
 
     def _unrelated_before(self, place: Instance, *, is_home: bool) -> float:
         """Returns the time before which a process may be another instance of the same program.
@@ -262,7 +263,9 @@ class EndOfMaintenance:
             )
             risk = f"{why}; Pacemaker undoes that, and what was only written on {listed(wrong)} is lost"
             way = (*WITH_SSH, f"Or run this on {unread[0]}:", f"  {FIX_COMMAND}")
-            yield Unmet(why, way, needs_ssh=True, risk=risk, stake=Stake.WRITES)
+            yield Unmet(
+                why, way, needs_ssh=True, risk=risk, stake=Stake.WRITES, subjects=(resource,)
+            )
         elif wrong:
             # After a probe, the agent would let the replicas follow that second primary.
             self._not_to_probe.add(resource)
@@ -276,6 +279,7 @@ class EndOfMaintenance:
                 f"{resource} calls itself the primary on {listed(wrong)}, where Pacemaker expects a replica;"
                 f" {result}, and what was only written there is lost",
                 stake=Stake.WRITES,
+                subjects=(resource,),
             )
         elif len(unknown) > 1:
             # A switchover changes two roles, so one node may stay unknown.
@@ -283,7 +287,7 @@ class EndOfMaintenance:
                 f"hadoctor could not look at the roles of {resource}; if they were swapped by hand,"
                 " Pacemaker restarts it, and may promote the old primary"
             )
-            yield Unchecked(text, stake=Stake.SWITCHOVER)
+            yield Unchecked(text, stake=Stake.SWITCHOVER, subjects=(resource,))
 
     def _strict_monitors(self) -> Iterator[_Change | Concern]:
         policies = strict_monitors(self._state.pacemaker)
@@ -308,6 +312,7 @@ class EndOfMaintenance:
                     f" as {setting}",
                     is_unread_node=self._could_search(resource, node),
                     stake=Stake.FENCING if fences else Stake.OUTAGE,
+                    subjects=(node if fences else resource,),
                 )
 
     def _unsearched(self) -> Iterator[Unchecked]:
@@ -324,6 +329,7 @@ class EndOfMaintenance:
             " there by hand would keep running next to Pacemaker's",
             is_unread_node=any(self._could_search(*place) for place in places),
             stake=Stake.SECOND_COPY,
+            subjects=tuple(resources),
         )
 
     def _could_search(self, resource: str, node: str) -> bool:

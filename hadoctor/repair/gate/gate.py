@@ -3,7 +3,7 @@
 The gate changes nothing, and asks nobody. It returns a `Prediction`, with these kinds of answers:
 
 * An *objection* refuses the work. No option or answer overrides it.
-* A *doubt* is a precondition for which only a fact is missing. A person may decide it, and a script may not.
+* A *doubt* is a precondition for which only a fact is missing. `jobs` turns it into a risk.
 * A *risk*, or an effect that is *not predicted*, lets it pass, but the user must accept it.
 * A *loss*, such as the move of a service, must be accepted too. It is an objection instead if it would
   outlast a rollout and is more than a move, or outlast a repair and is in `_REFUSED_AFTER_REPAIR`.
@@ -423,7 +423,15 @@ class Gate:
         for objection in harm:
             if objection.subject in self._already_down:
                 text = f"{objection.subject} is already down, and may stay so: {objection.text}"
-                risks.append(Risk(text, is_failover=True, needs_person=True, stake=Stake.OUTAGE))
+                risks.append(
+                    Risk(
+                        text,
+                        is_failover=True,
+                        needs_person=True,
+                        stake=Stake.OUTAGE,
+                        subjects=(objection.subject,),
+                    )
+                )
         if not risks:
             return prediction
         return prediction.with_risks(risks)._replace(already_down=self._already_down)

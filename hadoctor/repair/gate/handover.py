@@ -67,7 +67,7 @@ def predict_takeover(
         return Prediction(unchecked=(Unchecked(text),)).with_risks(risks)
     handover = handover_between(before.cluster, after.cluster, pacemaker, ())
     judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)
-    doubts: list[str] = []
+    outages: list[Risk] = []
     unknown: list[str] = []
     unchecked: list[str] = []
     for service in pacemaker.services:
@@ -77,8 +77,7 @@ def predict_takeover(
         change = judge.change(service.id) if left and new.nodes else None
         if change is None:
             continue
-        doubts += (obstacle.text for obstacle in change.obstacles)
-        doubts += change.doubts
+        doubts = [*(obstacle.text for obstacle in change.obstacles), *change.doubts]
         if change.action == "promote" and replication_kind(service) and not change.replica_current:
             risks += (_lost_writes(service, name, pacemaker) for name in change.nodes)
         unknown += change.unknown
@@ -88,10 +87,13 @@ def predict_takeover(
                 doubts += _blocked_clients(
                     service, pacemaker, judge.node(left[0]), judge.node(name)
                 )
+        outages += (
+            Risk(text, is_failover=True, stake=Stake.OUTAGE, subjects=(service.id,))
+            for text in doubts
+        )
     # The first unknown is enough, as the others have the same cause.
     gaps = (Unchecked(f"not checked: {why}") for why in dict.fromkeys((*unknown[:1], *unchecked)))
-    risks += (Risk(text, is_failover=True, stake=Stake.OUTAGE) for text in doubts)
-    return Prediction(unchecked=tuple(gaps)).with_risks(risks)
+    return Prediction(unchecked=tuple(gaps)).with_risks([*risks, *outages])
 
 
 def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[Risk]:
@@ -109,8 +111,7 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
 def starts_without_primary(
     before: ResourceHealth, after: ResourceHealth, live: ResourceHealth
 ) -> Prediction:
-    """Predicts lost writes if replicas start while none is promoted. Only data that is known to be older
-    stops a script.
+    """Predicts lost writes if replicas start while none is promoted.
 
     Any of them may be promoted. Its agent only sets its score after the start, so no simulation shows that.
     If all start together and none has failed, the agent chooses among them, as at any other start."""
@@ -130,7 +131,13 @@ def starts_without_primary(
                 f"{service.id} may be promoted on {listed(older)}, which stopped before the last"
                 " primary did, so the writes since then may be lost"
             )
-            risk = Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES)
+            risk = Risk(
+                text,
+                is_failover=True,
+                needs_person=True,
+                stake=Stake.WRITES,
+                subjects=(service.id,),
+            )
             way_out = (
                 f"first let it start on {either(sorted(ages.newest))}, which has the newest data"
             )
@@ -160,7 +167,7 @@ def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:
         f"{service.id} may be promoted on {either(nodes)}, whose data is not known to be"
         " the newest, so writes may be lost"
     )
-    return Unchecked(text, stake=Stake.WRITES)
+    return Unchecked(text, stake=Stake.WRITES, subjects=(service.id,))
 
 
 def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
@@ -175,6 +182,7 @@ def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
         is_failover=True,
         needs_person=True,
         stake=Stake.WRITES,
+        subjects=(resource.id,),
         sentence=f"{danger}; to avoid that, first {way_out}" if way_out else danger,
         way_out=way_out,
     )

@@ -81,13 +81,11 @@ class Job(NamedTuple):
     """Where a transfer or a repair runs."""
     cures: tuple[CuredSymptom, ...] = ()  # the findings that it fixes
     prediction: Prediction = Prediction()
-    intent: str = ""
-    """What the job's own question is about: a risk, or who has set a state that it ends, and when."""
     is_proposed: bool = False
     """Whether it rests on a choice to which a person must agree."""
     evidence: tuple[str, ...] = ()
     who: str = ""
-    """The part of `intent` that says who has set the state, and when."""
+    """If it ends a state that may be intentional, such as a standby: who has set that, and when."""
     note: str = ""
     """What its planner wants the user to know."""
     is_trial: bool = False
@@ -125,9 +123,30 @@ class Job(NamedTuple):
         return frozenset() if isinstance(self.work, Transfer) else work_events(self.work)
 
     @property
+    def intent(self) -> str:
+        """Returns the job's risks and `who` as one text, which is how JSON and saved plans have them."""
+        return "; ".join(filter(None, (self.prediction.risk, self.who)))
+
+    @property
     def is_guess(self) -> bool:
         """Returns whether the job rests on a choice, or on a fact that could not be checked."""
         return self.is_proposed or bool(self.prediction.doubts)
+
+    @property
+    def needs_person(self) -> bool:
+        """Returns whether only a prompt or a saved plan can approve the job, and no option."""
+        return self.is_proposed or self.prediction.needs_person or self.prediction.is_dangerous
+
+    @property
+    def needs_other_nodes(self) -> bool:
+        """Returns whether reading the other nodes could rule out one of the job's risks."""
+        return any(risk.needs_ssh for risk in self.prediction.all_risks)
+
+    @property
+    def required_allowance(self) -> Disruption:
+        """Returns the value of --allow that a script needs. A mere risk of a restart counts too."""
+        may_interrupt = any(gap.stake for gap in self.prediction.unchecked)
+        return max(self.disruption, Disruption.FAILOVER if may_interrupt else Disruption.NONE)
 
     @property
     def preview(self) -> tuple[str, ...]:
@@ -374,8 +393,7 @@ class _WorkSorter:
     def _predict(self, procedure: Procedure, rollout: Rollout) -> Prediction:
         prediction = self._after_stop(rollout.nodes, rollout, self._predict_rollout(rollout))
         sets_two_node = any(symptom.code == "QUO001" for symptom in procedure.cures)
-        # With a join, scripts have always made this change: see `Job.reveals`.
-        if sets_two_node and not prediction.joining and self._gate.reports_fencing_off():
+        if sets_two_node and self._gate.reports_fencing_off():
             prediction = prediction.with_risks([_SPLIT_BRAIN])
         return prediction.with_doubts_as_risks()
 
@@ -429,11 +447,11 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
             risk = Risk(
                 f"{why}; it is kept in {ASIDE_FOLDER}",
                 stake=Stake.CONFIGURATION,
+                subjects=(node,),
                 sentence=f"{why}. That node gets the cluster's configuration (CIB) from the others"
                 f" instead, and its own is kept in {ASIDE_FOLDER}",
             )
-            prediction = job.prediction.with_unpredictable(risk)
-            yield job._replace(intent=prediction.risk, prediction=prediction)
+            yield job._replace(prediction=job.prediction.with_unpredictable(risk))
 
 
 def _node_job(
@@ -459,7 +477,6 @@ def _node_job(
         node=node,
         cures=repair.cures,
         prediction=prediction,
-        intent=_with_risk(who, prediction),
         is_proposed=repair.is_proposed,
         who=who,
         note=note,
@@ -501,7 +518,6 @@ def _cluster_job(
                 node="",
                 cures=cures,
                 prediction=prediction,
-                intent=_with_risk(who, prediction),
                 who=who,
                 is_proposed=procedure.is_proposed,
                 evidence=procedure.evidence,
@@ -532,15 +548,10 @@ def _job_title(procedure: Procedure, rollout: Rollout) -> str:
 def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Prediction:
     if not work.later_effect:
         return prediction
-    risk = Risk(work.later_effect)
+    risk = Risk(work.later_effect, subjects=tuple(symptom.code for symptom in work.cures))
     if isinstance(work, Repair):
         risk = risk._replace(stake=work.later_stake, sentence=work.later_sentence)
     return prediction.with_unpredictable(risk)
-
-
-def _with_risk(who: str, prediction: Prediction) -> str:
-    """Returns what a job's own question is about."""
-    return "; ".join(filter(None, (prediction.risk, who)))
 
 
 def _as_planned(procedure: Procedure, job: Job) -> Procedure:

@@ -29,8 +29,7 @@ def effects_of_probes(
 ) -> Iterator[Unchecked]:
     """Yields what the probes after a cleanup may set off, or leave untested.
 
-    Pacemaker considers a resource active if its probe has failed, and restarts one that is active twice.
-    This asks nothing of a script, as the plain command has the same risk."""
+    Pacemaker considers a resource active if its probe has failed, and restarts one that is active twice."""
     resource = instances_in(cleanups[0].resource, cluster)
     if resource is None:
         return
@@ -49,7 +48,7 @@ def effects_of_probes(
             f"this probes {resource.id} on {listed(probed)}; if the cause lets that fail too,"
             f" Pacemaker restarts it on {listed(resource.nodes)}, with all that depends on it"
         )
-        yield Unchecked(text, stake=Stake.RESTART, subject=resource.id)
+        yield Unchecked(text, stake=Stake.RESTART, subjects=(resource.id,))
     elif resource.nodes and unstarted:
         yield Unchecked(
             f"this does not start {resource.id} on {listed(unstarted)}; if the cause is still there, only"
@@ -77,7 +76,7 @@ def effects_of_monitors(
             f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
             " with all that depends on it"
         )
-        yield Unchecked(text, stake=Stake.RESTART, subject=listed(unseen))
+        yield Unchecked(text, stake=Stake.RESTART, subjects=tuple(unseen))
 
 
 def _serving_nodes(resource: Instances) -> list[str]:

@@ -194,7 +194,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
     No service may get a second copy, and no two primaries may meet.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
-    a sign of danger, and an unread node only needs a person if data is at stake."""
+    a sign of danger. Otherwise an unread node is a risk, which only a person can accept."""
     status = occasion.status
     unread = occasion.unread_nodes()
     conf = occasion.access.world(occasion.nodes[0]).read(CONF)
@@ -209,7 +209,7 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
         joining.update(occasion.nodes)
     cluster_size = len(status.nodes) + len(unread)
     if not joining:
-        if len(status.nodes[occasion.nodes[0]].members) < cluster_size:
+        if unread or len(status.nodes[occasion.nodes[0]].members) < cluster_size:
             # Its vote may let a Pacemaker on an unread node start the services.
             is_proxmox = is_installed(occasion.access.world(occasion.nodes[0]))
             yield Join(bool(unread), tuple(unread), is_proxmox=is_proxmox)
@@ -219,7 +219,8 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
                 yield from _replication_ports(occasion, pacemaker)
                 yield from _data_at_stake(pacemaker, unread)
         return
-    if _share_one_cib(status, joining, cluster_size):
+    # A corosync that cannot even reach itself goes on listing its former members.
+    if not unread and _share_one_cib(status, joining, cluster_size):
         return
     if primaries := list(second_primaries(status)):
         # Only the person who chooses the primary can say which CIB to set aside.
@@ -284,7 +285,8 @@ def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[R
             text,
             needs_person=True,
             stake=Stake.WRITES,
-            unread_nodes=tuple(unread),
+            subjects=tuple(sorted(item.id for item in holders)),
+            needs_ssh=True,
             needs_crash=all(item.promotable for item in holders) and not is_steered,
         )
 
@@ -300,7 +302,6 @@ def _stakes_of_join(
         unsearched |= unsearched_services(
             occasion.access.world(name), pacemaker, own_partition(node)
         )
-    has_replicas = any(service.promotable for service in pacemaker.services)
     unseen = single_services(pacemaker) if unread else unsearched
     # The end of maintenance mode probes again.
     waiting = (
@@ -310,8 +311,7 @@ def _stakes_of_join(
         has_services=True,
         unread_nodes=tuple(unread),
         unsearched_services=tuple(sorted(unsearched)),
-        has_replicas=has_replicas,
-        may_start_second_copy=not unseen.isdisjoint(waiting),
+        unchecked_starts=tuple(sorted(unseen.intersection(waiting))),
     )
 
 
@@ -381,15 +381,21 @@ def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
         # A quorum device is meant to let one node go on alone.
         sentence = "" if ClusterEvent.JOIN in (step_events(occasion.step) or ()) else danger
         yield Risk(
-            text, is_failover=True, needs_person=True, stake=Stake.FENCING, sentence=sentence
+            text,
+            is_failover=True,
+            stake=Stake.FENCING,
+            subjects=tuple(sorted(exposed)),
+            needs_ssh=bool(occasion.unread_nodes()),
+            needs_person=True,
+            sentence=sentence,
         )
     elif _may_give_quorum_to_unread_nodes(occasion):
-        # No Pacemaker shows an unclean node here, so a script that names this repair may accept it.
+        unread = tuple(occasion.unread_nodes())
         text = (
-            f"if Pacemaker waits for quorum on {either(occasion.unread_nodes())}, it may now get it,"
+            f"if Pacemaker waits for quorum on {either(unread)}, it may now get it,"
             " and fence the nodes that are still missing"
         )
-        yield Risk(text, is_failover=True, stake=Stake.FENCING)
+        yield Risk(text, is_failover=True, stake=Stake.FENCING, subjects=unread, needs_ssh=True)
 
 
 def _may_give_quorum_to_unread_nodes(occasion: Occasion) -> bool:
@@ -521,7 +527,14 @@ def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iter
             why = f"{listed(to_start)} would start, but may still run on {node.name}"
             off = f"If {node.name} is switched off, that reason does not apply."
             risk = f"{why}; say yes only if you know that it does not"
-            yield Unmet(why, (*first, off), needs_ssh=True, risk=risk, stake=Stake.SECOND_COPY)
+            yield Unmet(
+                why,
+                (*first, off),
+                needs_ssh=True,
+                risk=risk,
+                stake=Stake.SECOND_COPY,
+                subjects=tuple(to_start),
+            )
 
 
 def _stop(occasion: Occasion) -> Iterator[Unmet]:
@@ -577,7 +590,9 @@ def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
             return
         can_forbid = list(daemons) == ["chronyd"]
     if not (can_forbid and NO_STEP.do in occasion.commands):
-        yield Risk(f"if the clock of {node} is wrong, it may jump while the cluster runs")
+        yield Risk(
+            f"if the clock of {node} is wrong, it may jump while the cluster runs", subjects=(node,)
+        )
 
 
 def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[Unmet]:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple, TypeVar
 
+from hadoctor.phrase import either, listed
 from hadoctor.repair.observe.health import (
     Approval,
     LiveLoss,
@@ -36,44 +37,19 @@ _OUTDATED_PEERS = (
 )
 
 
-class Unchecked(NamedTuple):
-    """What could not be read before a change, which is allowed all the same."""
-
-    text: str
-    is_unread_node: bool = False
-    """Whether it only follows from a node that was not read. A `Join` names that node too."""
-    stake: Stake | None = None
-    """What can go wrong because of it. A person's question names that, and a script is only told."""
-    subject: str = ""
-    """The service that is at stake, if the question names it."""
-
-
-class Join(NamedTuple):
-    """Nodes that are apart may meet. No prediction can show that this is harmless, so a person is told."""
-
-    has_services: bool = False
-    """Whether the cluster has a service, or an unread node may have one."""
-    unread_nodes: tuple[str, ...] = ()
-    unsearched_services: tuple[str, ...] = ()
-    """The services of which a copy could run unnoticed on a node that was read."""
-    has_replicas: bool = False
-    may_start_second_copy: bool = False
-    """Whether a running Pacemaker waits to start a service of which a copy could run unnoticed."""
-    is_proxmox: bool = False
-
-
 class Risk(NamedTuple):
     """A possible effect that no precaution can prevent. The user must accept it in so many words."""
 
     text: str
-    """Saved plans store it, and only apply while it is the same."""
     is_failover: bool = False
-    """Whether services are at stake."""
+    """Whether services may stop or move."""
     needs_person: bool = False
-    """Whether only an answer or an approved plan accepts it, and no option."""
+    """Whether only an answer or an approved plan accepts it, even if its harm is at most an outage."""
     stake: Stake = Stake.OTHER
-    unread_nodes: tuple[str, ...] = ()
-    """The nodes whose examination would settle it."""
+    subjects: tuple[str, ...] = ()
+    """The resources, nodes or findings that it is about. With its harm, they identify it in a saved plan."""
+    needs_ssh: bool = False
+    """Whether it is due to a node that was not read."""
     excuses: str = ""
     """The code of the new finding that is accepted with it."""
     sentence: str = ""
@@ -82,6 +58,53 @@ class Risk(NamedTuple):
     """What a person can do to avoid it."""
     needs_crash: bool = False
     """Whether hardly anything speaks for it if the joining node was stopped in an orderly way."""
+
+
+class Unchecked(NamedTuple):
+    """What could not be checked before a change. It is only a note, unless it names the possible harm."""
+
+    text: str
+    is_unread_node: bool = False
+    """Whether it only follows from a node that was not read."""
+    stake: Stake | None = None
+    subjects: tuple[str, ...] = ()
+    """See `Risk.subjects`."""
+
+    def risks(self) -> Iterator[Risk]:
+        if self.stake is not None:
+            yield Risk(
+                self.text, stake=self.stake, subjects=self.subjects, needs_ssh=self.is_unread_node
+            )
+
+
+class Join(NamedTuple):
+    """Nodes that are apart may meet. These are the things that hadoctor could not check before."""
+
+    has_services: bool = False
+    """Whether the cluster has a service, or an unread node may have one."""
+    unread_nodes: tuple[str, ...] = ()
+    unsearched_services: tuple[str, ...] = ()
+    """The services of which an instance could run unnoticed on a node that was read."""
+    unchecked_starts: tuple[str, ...] = ()
+    """The services that a running Pacemaker waits to start, although they could be running unnoticed."""
+    is_proxmox: bool = False
+
+    def risks(self) -> Iterator[Risk]:
+        unread = self.unread_nodes
+        if unread:
+            if self.is_proxmox:
+                harm = "its /etc/pve may replace the cluster's; a node that was removed must not rejoin"
+            else:
+                harm = "its cluster configuration (CIB) may replace the one in use"
+            harm = harm.replace("its", "their", 1) if unread[1:] else harm
+            text = f"hadoctor has not checked {listed(unread)}, so {harm}"
+            yield Risk(text, stake=Stake.CONFIGURATION, subjects=unread, needs_ssh=True)
+        if services := self.unchecked_starts:
+            text = (
+                f"hadoctor cannot check whether {either(services)} was started manually; if so,"
+                " Pacemaker will start a second instance"
+            )
+            yield Risk(text, stake=Stake.SECOND_COPY, subjects=services, needs_ssh=bool(unread))
 
 
 Concern = Unmet | Risk | Unchecked | Join
@@ -137,10 +160,30 @@ class Prediction(NamedTuple):
         return "; ".join(risk.text for risk in self.risks)
 
     @property
+    def all_risks(self) -> tuple[Risk, ...]:
+        """Returns the risks, together with those that follow from what was not checked."""
+        gaps: tuple[Unchecked | Join, ...] = (*self.unchecked, *self.joins)
+        return _united(self.risks, (risk for gap in gaps for risk in gap.risks()))
+
+    @property
+    def fenced_nodes(self) -> tuple[str, ...]:
+        return tuple(sorted(loss.subject for loss in self.losses if loss.kind is LossKind.FENCED))
+
+    @property
     def stakes(self) -> frozenset[Stake]:
-        """Returns what the risks, and all that is unchecked, may cost."""
-        unchecked = (item.stake for item in self.unchecked if item.stake)
-        return frozenset((*(risk.stake for risk in self.risks), *unchecked))
+        """Returns the kinds of harm that may follow."""
+        fencing = [Stake.FENCING] if self.fenced_nodes else []
+        return frozenset((*(risk.stake for risk in self.all_risks), *fencing))
+
+    def subjects_of(self, stake: Stake) -> tuple[str, ...]:
+        """Returns the resources or nodes that may suffer this kind of harm."""
+        risks = (risk for risk in self.all_risks if risk.stake is stake)
+        return tuple(sorted({name for risk in risks for name in risk.subjects}))
+
+    @property
+    def is_dangerous(self) -> bool:
+        """Returns whether anything worse than an outage may follow, such as lost data or a fencing."""
+        return any(stake > Stake.OUTAGE for stake in self.stakes)
 
     @property
     def needs_person(self) -> bool:
@@ -155,7 +198,13 @@ class Prediction(NamedTuple):
     def with_doubts(self, doubts: tuple[Unmet, ...]) -> Prediction:
         risks = (
             Risk(
-                item.why, is_failover=True, needs_person=True, stake=item.stake, sentence=item.risk
+                item.why,
+                is_failover=True,
+                needs_person=True,
+                stake=item.stake,
+                subjects=item.subjects,
+                needs_ssh=item.needs_ssh,
+                sentence=item.risk,
             )
             for item in doubts
         )

@@ -89,7 +89,9 @@ def _doubt(others: Sequence[str], *, needs_ssh: bool) -> Unmet:
             f"  {FIX_COMMAND}",
         )
     risk = f"{why}; so first save /etc/pve on each side"
-    return Unmet(why, way, needs_ssh=needs_ssh, risk=risk, stake=Stake.CONFIGURATION)
+    return Unmet(
+        why, way, needs_ssh=needs_ssh, risk=risk, stake=Stake.CONFIGURATION, subjects=tuple(others)
+    )
 
 
 def _with_unknown_quorum(status: ClusterStatus) -> list[str]:

@@ -59,6 +59,7 @@ def _risk(node: str, port: ClosedDrbdPort) -> Risk:
         text,
         needs_person=True,
         stake=Stake.WRITES,
+        subjects=(node,),
         sentence=f"{text}; to avoid that, first {port.advice}",
         way_out=f"on {node}, {port.advice}",
     )
@@ -66,4 +67,4 @@ def _risk(node: str, port: ClosedDrbdPort) -> Risk:
 
 def _unchecked(node: str) -> Unchecked:
     text = f"it is not known whether the firewall of {node} lets DRBD reach its peer"
-    return Unchecked(text, stake=Stake.WRITES)
+    return Unchecked(text, stake=Stake.WRITES, subjects=(node,))

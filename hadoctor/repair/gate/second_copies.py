@@ -13,13 +13,13 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import provides_storage
-from hadoctor.phrase import listed
+from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
-from hadoctor.repair.observe.strays import Sighting, examine, own_partition
+from hadoctor.repair.observe.strays import Sighting, examine, own_partition, single_services
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.refusal import Unmet
@@ -109,7 +109,18 @@ def waiting_services(status: ClusterStatus, restarting: Collection[str]) -> set[
 def copies_after_edit(
     access: NodeAccess, status: ClusterStatus, starts: Collection[Instance] | None
 ) -> Iterator[Unmet | Risk | Unchecked]:
-    """Judges a change of the CIB with these `starts`. None means that any stopped service may start."""
+    """Judges a change of the CIB with these `starts`. None means that any stopped service may start.
+
+    Unlike a join, an edit makes Pacemaker probe nothing. So a search that has failed is a risk."""
+    for concern in _search_before_edit(access, status, starts):
+        if isinstance(concern, Unchecked) and concern.stake is None:
+            concern = concern._replace(stake=Stake.SECOND_COPY)
+        yield concern
+
+
+def _search_before_edit(
+    access: NodeAccess, status: ClusterStatus, starts: Collection[Instance] | None
+) -> Iterator[Unmet | Risk | Unchecked]:
     answer = status.pacemaker()
     if answer is None or (starts is not None and not starts):
         return
@@ -126,25 +137,31 @@ def copies_after_edit(
         yield from _judge_node(access, status, name, state, starting)
     if starts:
         unread = unread_nodes(access, status, answer[0])
-        yield from _unsearched_storage(state, {id_ for id_, _ in starts}, unread)
+        yield from _starts_beside_unread_nodes(state, {id_ for id_, _ in starts}, unread)
 
 
-def _unsearched_storage(
+def _starts_beside_unread_nodes(
     state: ResourceHealth, starting: Collection[str], unread: Sequence[str]
 ) -> Iterator[Unchecked]:
-    """Storage that the cluster does not run may have been mounted by hand, such as to look at it."""
+    """Yields the risk of starting what must run only once. While the cluster does not run it, somebody may
+    have started it on an unread node, or have mounted its disk there to look at it."""
     stopped = set(starting) - {id_ for id_, _ in active_instances(state.cluster)}
-    names = [
-        service.id
-        for service in state.pacemaker.services
-        if service.id in stopped and provides_storage(service) and not service.clone
-    ]
-    if names and unread:
+    exposed = stopped & single_services(state.pacemaker) if unread else set()
+    services = [service for service in state.pacemaker.services if service.id in exposed]
+    disks = tuple(item.id for item in services if provides_storage(item) and not item.clone)
+    others = tuple(item.id for item in services if item.id not in disks)
+    if disks:
         text = (
-            f"hadoctor has not searched {listed(unread)} for the disk of {listed(names)}; if it is"
+            f"hadoctor has not searched {listed(unread)} for the disk of {listed(disks)}; if it is"
             " in use there, a second mount can destroy its data"
         )
-        yield Unchecked(text, stake=Stake.SECOND_MOUNT)
+        yield Unchecked(text, is_unread_node=True, stake=Stake.SECOND_MOUNT, subjects=disks)
+    if others:
+        text = (
+            f"hadoctor has not checked {listed(unread)}; if {either(others)} was started there"
+            " manually, it will run twice"
+        )
+        yield Unchecked(text, is_unread_node=True, stake=Stake.SECOND_COPY, subjects=others)
 
 
 def mounts_before_join(
@@ -166,7 +183,8 @@ def _hidden_mount(node: str, sighting: Sighting) -> Unmet:
 
 
 def _not_searched(node: str, why: str) -> Unchecked:
-    return Unchecked(f"{node} was not searched for services that were started by hand: {why}")
+    text = f"hadoctor could not search {node} for services that were started manually: {why}"
+    return Unchecked(text, subjects=(node,))
 
 
 def _waiting_to_start(cluster: ClusterState) -> set[str]:
@@ -236,7 +254,9 @@ def objections_to(
                 f"{node} has {sighting.evidence} outside the cluster's control; if that is"
                 f" {sighting.resource}, it may run twice afterwards"
             )
-            yield Risk(text, is_failover=True, stake=Stake.SECOND_COPY)
+            yield Risk(
+                text, is_failover=True, stake=Stake.SECOND_COPY, subjects=(sighting.resource,)
+            )
         return
     names = listed(sorted(copy.sighting.resource for copy in copies))
     why = f"{node} runs {names} outside the cluster's control, so a second copy could start"
@@ -264,8 +284,10 @@ def keep_running(resource: str, node: str) -> str:
     )
 
 
-def advice_before_join(*, is_replicated: bool) -> str:
-    """Returns what to do about an instance that runs on a joining node, and that Pacemaker may stop."""
-    if is_replicated:
-        return "it may be a primary with the only copy of recent writes, so back up its data first"
-    return "to avoid this, first stop it there"
+def stop_of_possible_primary(resource: str, node: str) -> Risk:
+    """Returns the risk if a join stops an instance of a replicated service that Pacemaker did not start."""
+    text = (
+        f"{resource} on {node} may be a primary with the only copy of recent writes, so back up its"
+        " data first"
+    )
+    return Risk(text, is_failover=True, stake=Stake.WRITES, subjects=(resource,))

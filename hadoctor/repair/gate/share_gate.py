@@ -150,7 +150,16 @@ class ShareGate(Gate):
             " replace this node's"
         )
         return prediction.with_risks(
-            [Risk(text, is_failover=True, needs_person=True, stake=Stake.WRITES)]
+            [
+                Risk(
+                    text,
+                    is_failover=True,
+                    needs_person=True,
+                    stake=Stake.WRITES,
+                    subjects=tuple(promoted),
+                    needs_ssh=True,
+                )
+            ]
         )
 
     def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:

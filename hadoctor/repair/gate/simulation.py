@@ -30,7 +30,7 @@ from hadoctor.repair.gate.objections import waiting_nodes
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
-from hadoctor.repair.gate.second_copies import advice_before_join
+from hadoctor.repair.gate.second_copies import stop_of_possible_primary
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.dependent_units import managed_dependents, managed_units
@@ -138,7 +138,8 @@ class Simulation:
         self._loss_lines: set[str] = set()
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
-        self._stakes: dict[str, Stake] = {}  # of the objections that are worse than an outage
+        self._stakes: dict[str, tuple[Stake, str]] = {}
+        """The harm and its subject, for each objection that is worse than an outage."""
         self._isolated: set[str] = set()
         self._joined: set[str] = set()
         self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
@@ -317,7 +318,7 @@ class Simulation:
                     f"{node} may have promoted {listed(promoted)} too; the join would then demote one"
                     " of the two, perhaps the one with the right data"
                 )
-                self._add_risk(text, Stake.WRITES)
+                self._add_risk(text, Stake.WRITES, *promoted)
         self._join({node: unseen[node] for node in unseen if node not in self._joined})
 
     def _join_by_configuration(self, starting: Collection[str]) -> None:
@@ -349,8 +350,8 @@ class Simulation:
             self._further = self._further.plus(not_predicted(f"cannot read the CIB: {error}"))
             return None
 
-    def _add_risk(self, text: str, stake: Stake) -> None:
-        risk = Risk(text, is_failover=True, needs_person=True, stake=stake)
+    def _add_risk(self, text: str, stake: Stake, *subjects: str) -> None:
+        risk = Risk(text, is_failover=True, needs_person=True, stake=stake, subjects=subjects)
         self._further = self._further.with_risks([risk])
 
     def _check_takeover(self, before: ResourceHealth) -> None:
@@ -407,15 +408,21 @@ class Simulation:
         for stop in dict.fromkeys(planned_stops(actions)):
             if stop[:2] in instances and not stop.is_demotion:
                 resource = live.pacemaker.resources.get(stop.resource)
-                advice = advice_before_join(is_replicated=not resource or may_be_primary(resource))
-                self._lines.append(f"{stop.resource} may already run on {stop.node}; {advice}")
+                line = f"{stop.resource} may already run on {stop.node}"
+                if resource is None or may_be_primary(resource):
+                    risk = stop_of_possible_primary(stop.resource, stop.node)
+                    self._further = self._further.with_risks([risk])
+                    self._lines.append(line)
+                else:
+                    self._lines.append(f"{line}; to avoid this, first stop it there")
         return self._show_fencings(when, actions)
 
     def _leave_to_a_person(self, earlier: int, but: Stake | None = None) -> None:
         """Turns the objections after the `earlier` ones into risks."""
         for objection in dict.fromkeys(self._objections[earlier:]):
-            if (stake := self._stakes.get(objection, Stake.OUTAGE)) is not but:
-                self._add_risk(objection, stake)
+            stake, *subjects = self._stakes.get(objection, (Stake.OUTAGE,))
+            if stake is not but:
+                self._add_risk(objection, stake, *subjects)
         del self._objections[earlier:]
 
     def _show_fencings(self, when: str, actions: Iterable[ClusterAction]) -> list[str]:
@@ -479,7 +486,7 @@ class Simulation:
     def _settle(self, state: ResourceHealth) -> tuple[ResourceHealth, tuple[ClusterAction, ...]]:
         transition = settle(self._scheduler, state.cib)
         for name in sorted(transition.fenced):
-            self._object(f"the scheduler would fence '{name}'", Stake.FENCING)
+            self._object(f"the scheduler would fence '{name}'", Stake.FENCING, name)
         if not transition.finished:
             self._objections.append("the cluster would not settle, according to the scheduler")
         # The scheduler's output does not have the cluster's options.
@@ -498,12 +505,12 @@ class Simulation:
         # Any change may promote a replica, even if no node stops.
         harm = handover_objections(before, self._latest, (), StopKind.RECOVERY, None)
         for objection in harm:
-            self._object(objection.text, Stake.WRITES)
+            self._object(objection.text, Stake.WRITES, objection.subject)
         return actions
 
-    def _object(self, why: str, stake: Stake) -> None:
+    def _object(self, why: str, stake: Stake, subject: str) -> None:
         self._objections.append(why)
-        self._stakes[why] = stake
+        self._stakes[why] = stake, subject
 
     def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
         new_losses = list(resource_losses(before, after))

@@ -17,7 +17,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.gate.handover import predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_equal_attributes
 from hadoctor.repair.gate.prediction import Prediction, Unchecked, not_predicted
-from hadoctor.repair.gate.second_copies import advice_before_join
+from hadoctor.repair.gate.second_copies import stop_of_possible_primary
 from hadoctor.repair.observe.cib_choice import read_cibs, right_cib, unread_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.health import (
@@ -161,15 +161,16 @@ def _second_placement(pacemaker: Pacemaker, strays: Collection[str]) -> Predicti
 
 def _restarts(strays: Iterable[tuple[str, str]], replicated: Collection[str]) -> Prediction:
     """By default, Pacemaker restarts what it finds on two nodes."""
-    losses = []
+    losses, risks = [], []
     for service, node in strays:
-        advice = advice_before_join(is_replicated=service in replicated)
-        text = (
-            f"{service} runs on {node} outside the cluster, and may be restarted or moved; {advice}"
-        )
+        text = f"{service} runs on {node} outside the cluster, and may be restarted or moved"
+        if service in replicated:
+            risks.append(stop_of_possible_primary(service, node))
+        else:
+            text += "; to avoid this, first stop it there"
         losses.append(LiveLoss(LossKind.INTERRUPTION, service, text))
     return Prediction(
         tuple(describe_losses(losses)),
         frozenset(losses),
         affected=frozenset(loss.subject for loss in losses),
-    )
+    ).with_risks(risks)

@@ -30,6 +30,8 @@ class AcceptedEffects(NamedTuple):
     risk: str
     not_predicted: tuple[str, ...] = ()
     """Why effects are not known."""
+    risks: tuple[tuple[str, str], ...] = ()
+    """The kind of harm and the subject of each risk. Its wording, which `risk` has, may change."""
 
     @classmethod
     def of(cls, job: Job) -> AcceptedEffects:
@@ -42,10 +44,11 @@ class AcceptedEffects(NamedTuple):
             intent=job.intent,
             risk=job.prediction.risk,
             not_predicted=tuple(item.why for item in job.prediction.not_predicted),
+            risks=tuple(sorted(_risk_keys(job))),
         )
 
     def cover(self, job: Job) -> bool:
-        if job.intent and not self.cover_intent(job):
+        if not self.cover_risks(job):
             return False
         if not set(job.prediction.unknown_effects) <= set(self.not_predicted):
             return False
@@ -62,8 +65,19 @@ class AcceptedEffects(NamedTuple):
             and {*lines} <= {*self.prediction, NOTHING_MOVES, NO_EFFECT}
         )
 
-    def cover_intent(self, job: Job) -> bool:
-        return bool(self.intent) and job.prediction.risk in ("", self.risk)
+    def cover_risks(self, job: Job) -> bool:
+        """Returns whether the job has no further risk, and ends no planned work that was not shown."""
+        # `intent` has the text of the risks, followed by who has set the state that the job ends.
+        names_planned_work = self.intent != self.risk
+        return _risk_keys(job) <= {*self.risks} and (names_planned_work or not job.who)
+
+
+def _risk_keys(job: Job) -> set[tuple[str, str]]:
+    return {
+        (risk.stake.name.lower(), subject)
+        for risk in job.prediction.all_risks
+        for subject in risk.subjects or ("",)
+    }
 
 
 def _named(losses: Iterable[LiveLoss]) -> set[tuple[str, str]]:

@@ -9,7 +9,7 @@ from hadoctor.command import sh
 from hadoctor.engine.registry import rule_of, split_codes
 from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.phrase import INTENTIONAL, listed
+from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.permit.operator import DialogueOperator, Operator, RepairOperator, UsageError
 from hadoctor.repair.permit.saved_plan import SavedPlan
@@ -61,18 +61,21 @@ class Consent(NamedTuple):
             return "there is no terminal to ask (--yes applies repairs that disrupt nothing)"
         return ""
 
-    def refusal(self, job: Job) -> str:
-        """Returns which options --yes lacks for a job; empty if it may be applied."""
-        if job.prediction.needs_person:
-            missing = [_ways_for_a_person(job)]
+    def refusal(self, job: Job, *, ssh_may_help: bool = False) -> str:
+        """Returns why --yes does not cover a job; empty if it does. `ssh_may_help` says that the run has
+        only read this node."""
+        if not job.needs_person:
+            missing = " and ".join(self._missing_options(job))
+        elif ssh_may_help and job.needs_other_nodes:
+            missing = "SSH to all nodes (--fix-cluster), a terminal or an approved plan"
         else:
-            missing = self._missing_options(job)
-        return f"not applied: needs {' and '.join(missing)}{intent_clause(job)}" if missing else ""
+            missing = "a terminal or an approved plan"
+        return f"not applied: needs {missing}{intent_clause(job)}" if missing else ""
 
     def _missing_options(self, job: Job) -> list[str]:
         missing = []
-        if job.disruption > self.allowed:
-            missing.append(f"--allow {job.disruption.word}")
+        if job.required_allowance > self.allowed:
+            missing.append(f"--allow {job.required_allowance.word}")
         # --yes alone accepts no risk, and ends nothing that a person may have set on purpose.
         if job.intent and not self._selects(job):
             codes = job.selection
@@ -86,17 +89,12 @@ class Consent(NamedTuple):
         return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
 
 
-def _ways_for_a_person(job: Job) -> str:
-    unread = [node for risk in job.prediction.risks for node in risk.unread_nodes]
-    if not unread:
-        return "a terminal or an approved plan"
-    return f"a terminal or an approved plan, or ssh to {listed(unread)} (--all --fix-cluster)"
-
-
 def intent_clause(job: Job) -> str:
     """Returns the end of a refusal, for a reader who has not seen the plan."""
-    reason = "this needs your judgement" if job.prediction.risk else INTENTIONAL
-    return f"; {reason}: {job.intent}" if job.intent else ""
+    risks = [risk.text for risk in job.prediction.all_risks]
+    reason = "this needs your judgement" if risks else INTENTIONAL
+    details = "; ".join(filter(None, (*risks, job.who)))
+    return f"; {reason}: {details}" if details else ""
 
 
 class StopConsent:

@@ -27,6 +27,7 @@ class JobConsent:
         self._options = consent
         self._operator = operator
         self._approvals = approvals
+        self._is_local = not diagnosis.snapshots.ssh_results
         nodes = {node.name: node.facts for node in diagnosis.snapshots.members}
         self._stop_consent = StopConsent(nodes, consent.stop_cluster)
         self._answers: PlanConsent | None = None
@@ -79,7 +80,7 @@ class JobConsent:
             self._approvals.use(job)
 
     def _refusal_by_options(self, job: Job) -> str:
-        if why := self._options.refusal(job):
+        if why := self._options.refusal(job, ssh_may_help=self._is_local):
             return why
         if not job.stops_cluster:
             return ""

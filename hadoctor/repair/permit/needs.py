@@ -25,7 +25,7 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.failures import facts_by_uname
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import CuredSymptom, Repair, Run, Stake
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Repair, Run
 from hadoctor.rule import When
 
 _SHARED_LAYERS = ("time", "names", "corosync")
@@ -44,7 +44,7 @@ class Need(Enum):
     JOIN = auto()
     """This node is about to join them, and cannot see what runs there."""
     START = auto()
-    """A file system is about to start, and may be mounted there."""
+    """A resource that must run only once is about to start, and may be running there."""
     MAINTENANCE = auto()
     """Maintenance is about to end, and somebody may have started or stopped a service there."""
 
@@ -69,14 +69,13 @@ def _has_job(cause: Cause, plan: RepairPlan) -> bool:
 
 
 def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
-    """Returns why a person should let hadoctor see the other nodes, although this node's plan needs none."""
+    """Returns why hadoctor should check the other nodes, although this node's plan needs none."""
     if may_join(plan, diagnosis.report):
         return Need.JOIN
-    gaps = [item for job in plan.jobs for item in job.prediction.unchecked if item.stake]
-    if any(item.stake is Stake.SECOND_MOUNT for item in gaps):
-        return Need.START
-    if any(item.is_unread_node for item in gaps):
-        return Need.MAINTENANCE
+    for job in plan.jobs:
+        if job.needs_other_nodes:
+            ends_maintenance = ClusterEvent.END_OF_MAINTENANCE in job.events
+            return Need.MAINTENANCE if ends_maintenance else Need.START
     failed_on = {cleanup.node for job in plan.jobs for cleanup in job.cleanups}
     if failed_on - facts_by_uname(diagnosis.snapshots).keys():
         # Only that node has the reason, and the cleanup erases what leads to it.

@@ -105,12 +105,11 @@ class PlanConsent:
         return job.stops_cluster or self._consent.allowed >= Disruption.FAILOVER
 
     def _is_grave(self, job: Job) -> bool:
-        """Returns whether a job has stakes that no earlier answer covers."""
+        """Returns whether a job has a risk or an outage that no earlier answer covers."""
         earlier = map(AcceptedEffects.of, self._earlier(job))
-        is_new_intent = job.intent and not any(known.cover_intent(job) for known in earlier)
-        has_gap = not self._earlier(job) and any(item.stake for item in job.prediction.unchecked)
-        is_risky = is_new_intent or has_gap or self._has_new_unknown_effect(job)
-        return bool(is_risky or self._new_outage(job))
+        has_risk = job.who or job.prediction.all_risks
+        has_new_risk = has_risk and not any(known.cover_risks(job) for known in earlier)
+        return bool(has_new_risk or self._has_new_unknown_effect(job) or self._new_outage(job))
 
     def _why_no_stop(self, job: Job) -> str:
         if job.stops_cluster and not self._earlier(job):

@@ -151,8 +151,9 @@ class SavedPlan(NamedTuple):
 def plan_fields(plan: SavedPlan) -> dict[str, Any]:
     fields: dict[str, Any] = {"format": REPAIR_PLAN.mark, **dump(plan)}
     for change in fields["changes"]:
-        if not change["effects"]["not_predicted"]:
-            del change["effects"]["not_predicted"]  # The field is optional.
+        for optional in ("not_predicted", "risks"):
+            if not change["effects"][optional]:
+                del change["effects"][optional]
         if not change["announces"]:
             del change["announces"]
         change["checksum"] = _checksum(change, fields)
@@ -195,7 +196,7 @@ class Approvals:
             is_newer = job.intent and self._plan.predates_intent(job, diagnosis)
             return "not applied: it ends something that was set after the plan" if is_newer else ""
         if any(change.has_work_of(job) for change in self.unused):
-            return "not applied: it now has effects that the approved plan does not name"
+            return "not applied: it has an effect or a risk that the approved plan does not list"
         if any((change.title, change.node) == (job.title, job.node) for change in self.unused):
             return "not applied: its steps have changed since the approved plan"
         return "not applied: it is not in the approved plan"

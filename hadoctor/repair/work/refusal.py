@@ -25,6 +25,8 @@ class Unmet(NamedTuple):
     risk: str = ""
     """If only a fact is missing: the risk that a person may accept instead of being refused."""
     stake: Stake = Stake.OTHER
+    subjects: tuple[str, ...] = ()
+    """The resources or nodes that its risk is about."""
     resources: tuple[str, ...] = ()
     """The resources that somebody has changed by hand. Its way forward also ends their findings."""
 

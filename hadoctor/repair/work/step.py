@@ -33,7 +33,8 @@ class Disruption(IntEnum):
 
 
 class Stake(IntEnum):
-    """What a risk may cost, with the worst last. A question names the worst that it accepts."""
+    """The kind of harm behind a risk, with the worst last. --yes accepts none that is worse than an
+    outage. Saved plans store these names."""
 
     OTHER = 0
     PLANNED_WORK = 1

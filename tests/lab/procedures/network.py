@@ -145,7 +145,7 @@ CASES = (
         fails=("cmp",),
     ),
     Case(
-        "plan.planners.corosync_files.correct_errors",
+        "plan.planners.corosync_files._corrections",
         f"correct {CONF}",
         f"printf 'uidgid {{\\n    user: root\\n}}\\n' >> {CONF}",
     ),
@@ -158,7 +158,7 @@ CASES = (
         " done; systemctl start corosync; ssh n2 systemctl start corosync",
     ),
     Case(
-        "plan.planners.corosync_files.correct_errors",
+        "plan.planners.corosync_files._corrections",
         f"correct {CONF}",
         "printf 'totem {\nversion: 2\ncluster_name: debian\n}\nquorum {\nprovider: corosync_votequorum\n}\n"
         "nodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n'"
@@ -167,7 +167,7 @@ CASES = (
         {"NODE": "n2"},
     ),
     Case(
-        "plan.planners.corosync_files.correct_errors",
+        "plan.planners.corosync_files._corrections",
         f"restore a valid {CONF}",
         f": > {CONF}; {RESTART}",
         ("scp",),

@@ -104,8 +104,6 @@ def repair(
 ):
     cures, steps = _cures(title, code), (Run(("do", title), NO_EVENT, ("undo", title)),)
     work = Repair(title, cures, steps, disruption, may_disconnect=may_disconnect)
-    if "intent" in fields and "prediction" not in fields:
-        fields["who"] = fields["intent"]
     return Job(title, work, node, cures, **fields)
 
 

@@ -41,7 +41,7 @@ from .fakes import (
 APPLIED, ROLLED_BACK = ["apply a", "keep a"], ["apply a", "roll back a"]
 RESTART, FAILOVER = repair("a", Disruption.RESTART), repair("a", Disruption.FAILOVER)
 STOPS_ALL = rollout("a", Disruption.FAILOVER, stops=NODES)
-DELIBERATE = repair(code="PCM005", intent="root set it")
+DELIBERATE = repair(code="PCM005", who="root set it")
 STOP = "--fix-cluster --allow failover"
 
 
@@ -263,7 +263,7 @@ def test_the_question_comes_after_the_plan_and_names_the_intent(diagnose):
     assert (
         "     $ do a\n"
         "   risk: this may undo planned work: root set it\n"
-        "A, on n1, although it may disturb planned work? [y/N]"
+        "This may disturb planned work. A, on n1? [y/N]"
     ) in done.stdout
 
 
@@ -412,7 +412,7 @@ def test_the_undo_of_a_copy_says_what_it_means_for_the_next_start(undo, before, 
     done = undo(FakeCluster(journals={"n1": [listed._replace(entry=entry)]}), "", "n\n")
     shown, _, answered = " ".join(done.stdout.split()).partition(" [y/N] ")
     assert effect in shown.partition("risk: ")[2]
-    assert shown.endswith(f'Undo the change "repair {NEW}", despite that risk?')
+    assert shown.endswith(f'Note the risk above. Undo the change "repair {NEW}"?')
     assert answered == "nothing was undone"
 
 

@@ -157,19 +157,19 @@ def test_allow_does_not_approve_more_than_the_plan_shows():
     },
 )
 def test_yes_ends_a_deliberate_state_only_with_select(intent, select, allowed, expected):
-    job = repair("a", RESTART, code="PCM005", intent=intent)
+    job = repair("a", RESTART, code="PCM005", who=intent)
     assert orders(job, Consent(yes=True, allowed=allowed, select=select)) == expected
 
 
 def test_a_person_ends_a_deliberate_state_without_select():
-    assert orders(repair(intent=INTENT), Consent(), True) == APPLIED
+    assert orders(repair(who=INTENT), Consent(), True) == APPLIED
 
 
 def test_the_group_of_a_rule_selects_it(monkeypatch):
     monkeypatch.setattr(
         consent_module, "rule_of", lambda code: SimpleNamespace(code=code, group="PCM900")
     )
-    job = repair(code="PCM005", intent=INTENT)
+    job = repair(code="PCM005", who=INTENT)
     assert orders(job, Consent(yes=True, select=("PCM900",))) == APPLIED
     assert orders(job, Consent(yes=True, select=("PCM901",))) == []
 
@@ -179,16 +179,16 @@ def test_the_group_of_a_rule_selects_it(monkeypatch):
     {
         "a level": (repair("a", RESTART), "not applied: needs --allow restart"),
         "a code": (
-            repair(code="PCM005", intent=INTENT),
+            repair(code="PCM005", who=INTENT),
             f"not applied: needs --select PCM005; this may be intentional: {INTENT}",
         ),
-        "both": (repair("a", RELOAD, intent=INTENT), "needs --allow reload and --select SEC003;"),
+        "both": (repair("a", RELOAD, who=INTENT), "needs --allow reload and --select SEC003;"),
         "both codes of a stopped fence device": (
-            repair(code="FEN008", intent=INTENT),
+            repair(code="FEN008", who=INTENT),
             "needs --select FEN008,RES022;",
         ),
         "a person, as no rule is cured": (
-            rollout("a", NONE, intent=INTENT)._replace(cures=()),
+            rollout("a", NONE, who=INTENT)._replace(cures=()),
             "needs a confirmation without --yes;",
         ),
         "the name of the cluster": (rollout("a", NONE, stops=NODES), "needs --stop-cluster web"),

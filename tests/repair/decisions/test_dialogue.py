@@ -57,7 +57,7 @@ RESTART = rollout("c", FAILOVER)
 """The restart of a node that runs nothing."""
 MOVES = RESTART._replace(prediction=Prediction(("db moves",), frozenset([MOVE])))
 STOPS_ALL = rollout("c", FAILOVER, stops=NODES, prediction=Prediction(losses=frozenset([OUTAGE])))
-DELIBERATE = repair("b", intent="root set it")
+DELIBERATE = repair("b", who="root set it")
 _QUESTIONS = {
     "ssh": r"with ssh",
     "name": r"type its name",
@@ -275,8 +275,8 @@ def writing(before, after):
         "more": (RESTART, MOVES, False),
         "another node": (A, repair(node="n2"), False),
         "more disruption": (A, repair("a", Disruption.RESTART), False),
-        "an intent": (A, repair(intent="root set it"), False),
-        "an older intent": (repair(intent="1 min ago"), repair(intent="2 min ago"), True),
+        "an intent": (A, repair(who="root set it"), False),
+        "an older intent": (repair(who="1 min ago"), repair(who="2 min ago"), True),
         "another preview": (A, A._replace(work=A.work._replace(preview=("stop db",))), False),
         "no effect any more": (A, A._replace(work=A.work._replace(preview=(NO_EFFECT,))), True),
         "the same lines": (writing(b"a\n", b"a\nb\n"), writing(b"x\na\n", b"x\na\nb\n"), True),

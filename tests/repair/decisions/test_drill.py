@@ -282,32 +282,35 @@ def test_an_all_clear_needs_all_nodes(run):
 @table(
     "changes, options, question",
     {
-        "a move": ({"preview": MOVES}, "", "a short outage of ip0, although it may get worse"),
+        "a move": ({"preview": MOVES}, "", "a short outage of ip0. This may cause a longer outage"),
         "fencing is enabled": (
             {"preview": MOVES, "has_fencing": True},
             "",
-            "a short outage of ip0, although it may get a node fenced",
+            "a short outage of ip0. This may get a node fenced",
         ),
         "a resource stays down": (
             {"preview": {"down": (DownResource("db", "it is banned"),)}},
             "--allow-down",
-            "an outage of db, although it may get worse",
+            "an outage of db. This may cause a longer outage",
         ),
         "the other node cannot take over": (
             {"preview": MOVES, "problem": "is missing"},
             "--allow-down",
-            "an outage of ip0, although it may get worse",
+            "an outage of ip0. This may cause a longer outage",
         ),
         "a restart on return": (
             {"preview": {"restarted_on_return": ("db",)}},
             "",
-            "a short outage of db, although it may get worse",
+            "a short outage of db. This may cause a longer outage",
         ),
     },
 )
 def test_the_question_names_the_worst_that_it_accepts(run, changes, options, question):
     said = " ".join(run(Scene(**changes), options, "n\n")[1].stdout.split())
-    assert f"Put n2 on standby for this test, with {question}? [y/N] nothing was changed" in said
+    assert (
+        f"There will be {question}. Put n2 on standby for this test? [y/N] nothing was changed"
+        in said
+    )
 
 
 @table("options", {"it is refused": "", "it is overridden": "--allow-down"})

@@ -356,7 +356,7 @@ def test_a_plan_says_nothing_twice(title, rows):
 
 @table("intent, label", {"who": ("root set it", "risk"), "nobody": ("", "note")})
 def test_a_repair_is_shown_without_its_waiting_and_with_its_node_once(intent, label):
-    job = repair("clear it on n1", code="RUN044", intent=intent)
+    job = repair("clear it on n1", code="RUN044", who=intent)
     work = job.work._replace(steps=(*job.work.steps, wait_step()))
     job = job._replace(work=work, note=INTENTIONAL)
     title, _, last = text_of(job_lines(job, 1, with_node=True))

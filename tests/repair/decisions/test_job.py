@@ -576,7 +576,7 @@ def test_a_yes_to_one_job_does_not_cover_a_risk_that_appears_meanwhile():
     cluster = FakeCluster([repair()])
 
     def slow_yes():
-        cluster.faults = [Fault(repair(intent="the clock may jump"))]
+        cluster.faults = [Fault(repair(who="the clock may jump"))]
         return True
 
     run_loop(cluster, Scope.NODE, Consent(), FakeOperator(slow_yes, False))

@@ -99,7 +99,7 @@ def test_a_job_may_reveal_the_next_one():
 
 
 def test_each_job_that_may_undo_planned_work_needs_its_own_answer():
-    jobs = tuple(job._replace(intent="root set it") for job in (A, B, C))
+    jobs = tuple(job._replace(who="root set it") for job in (A, B, C))
     cluster = FakeCluster([*jobs])
     outcome = run_loop(cluster, Scope.NODE, Consent(), FakeOperator(True, False, True))
     assert (applied(cluster), outcome.shown, outcome.failed) == (["a", "c"], jobs, False)
@@ -166,7 +166,7 @@ def test_only_a_verified_copy_counts_as_installed(helps):
     "another repair is declined": (A, (False, True), ["b", "c"]),
 })  # fmt: skip
 def test_a_rollout_waits_for_its_prerequisites(first, answers, expected):
-    first = first._replace(intent="it has a prompt of its own")
+    first = first._replace(who="it has a prompt of its own")
     cluster, operator = FakeCluster([first, rollout("b"), C]), FakeOperator(*answers)
     run_loop(cluster, Scope.CLUSTER, Consent(), operator)
     assert applied(cluster) == expected

@@ -83,7 +83,7 @@ def last_lines(outcome, causes, consent=None):
     run = Invocation(
         consent or Consent(),
         is_asked=consent is None,
-        fix_command=lambda *words: sh("fix {}", words),
+        same_command=lambda *words: sh("{}", words),
         diagnose_command=lambda *words: " ".join(("diagnose", *words)),
     )
     left = remainder_of(outcome, diagnosis, Scope.CLUSTER, has_selection=False)
@@ -167,10 +167,10 @@ def with_risk(job, **fields):
         "remove the constraint; then run this again",
     ),
     "for a node that was not examined": (
-        ended(jobs=(with_risk(OPEN, unread_nodes=("n2",)),), declined=True), (PORT,), "--fix --all",
+        ended(jobs=(with_risk(OPEN, needs_ssh=True),), declined=True), (PORT,), "--fix --all",
     ),
     "but ssh has just failed": (
-        ended(jobs=(with_risk(OPEN, unread_nodes=("n2",)),), declined=True, ssh_failed=True),
+        ended(jobs=(with_risk(OPEN, needs_ssh=True),), declined=True, ssh_failed=True),
         (PORT,),
         "ready: diagnose --fix",
     ),
@@ -218,8 +218,8 @@ def test_the_last_line(outcome, causes, ending):
 
 
 @table("consent, command", {
-    "a script": (Consent(yes=True), "fix --dry-run --output plan=repair.json"),
-    "a saved plan": (Consent(dry_run=True, plan_file="plan"), "fix --approve plan"),
+    "a script": (Consent(yes=True), "--fix --dry-run --output plan=repair.json"),
+    "a saved plan": (Consent(dry_run=True, plan_file="plan"), "--fix --approve plan"),
 })  # fmt: skip
 def test_a_script_is_sent_to_a_plan(consent, command):
     said, way = last_lines(ended(jobs=(OPEN,)), (PORT,), consent)

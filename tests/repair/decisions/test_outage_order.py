@@ -156,7 +156,7 @@ def test_what_was_selected_is_offered_after_the_outage_too():
 
 @pytest.mark.parametrize("was_retry", [True, False])
 def test_a_stopped_node_stays_off_only_if_a_retry_has_ended_the_outage(was_retry):
-    start, order = fakes.repair("start", code="RUN002", intent="root stopped it"), OutageOrder()
+    start, order = fakes.repair("start", code="RUN002", who="root stopped it"), OutageOrder()
     order.choose([start], DOWN, has_selection=False)
     order.note_done(RETRY if was_retry else CURE)
     assert order.choose([start], BACK, has_selection=False).left_alone == (start,) * was_retry

@@ -19,7 +19,7 @@ from .test_undo import EACH_CHANGE, KEPT_OLD, OLD
 __all__ = ["undo"]
 UNKNOWN = repair(prediction=not_predicted("no scheduler"))
 FENCING = Prediction().with_risks([Risk("n3 may be fenced", is_failover=True, needs_person=True)])
-MAY_FENCE = repair(prediction=FENCING, intent=FENCING.risk)
+MAY_FENCE = repair(prediction=FENCING)
 OUTAGE = Outage("db", "db is down", ("bring db back",))
 
 
@@ -95,6 +95,7 @@ def test_an_undo_ends_with_the_way_back(undo, change, monkeypatch):
 
 @table("joins, is_warned", {
     "a join": ((Join(True, ("n2",)),), True),
+    "all nodes were read": ((Join(True),), False),
     "one without services": ((Join(),), False),
     "no join": ((), False),
 })  # fmt: skip
@@ -104,22 +105,21 @@ def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
     job = repair(prediction=Prediction(joins=joins))
     said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
     assert ("ssh?" in said) is bool(joins)
-    assert ("or run it twice" in said) is is_warned
-    assert ("the CIB of n2 was not examined" in said) is is_warned
-    assert ("although it may replace a node's configuration?" in said) is is_warned
+    assert ("risk:" in said) is is_warned
+    assert ("hadoctor has not checked n2" in said) is is_warned
+    assert ("This may replace the cluster's configuration. A?" in said) is is_warned
     diagnose(FakeCluster([job]), f"--fix --dry-run --output plan={tmp_path}/plan")
-    assert ("A join can" in (tmp_path / "plan").read_text()) is is_warned
+    assert ("hadoctor has not checked n2" in (tmp_path / "plan").read_text()) is is_warned
 
 
 def test_a_join_on_proxmox_names_its_own_risk(diagnose):
     job = repair(prediction=Prediction(joins=(Join(True, ("n2",), is_proxmox=True),)))
     said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
-    assert "the newest /etc/pve replaces all others" in said
+    assert "its /etc/pve may replace the cluster's" in said
     assert "the CIB" not in said
 
 
 @table("join, gap", {
-    "a node": (Join(True, ("n2",)), "to look at n2: hadoctor diagnose --all"),
     "a service": (Join(True, (), ("app",)), "could not look for copies of app"),
     "nothing": (Join(True), ""),
 })  # fmt: skip
@@ -156,7 +156,7 @@ def test_a_risk_is_said_once(diagnose, options, typed):
 def test_a_no_to_a_doubt_gets_the_way_to_settle_it(diagnose):
     doubt = Unmet("n2 was not read", ("Look there.",), risk="this may replace its resources")
     prediction = Prediction().with_doubts((doubt,))
-    cluster = FakeCluster([repair(prediction=prediction, intent=prediction.risk)])
+    cluster = FakeCluster([repair(prediction=prediction)])
     said = " ".join(diagnose(cluster, "--fix-cluster", "n\n").stdout.split())
     assert said.index("may replace its resources") < said.index("[y/N]") < said.index("Look there.")
     assert cluster.orders == []

@@ -145,7 +145,7 @@ def test_a_cleanup_that_a_script_does_not_get_is_offered(resource, causes, field
 
 MOVES = Prediction(losses=frozenset({LiveLoss(LossKind.MOVE, "ip", "")}))
 RESTARTS = Prediction(losses=frozenset({LiveLoss(LossKind.INTERRUPTION, "site", "")}))
-PROBES = Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subject="app"),))
+PROBES = Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subjects=("app",)),))
 
 
 def typed(causes, prediction, procedures=(), **fields):

@@ -180,7 +180,7 @@ def test_each_kind_of_step_is_varied():
 @pytest.mark.parametrize(("accepted", "job"), [*other_work()])
 def test_other_work_needs_every_answer_again(accepted, job):
     grave = {
-        "intent": "a standby",
+        "who": "a standby",
         "prediction": Prediction(losses=frozenset({LiveLoss(LossKind.MOVE, "web", "")})),
     }
     name = [NAME] if job.stops_cluster else []
@@ -200,7 +200,7 @@ def losing(job, kind, subject):
 
 
 def risking(job, risk):
-    return predicting(job, risks=(Risk(risk),))._replace(intent=risk)
+    return predicting(job, risks=(Risk(risk, subjects=(risk,)),))
 
 
 def greater_disruptions():
@@ -236,12 +236,13 @@ def further_predicted_actions():
 
 def new_intents():
     for job in JOBS:
-        yield job, job._replace(intent="a standby"), [STAKES]
+        for accepted in (job, risking(job, "one risk")):
+            yield accepted, accepted._replace(who="a standby"), [STAKES]
 
 
 def new_risks():
     for job in JOBS:
-        for accepted in (job, job._replace(intent="a standby"), risking(job, "one risk")):
+        for accepted in (job, job._replace(who="a standby"), risking(job, "one risk")):
             yield accepted, risking(job, "another risk"), [STAKES]
 
 
@@ -259,6 +260,7 @@ GREATER_EFFECTS = {
     "prediction": further_predicted_actions,
     "intent": new_intents,
     "risk": new_risks,
+    "risks": new_risks,
     "not_predicted": new_unknown_effects,
 }
 """Each function yields an accepted job, one with a greater effect, and the questions about that."""

@@ -60,9 +60,9 @@ def moves(origin, node, names=SERVICES):
     )
 
 
-def starts(node):
+def starts(node, resource="nginx"):
     return Prediction(
-        (f"start nginx on {node}",), reactions=(ClusterAction("start", "nginx", node),)
+        (f"start {resource} on {node}",), reactions=(ClusterAction("start", resource, node),)
     )
 
 
@@ -70,8 +70,7 @@ def job_of(title, code, steps, prediction, about=(), *, name="", **fields):
     cures = (CuredSymptom(code, "", tuple(about)),)
     disruption = Disruption.FAILOVER if prediction.outages else Disruption.NONE
     work = Repair(title, cures, steps, disruption, preview=prediction.effect_lines, name=name)
-    intent = "; ".join(filter(None, (fields.get("who"), prediction.risk)))
-    return Job(title, work, "n1", cures, prediction, intent=intent, **fields)
+    return Job(title, work, "n1", cures, prediction, **fields)
 
 
 def cleanup(node, prediction, **fields):

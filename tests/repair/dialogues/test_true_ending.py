@@ -114,7 +114,9 @@ def without_address(status):
 
 def test_the_wait_for_a_monitor_does_not_delay_the_retry_of_another_service(monkeypatch):
     steps = (Run(forced_cleanup("nginx-ip", "n1"), EDITS_CIB),)
-    second = job_of("retry nginx-ip", "RUN044", steps, starts("n1"), resources("nginx-ip"))
+    second = job_of(
+        "retry nginx-ip", "RUN044", steps, starts("n1", "nginx-ip"), resources("nginx-ip")
+    )
     site = Site(
         Stage(without_address(DOWN), (RETRY, second)),
         Stage(without_address(RUNNING), (second,)),

@@ -83,7 +83,7 @@ def test_a_new_time_source_needs_to_know_the_time_service(daemons, objection, mo
 })  # fmt: skip
 def test_a_search_for_copies_that_is_impossible_is_named(search):
     gaps = search(Cluster("12").running(WEB).on("12", hangs="cibadmin"))
-    assert_objects((gap.text for gap in gaps), "n1 was not searched")
+    assert_objects((gap.text for gap in gaps), "could not search n1")
 
 
 @table("event", {"a join": ClusterEvent.JOIN, "a gain of quorum": ClusterEvent.QUORUM_GAIN})
@@ -273,7 +273,7 @@ def test_a_job_is_as_disruptive_as_its_prediction():
 
 def test_a_later_effect_of_a_rollout_is_a_risk():
     (job,) = planned([CHANGE._replace(later_effect="it may not start")]).jobs
-    assert job.prediction.risks == (Risk("it may not start"),)
+    assert job.prediction.risks == (Risk("it may not start", subjects=("TOT004",)),)
 
 
 def test_printed_steps_say_what_is_not_predicted():

@@ -4,7 +4,7 @@ import pytest
 
 from hadoctor.repair.gate import end_of_maintenance
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.unwatched import strict_monitors
 from hadoctor.repair.permit.needs import Need, need_to_look
@@ -153,11 +153,11 @@ def test_swapped_roles(primaries, asked, steps, named, judge, monkeypatch):
 
 
 @table("resources, ending, name", {
-    "a copy": ((OWN_AGENT,), "it may run a service twice?", "app"),
-    "roles": ((REPLICAS,), "it may reverse a manual switchover?", "db"),
+    "a copy": ((OWN_AGENT,), "run a service twice. A?", "app"),
+    "roles": ((REPLICAS,), "reverse a manual switchover. A?", "db"),
     "all three": (
         (OWN_AGENT._replace(on_fail="fence"), REPLICAS, POWER),
-        "it may reverse a manual switchover, get a node fenced or run a service twice?",
+        "reverse a manual switchover, get n1 fenced or run a service twice. A?",
         "NAME",
     ),
 })  # fmt: skip
@@ -172,7 +172,7 @@ def test_the_screen_names_each_harm_and_what_to_type_first(resources, ending, na
     "it would not": (pair(OWN_AGENT), None),
 })  # fmt: skip
 def test_a_person_is_offered_ssh_for_the_search(cluster, need, judge):
-    plan = RepairPlan(jobs=(fakes.repair(prediction=judge(cluster, asked="n1")),))
+    plan = RepairPlan(jobs=(Job(END.title, END, "n1", prediction=judge(cluster, asked="n1")),))
     assert need_to_look(plan, fakes.FakeCluster().diagnosis(Scope.NODE)) is need
 
 

@@ -209,26 +209,29 @@ def test_a_mount_beside_the_running_resource_does_not_keep_its_node_out(mount_on
     assert list(mounts_before_join(cluster.access, cluster.status, pacemaker)) == []
 
 
-@table("resource, asked, is_named", {
-    "a file system": (file_system(), "n1", True),
-    "a volume": (Resource("data", "", "ocf:heartbeat:LVM-activate"), "n1", True),
-    "all nodes were read": (file_system(), "n1 n2", False),
-    "it only moves": (file_system(on="2"), "n1", False),
-    "a clone": (file_system(clone=True), "n1", False),
-    "no storage": (APP._replace(id="data", on=""), "n1", False),
+@table("resource, asked, stake", {
+    "a file system": (file_system(), "n1", Stake.SECOND_MOUNT),
+    "a volume": (Resource("data", "", "ocf:heartbeat:LVM-activate"), "n1", Stake.SECOND_MOUNT),
+    "all nodes were read": (file_system(), "n1 n2", None),
+    "it only moves": (file_system(on="2"), "n1", None),
+    "a clone": (file_system(clone=True), "n1", None),
+    "no storage": (APP._replace(id="data", on=""), "n1", Stake.SECOND_COPY),
+    "a promotable clone": (APP._replace(id="data", on="", promoted=""), "n1", Stake.SECOND_COPY),
+    "its primary is running": (APP._replace(id="data", on="2", promoted="2"), "n1", None),
 })  # fmt: skip
-def test_a_person_is_offered_ssh_before_storage_starts_and_a_script_is_told(
-    resource, asked, is_named, mount_on_n2
+def test_what_must_run_only_once_does_not_start_beside_an_unread_node_without_a_person(
+    resource, asked, stake, mount_on_n2
 ):
+    is_named = stake is not None
     mount_on_n2("/dev/sdc")
     cluster = Cluster("12").running(resource)
     status = Gate(cluster.access, asked.split()).status
     gaps = tuple(copies_after_edit(cluster.access, status, {("data", "n1")}))
-    assert [gap.stake for gap in gaps] == [Stake.SECOND_MOUNT] * is_named
+    assert [gap.stake for gap in gaps] == [stake] * is_named
     job = fakes.repair(prediction=Prediction(unchecked=gaps))
     diagnosis = fakes.FakeCluster().diagnosis(Scope.NODE)
     assert need_to_look(RepairPlan(jobs=(job,)), diagnosis) is (Need.START if is_named else None)
-    assert fakes.ALLOW_ALL.refusal(job) == ""
+    assert bool(fakes.ALLOW_ALL.refusal(job)) is is_named
 
 
 def test_a_trial_stays_one_although_the_gate_adds_its_prediction():

@@ -175,9 +175,9 @@ def test_a_join_with_an_unread_node_needs_a_person_if_data_is_at_stake(
 def test_the_refusal_of_such_a_join_names_both_ways_for_a_script():
     gate = Gate(apart(unit("mariadb")).access, ["n2"])
     job = fakes.repair(prediction=gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps))
-    refusal = fakes.ALLOW_ALL.refusal(job)
+    refusal = fakes.ALLOW_ALL.refusal(job, ssh_may_help=True)
     assert "approved plan" in refusal
-    assert "ssh to n1 (--all --fix-cluster)" in refusal
+    assert "SSH to all nodes (--fix-cluster)" in refusal
 
 
 @table("partitions, needs_person", {"apart": ("1|2|34", True), "together": ("13|24", False)})
@@ -288,15 +288,16 @@ def test_the_sum_of_two_predictions_keeps_every_field():
 
 
 @table("cluster, asked, joins", {
-    "without ssh": (apart(WEB), "n2", [Join(True, ("n1",), may_start_second_copy=True)]),
+    "without ssh": (apart(WEB), "n2", [Join(True, ("n1",), unchecked_starts=("web",))]),
     "with it": (apart(WEB), "n1 n2", [Join(True)]),
     "with quorum": (Cluster("1|23").running(WEB._replace(on="2")), "n2 n3", [Join(True, ("n1",))]),
     "only its agent finds it": (apart(APP), "n1 n2", [Join(True, (), ("app",))]),
     "a query fails, and Pacemaker waits to start it":
-        (apart(ADDRESS_OF_N2).on("2", hangs="ip"), "n1 n2", [Join(True, (), ("ip",), False, True)]),
+        (apart(ADDRESS_OF_N2).on("2", hangs="ip"), "n1 n2", [Join(True, (), ("ip",), ("ip",))]),
     "it waits, but no node has a copy": (apart(WEB), "n1 n2", [Join(True)]),
     "no service": (apart(), "n1 n2", [Join()]),
-    "the nodes are together": (Cluster("12").running(APP), "n2", []),
+    "the nodes are together": (Cluster("12").running(APP), "n1 n2", []),
+    "only one node says so": (Cluster("12").running(APP), "n2", [Join(True, ("n1",), ("app",))]),
 })  # fmt: skip
 def test_a_join_names_what_was_not_searched(cluster, asked, joins):
     gate = Gate(cluster.access, asked.split())
@@ -312,7 +313,7 @@ def test_the_other_services_of_a_starting_cluster_may_be_placed_twice(also, expe
 def test_a_node_that_cannot_be_searched_is_named():
     gate = apart(ADDRESS_OF_N2).on("2", hangs="ip").gate
     (note,) = gate.preconditions_of_steps("n1", OPEN_FIREWALL.steps).unchecked
-    assert note.text.startswith("n2 was not searched")
+    assert note.text.startswith("hadoctor could not search n2")
 
 
 NEEDS_UPLINK = (

@@ -134,7 +134,7 @@ def test_an_edit_that_wins_in_a_stopped_cluster(quorum, is_asked):
     cluster = stopped([cib(9)], [cib(9), cib(10, option="batch-limit", quorum=quorum)])
     prediction = cluster.gate.preconditions(start("12"))
     assert (prediction.objections, "batch-limit" in prediction.risk) == ((), is_asked)
-    accepted = Job("start", START, intent="it was stopped")
+    accepted = Job("start", START, who="it was stopped")
     assert covers(accepted, accepted._replace(prediction=prediction)) is not is_asked
 
 

@@ -69,23 +69,23 @@ NEVER_RAN = [FAILED_START_AT_60, FAILED_START_AT_60]
 WITH_PRIMARY = REPLICAS._replace(on="2", promoted="2")
 
 
-@table("before, started, names_writes, stops_script", {
-    "the last primary": (health(REPLICAS, BOTH_CRASHED), "2", False, False),
-    "an outdated replica": (health(REPLICAS, BOTH_CRASHED), "1", True, True),
-    "both": (health(REPLICAS, BOTH_CRASHED), "12", True, True),
-    "nothing is known": (health(REPLICAS, NEVER_RAN), "1", True, False),
-    "a first start": (health(REPLICAS, failed=False), "12", False, False),
-    "one replica starts without the other": (health(REPLICAS, failed=False), "1", True, False),
-    "it was the last primary": (health(REPLICAS, BOTH_CRASHED, failed=False), "2", False, False),
-    "all start after a failure": (health(REPLICAS, NEVER_RAN), "12", True, False),
-    "the clone has only one instance": (with_one_instance(health(REPLICAS, failed=False)), "1", False, False),
-    "there is a primary": (health(WITH_PRIMARY, BOTH_CRASHED), "12", False, False),
+@table("before, started, names_writes", {
+    "the last primary": (health(REPLICAS, BOTH_CRASHED), "2", False),
+    "an outdated replica": (health(REPLICAS, BOTH_CRASHED), "1", True),
+    "both": (health(REPLICAS, BOTH_CRASHED), "12", True),
+    "nothing is known": (health(REPLICAS, NEVER_RAN), "1", True),
+    "a first start": (health(REPLICAS, failed=False), "12", False),
+    "one replica starts without the other": (health(REPLICAS, failed=False), "1", True),
+    "it was the last primary": (health(REPLICAS, BOTH_CRASHED, failed=False), "2", False),
+    "all start after a failure": (health(REPLICAS, NEVER_RAN), "12", True),
+    "the clone has only one instance": (with_one_instance(health(REPLICAS, failed=False)), "1", False),
+    "there is a primary": (health(WITH_PRIMARY, BOTH_CRASHED), "12", False),
 })  # fmt: skip
-def test_any_start_may_become_a_promotion(before, started, names_writes, stops_script):
+def test_any_start_may_become_a_promotion(before, started, names_writes):
     prediction = starts_without_primary(before, health(REPLICAS._replace(on=started)), before)
-    job = fakes.repair(prediction=prediction, intent=prediction.risk)
+    job = fakes.repair(prediction=prediction)
     assert ("may lose writes" in question([change_of(job, 1, with_node=False)])) is names_writes
-    assert bool(fakes.ALLOW_ALL.refusal(job)) is stops_script
+    assert bool(fakes.ALLOW_ALL.refusal(job)) is names_writes
     assert covers(job, job)
 
 
@@ -104,8 +104,11 @@ def test_a_new_probe_can_fail(resource, node, is_mended, stakes, monkeypatch):
     doubts = tuple(new_probes.effects_of_probes([Cleanup("app", node)], state, (), "snapshots"))
     assert [doubt.stake for doubt in doubts] == stakes
     job = fakes.repair(prediction=Prediction(unchecked=doubts))
-    assert covers(fakes.repair(), job), "a saved plan needs nothing more"
-    assert not fakes.ALLOW_ALL._replace(allowed=0).refusal(job)
+    may_restart = stakes == [Stake.RESTART]
+    assert covers(fakes.repair(), job) is not may_restart
+    refusal = fakes.ALLOW_ALL._replace(allowed=Disruption.RESTART).refusal(job)
+    assert refusal.startswith("not applied: needs --allow failover") is may_restart
+    assert not fakes.ALLOW_ALL.refusal(job)
 
 
 RESCUE = Prediction(
@@ -115,26 +118,35 @@ RESCUE = Prediction(
 MOVES_ANOTHER = RESCUE._replace(
     reactions=(*RESCUE.reactions, ClusterAction("move", "db", "n3", "n2"))
 )
-WAITING = Join(True, unsearched_services=("app",), may_start_second_copy=True)
+WAITING = Join(True, unsearched_services=("app",), unchecked_starts=("app",))
 
 
 @table("prediction, ending", {
     "a probe": (
-        Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subject="app"),)),
-        "A, although it may restart app?",
+        Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subjects=("app",)),)),
+        "This may restart app. A?",
     ),
-    "a Pacemaker waits": (Prediction(joins=(WAITING,)), "although it may run a service twice?"),
+    "a Pacemaker waits": (Prediction(joins=(WAITING,)), "This may run a service twice. A?"),
     "beside an unread node": (
         Prediction(joins=(WAITING._replace(unread_nodes=("n1",)),)),
-        "although it may run a service twice or replace a node's configuration?",
+        "This may run a service twice or replace the cluster's configuration. A?",
     ),
     "beside a fencing": (
         Prediction(joins=(WAITING,), risks=(Risk("", stake=Stake.FENCING),)),
-        "fenced or run a service twice?",
+        "This may get a node fenced or run a service twice. A?",
     ),
-    "none waits": (Prediction(joins=(Join(True, (), ("app",)),)), "and let the nodes join?"),
-    "a lost node's service": (RESCUE, "A, so that web starts on n2, although n1 will be fenced?"),
-    "another one moves too": (MOVES_ANOTHER, "with an outage of web, although n1 will be fenced?"),
+    "none waits": (Prediction(joins=(Join(True, (), ("app",)),)), "The nodes will rejoin. A?"),
+    "a lost node's service": (RESCUE, "n1 will be fenced. web will start on n2. A?"),
+    "another one moves too": (MOVES_ANOTHER, "n1 will be fenced. There will be an outage of web. A?"),
+    "a fencing beside lost writes": (
+        Prediction(risks=(Risk("", stake=Stake.WRITES), Risk("", stake=Stake.FENCING, subjects=("n3",)))),
+        "This may get n3 fenced or lose writes. A?",
+    ),
+    "too many for two rows": (
+        Prediction(risks=tuple(Risk("", stake=stake) for stake in Stake if stake is not Stake.SWITCHOVER)),
+        "This may get a node fenced, run a service twice, replace the configuration, mount a disk twice"
+        " or lose writes. A?",
+    ),
 })  # fmt: skip
 def test_what_a_question_names(prediction, ending):
     job = fakes.repair(prediction=prediction)
@@ -160,8 +172,8 @@ def test_a_no_to_an_outdated_replica_leads_to_the_last_primary():
 
 
 @table("is_trial, ending", {
-    "a person's retry": (True, "although it may cause an outage of ip?"),
-    "another job": (False, "with an outage of ip?"),
+    "a person's retry": (True, "This may cause an outage of ip. A?"),
+    "another job": (False, "There will be an outage of ip. A?"),
 })  # fmt: skip
 def test_a_move_that_needs_a_second_failure_is_only_possible(is_trial, ending):
     job = fakes.repair(is_trial=is_trial)

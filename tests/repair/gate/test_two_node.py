@@ -21,7 +21,7 @@ RELOAD = Rollout(("n1", "n2"), (Reload("n1"),), Disruption.RELOAD)
     "quorum is ignored too": ("QUO001", [finding("FEN027")], (), True),
     "fencing is on": ("QUO001", [], (), False),
     "the settings accept it": ("QUO001", [finding("FEN001", Severity.INFO)], (), False),
-    "a part of a join": ("QUO001", [finding("FEN001")], ("n2",), False),
+    "a part of a join": ("QUO001", [finding("FEN001")], ("n2",), True),
     "another setting": ("COR005", [finding("FEN001")], (), False),
 })  # fmt: skip
 def test_who_may_reload(cured, findings, joining, needs_person):

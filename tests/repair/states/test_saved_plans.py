@@ -26,6 +26,8 @@ RELEASED = Path(__file__).parents[3] / "fixtures/released"
 RELEASES = ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"]
 NO_LONGER_MATCHING = {
     ("v0.5.0", "wrong-key"),  # It has the copy of the key and the restart as two changes.
+    # They do not list the risk of the nodes that were not read.
+    *((release, "stopped-without-ssh") for release in RELEASES),
 }
 
 
@@ -75,12 +77,15 @@ def test_a_plan_of_an_earlier_release_is_applied(release, name, monkeypatch):
     assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)
 
 
-@pytest.mark.parametrize("name", PLANS)
-def test_a_saved_plan_keeps_its_words_although_the_screen_has_others(name, monkeypatch):
-    state, ssh = PLANS[name]
+def test_a_plan_that_lists_the_risk_of_a_join_without_ssh_is_applied(monkeypatch):
+    state, ssh = PLANS["stopped-without-ssh"]
     connect_to(model := Model(state), monkeypatch)
-    released = json.loads((RELEASED / f"v0.7.0/plans/{name}.json").read_text())
-    for old, new in zip(released["changes"], saved_plan(model, ssh=ssh)["changes"], strict=True):
-        assert [line for line in new["description"] if line in old["description"]] == old[
-            "description"
-        ]
+    saved = saved_plan(model, ssh=ssh)
+    (change,) = saved["changes"]
+    assert change["effects"]["risks"] == [["configuration", "n1"], ["configuration", "n3"]]
+    assert any(
+        line.startswith("risk: hadoctor has not checked n1") for line in change["description"]
+    )
+    plan = read_plan(json.dumps(saved).encode())
+    outcome = fix(model, "n2", ssh=ssh, consent=Consent(approved=plan))
+    assert (outcome.missed, model.is_one_cluster) == ((), True)

@@ -116,7 +116,10 @@ def reload_conf(
             *([f"First see {warning.code}."] if warning else []),
             *_choice_parts(assume_alike(host, cluster), wanted, doubted=bool(warning)),
             cures=cures,
-        )._replace(job_title=f"make {CONF} and the running configuration agree")
+        )._replace(
+            job_title=_title_for_drift(drift, restores=bool(warning)),
+            evidence=tuple(map(str, drift)),
+        )
     elif (
         host.quorate
         and isinstance(test := check_conf_quietly(context.world, host.release), CommandResult)
@@ -426,6 +429,19 @@ def _start_parts(
     if cluster.peers and not _needs_key(host.conf, conf):
         # Nodes that started before the file was damaged keep running, if the gate finds that it fits them.
         yield Script((), _script(observed, wanted, start=(cluster.local,)).rollout)
+
+
+def _title_for_drift(drift: Sequence[Difference], *, restores: bool) -> str:
+    """Returns what hadoctor does about a file that differs from the running configuration. It names the
+    difference that needs the most disruptive step."""
+    if restores:
+        return f"restore {CONF} from another node"
+    if not drift:
+        return f"reload corosync with the new {CONF}"
+    main = max(drift, key=lambda difference: difference.required_action)
+    verb = "reload" if main.reloadable else "restart"
+    values = f"{main.running or 'not set'} → {main.written or 'not set'}"
+    return f"{verb} corosync with the new {CONF} ({main.key}: {values})"
 
 
 def _choice_parts(observed: Observed, wanted: Wanted, *, doubted: bool) -> Iterator[ProcedurePart]:
