@@ -189,7 +189,7 @@ class RepairDialogue(Dialogue):
                 pass  # The person has just said no.
             case events.JobRefused(job, why):
                 self.accepted.discard(self.number(job))
-                # The plan above has said what is at stake.
+                # The plan above has listed the risks.
                 news = why.removesuffix(intent_clause(job)) if self.human else why
                 self.say(f"- {self._job_name(job)}: {news}")
             case events.JobBlocked(job, prerequisite):

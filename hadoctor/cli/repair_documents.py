@@ -8,7 +8,7 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import left_out_jobs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
-from hadoctor.repair.next_steps import way_on
+from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import Reason, RepairOutcome
@@ -80,7 +80,9 @@ def _summary(
         "works": False if outcome.is_worse or outages else summary["works"],
         "outages": [outage._asdict() for outage in outages],
         "announcements": list(map(announcement_object, outcome.announcements)),
-        "next": next_object(way_on(outcome, diagnosis, remainder, dialogue.invocation).command),
+        "next": next_object(
+            choose_next_steps(outcome, diagnosis, remainder, dialogue.invocation).command
+        ),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
         "left_out": _left_out(outcome),
@@ -153,7 +155,7 @@ def _node_fields(outcome: RepairOutcome, results: list[dict[str, Any]]) -> dict[
     plan = plan_object(remaining_plan._replace(repairs=repairs))
     node_jobs = (job for job in outcome.shown if isinstance(job.work, Repair))
     for fields, job in zip(plan["repairs"], node_jobs, strict=True):
-        fields |= jobs.stakes_object(job)
+        fields |= jobs.approval_fields(job)
         fields["automatic"] &= not job.intent
     # In the JSON document, a repair that changed nothing has no state. A lost connection is reported as
     # stuck, which is the state of a repair that could not be rolled back.

@@ -14,7 +14,7 @@ from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
-from hadoctor.repair.next_steps import WayOn, way_on
+from hadoctor.repair.next_steps import NextSteps, choose_next_steps
 from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
@@ -67,7 +67,7 @@ def print_ending(
     has_plan = outcome.last_plan.jobs or outcome.failed
     has_steps = any(cause.steps for cause in diagnosis.report.causes)
     choices = [] if has_plan or has_steps else list(jobs.choice_lines(outcome.last_plan))
-    way = way_on(outcome, diagnosis, remainder, dialogue.invocation)
+    way = choose_next_steps(outcome, diagnosis, remainder, dialogue.invocation)
     if outcome.shown:
         dialogue.say("")
     has_offer = bool(outcome.last_plan.jobs or remainder.to_follow or choices)
@@ -102,7 +102,7 @@ def _show_diagnosis(
     outcome: RepairOutcome,
     diagnosis: Diagnosis,
     dialogue: RepairDialogue,
-    way: WayOn,
+    way: NextSteps,
     *,
     has_offer: bool,
 ) -> None:
@@ -132,7 +132,7 @@ def _show_diagnosis(
 def _steps_by_hand(
     outcome: RepairOutcome,
     remainder: Remainder,
-    way: WayOn,
+    way: NextSteps,
     planner: RepairPlanner,
     dialogue: RepairDialogue,
 ) -> Lines:
@@ -245,7 +245,7 @@ def _still_wrong(
 def _remarks(
     outcome: RepairOutcome,
     remainder: Remainder,
-    way: WayOn,
+    way: NextSteps,
     planner: RepairPlanner,
     dialogue: RepairDialogue,
 ) -> Iterator[str]:

@@ -189,7 +189,7 @@ class Agenda:
     def _can_wait(self, job: Job, plan: RepairPlan, report: Report) -> bool:
         if any(earlier.key == job.key for earlier in self.shown):
             return False
-        if job.is_share and any(starts_corosync(other.work) for other in plan.jobs):
+        if job.is_local_rollout and any(starts_corosync(other.work) for other in plan.jobs):
             # Without ssh, an edit of corosync.conf only takes effect if it comes before the start.
             return False
         if any(symptom.code in self._outage_codes for symptom in job.cures):

@@ -98,8 +98,8 @@ class RepairCourse:
             self._repair()
         elif uses_ssh:
             self._repair_with_ssh()
-        elif self._has_interrupted_share():
-            self._repair_own_share()
+        elif self._has_interrupted_local_rollout():
+            self._repair_without_ssh()
         else:
             self._begin_here()
         return self._with_unapplied_changes(self.outcome)
@@ -138,7 +138,7 @@ class RepairCourse:
         outcome = self._repair_this_node(plan)
         if not outcome.results or outcome.failed or outcome.is_declined:
             return
-        has_retried = any(result.job.is_trial for result in outcome.results)
+        has_retried = any(result.job.is_retry for result in outcome.results)
         is_over = not (self._consent.select or has_problem(self.planner.diagnosis))
         if (has_retried or self._outage.has_seen_outage) and is_over:
             return  # The service is back, and all else can wait.
@@ -148,8 +148,8 @@ class RepairCourse:
 
     def _repair_this_node(self, plan: RepairPlan) -> RepairOutcome:
         if any(starts_corosync(job.work) for job in plan.jobs):
-            # As a share, the start may wait for nodes that are down too.
-            return self._repair_own_share()
+            # As a local rollout, the start can wait for nodes that are down too.
+            return self._repair_without_ssh()
         return self._repair(plan)
 
     def _need_before_repairs(self, plan: RepairPlan) -> Need | None:
@@ -170,7 +170,7 @@ class RepairCourse:
         return need
 
     def _widen(self, plan: RepairPlan, need: Need) -> None:
-        """Goes on with all nodes if a person allows ssh, and otherwise with this node's share."""
+        """Goes on with all nodes if a person allows ssh, and otherwise with this node alone."""
         person = self._consent.dialogue_with(self._operator)
         diagnosis = self.planner.diagnosis
         nodes = other_nodes(diagnosis.snapshots.members[0].facts)
@@ -178,9 +178,9 @@ class RepairCourse:
         if nodes and person and person.confirm_connecting(diagnosis, nodes, need, codes):
             self._repair_with_ssh()
         else:
-            self._repair_own_share()
+            self._repair_without_ssh()
 
-    def _has_interrupted_share(self) -> bool:
+    def _has_interrupted_local_rollout(self) -> bool:
         return any(run.rollout.peers for run in self._unfinished_runs())
 
     def _unfinished_runs(self) -> list[RolloutRun]:
@@ -192,7 +192,7 @@ class RepairCourse:
         return [run for run in runs if run.is_unfinished]
 
     def _repair_with_ssh(self) -> None:
-        """Repairs all nodes; or this node's share, if ssh reaches no other."""
+        """Repairs all nodes; or only this one, if ssh reaches no other."""
         self._enter(Scope.CLUSTER)
         snapshots = self.planner.diagnosis.snapshots
         reached = [node.name for node in snapshots.members]
@@ -203,12 +203,12 @@ class RepairCourse:
             self._ssh_failed = True
             self._ssh_denied = any(node.kind.is_denial for node in snapshots.unreachable)
             self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
-            self._repair_own_share()
+            self._repair_without_ssh()
         else:
             self._repair()
 
-    def _repair_own_share(self) -> RepairOutcome:
-        self._enter(Scope.OWN_SHARE)
+    def _repair_without_ssh(self) -> RepairOutcome:
+        self._enter(Scope.WITHOUT_SSH)
         return self._repair()
 
     def _enter(self, scope: Scope) -> None:

@@ -238,7 +238,7 @@ class JobRun:
                 self._is_reacting,
                 self._tell,
                 is_hopeless=lambda: bool(self._new_failures()),
-                is_patient=self._job.is_trial,
+                is_patient=self._job.is_retry,
             )
             if not why and self._job.cleanups:
                 why = self._watch_new_starts()
@@ -326,7 +326,7 @@ class JobRun:
     def _is_excused(self, finding: Reported, *, is_new: bool) -> bool:
         if self._awaited() and is_due_to_waiting(finding, is_new=is_new):
             return True
-        if self._job.is_trial and self._retry.excuses(finding, self._planner.diagnosis.snapshots):
+        if self._job.is_retry and self._retry.excuses(finding, self._planner.diagnosis.snapshots):
             return True
         if not is_new:
             return self._is_for_other_nodes(finding)
@@ -361,10 +361,10 @@ class JobRun:
 
     def _awaited(self) -> tuple[str, ...]:
         """Returns the nodes that this node waits for after the job, according to the latest diagnosis."""
-        is_share = self._planner.scope is Scope.OWN_SHARE
+        is_local_rollout = self._planner.scope is Scope.WITHOUT_SSH
         for name, facts in self._latest_facts().items():
-            if is_share or name == self._job.node:
-                return awaited_nodes(self._job.work, facts, is_share=is_share)
+            if is_local_rollout or name == self._job.node:
+                return awaited_nodes(self._job.work, facts, is_local_rollout=is_local_rollout)
         return ()
 
     def _is_reacting(self) -> bool:
@@ -420,7 +420,7 @@ class JobRun:
     def _is_recovery(self, loss: LiveLoss) -> bool:
         """Returns whether a loss is only the way in which Pacemaker gets a resource running properly: the
         restart of one that had stopped unnoticed, with what depends on it, the move of one that has failed
-        at the first start of Pacemaker, or the stop of a copy that a trial has found."""
+        at the first start of Pacemaker, or the stop of a copy that a retry has found."""
         if self._is_first_start:
             retried = failed_with_dependents(self._planner.diagnosis.snapshots)
             return loss.kind in _RECOVERIES and without_instance_number(loss.subject) in retried
@@ -430,7 +430,7 @@ class JobRun:
                 return subject in resumed.stopped | resumed.failed_earlier
             is_restart = loss.kind in (LossKind.INTERRUPTION, LossKind.MOVE)
             return is_restart and subject in resumed.recovering
-        is_about_it = self._job.is_trial and loss.subject == self._retry.resource
+        is_about_it = self._job.is_retry and loss.subject == self._retry.resource
         return is_about_it and loss.kind is LossKind.INTERRUPTION and self._retry.was_down
 
     def _measure_losses(self, accepted: Approval) -> list[LiveLoss]:
@@ -508,7 +508,7 @@ class JobRun:
             # Nothing rolls a cleanup back, so its plan has said what moves if the start fails again.
             moves = (LiveLoss(LossKind.MOVE, name, "") for name in stops.affected)
             stops = stops._replace(losses=frozenset(moves))
-        losses = (loss for loss in self._measure_losses(stops) if not self._is_failed_trial(loss))
+        losses = (loss for loss in self._measure_losses(stops) if not self._is_failed_retry(loss))
         regressions = describe_losses([*losses])
         try:
             regressions += added_errors(self._before, self._fresh_report())
@@ -516,10 +516,10 @@ class JobRun:
             regressions.append(str(error))
         return result._replace(worse=tuple(regressions))
 
-    def _is_failed_trial(self, loss: LiveLoss) -> bool:
-        """A start that fails is the answer of a trial and no harm, even if a monitor had failed before."""
+    def _is_failed_retry(self, loss: LiveLoss) -> bool:
+        """A start that fails is the result of a retry and no harm, even if a monitor had failed before."""
         is_about_it = without_instance_number(loss.subject) == self._retry.resource
-        if not (self._job.is_trial and loss.kind is LossKind.FAILURE and is_about_it):
+        if not (self._job.is_retry and loss.kind is LossKind.FAILURE and is_about_it):
             return False
         return {failure.task for failure in self._new_failures()} == {"start"}
 

@@ -15,7 +15,7 @@ An interrupted rollout is in no plan. It is finished first if the user agrees, a
 The gate's prediction for it only informs the user; each of its steps must pass the gate when it is due.
 
 `permit/permissions.py` has a row for each scope. Only plain `--fix` on one node goes on after a failure, and
-it has no rollouts. Any run goes on after the trial of a failed resource. Only a run for the whole cluster
+it has no rollouts. Any run goes on after the retry of a failed resource. Only a run for the whole cluster
 skips a node that it cannot lock, without failing."""
 
 from __future__ import annotations
@@ -279,7 +279,7 @@ class RepairLoop:
             return False
         if result.worse or result.interrupted:
             return True
-        return not (self._permission.goes_on_after_failure or result.job.is_trial)
+        return not (self._permission.goes_on_after_failure or result.job.is_retry)
 
     def _showing_progress(self) -> AbstractContextManager[None]:
         """Returns the display for a running job. A script gets a line for each step instead."""

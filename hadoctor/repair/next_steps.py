@@ -1,9 +1,9 @@
 """Chooses what the user does after `diagnose --fix`, from the last diagnosis and the results of the run.
 
-`_IN_ORDER` lists the choices. Each is a function that gets the `_End` of the run. It returns None if the next
-one is to be asked, and an empty `WayOn` if nothing is left to do. The first answer ends the screen; only an
-address that must still be announced follows it. To add a choice, write such a function, put it into that
-list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
+`_IN_ORDER` lists the choices. Each is a function that gets the `_End` of the run. It returns None to leave
+the decision to the next function, and empty `NextSteps` if nothing is left to do. The first answer ends
+the output, apart from an address that must still be announced. To add a choice, write such a function, put it
+into that list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
 
 * A *cause* is a root finding with its consequences. Its *fix* is the correction that its rule proposes, and a
   `Cure` is that fix in the words of a last line.
@@ -93,7 +93,7 @@ class Invocation(NamedTuple):
     """Returns `diagnose` with further words, for the nodes that the run has reached."""
 
 
-class WayOn(NamedTuple):
+class NextSteps(NamedTuple):
     """How the user goes on. Without steps, nothing is left to do."""
 
     steps: tuple[NextStep, ...] = ()
@@ -101,7 +101,7 @@ class WayOn(NamedTuple):
     work: ManualWork | None = None
     """The procedure or refusal that they are about."""
     command: NextCommand | None = None
-    """For a program: a command that is safe without a condition. `way_on` sets it, whichever choice wins."""
+    """For a program: a command that is safe without a condition. It does not depend on the steps."""
 
 
 class _End(NamedTuple):
@@ -167,19 +167,19 @@ class _End(NamedTuple):
         return next((work for work in refused if _may_end(work.procedure, self.cause)), None)
 
 
-def way_on(
+def choose_next_steps(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
-) -> WayOn:
+) -> NextSteps:
     """Returns the first choice of `_IN_ORDER` that applies, and the command for a program."""
     end = _End(outcome, diagnosis, remainder, run, _first_cause(outcome, diagnosis))
-    way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), WayOn())
+    way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), NextSteps())
     return way._replace(
         steps=(*way.steps, *_announcements(outcome)),
         command=_command_with_ssh(end) or _command_with_saved_plan(end) or _safe_command(end),
     )
 
 
-def _take_way_back(end: _End) -> WayOn | None:
+def _take_way_back(end: _End) -> NextSteps | None:
     """Returns the way back from what the run has lost, or has left set."""
     outcome = end.outcome
     advice = "restore the configuration, unless the loss is intended"
@@ -197,10 +197,10 @@ def _take_way_back(end: _End) -> WayOn | None:
         )
     elif outages := remaining_outages(outcome, end.diagnosis):
         steps.append(step_after_outages(outages, end.fix_again))
-    return WayOn(tuple(steps)) if steps else None
+    return NextSteps(tuple(steps)) if steps else None
 
 
-def _make_fencing_work(end: _End) -> WayOn | None:
+def _make_fencing_work(end: _End) -> NextSteps | None:
     """Returns the fix that lets the cluster fence the nodes that it waits for.
 
     The confirmation by hand is more dangerous. So it is printed first, and the fix is the last line."""
@@ -224,27 +224,27 @@ def _make_fencing_work(end: _End) -> WayOn | None:
         work.procedure.edit_commands if work else (),
         has_condition=True,
     )
-    return WayOn((second_choice, fix), work)
+    return NextSteps((second_choice, fix), work)
 
 
-def _confirm_lost_nodes(end: _End) -> WayOn | None:
+def _confirm_lost_nodes(end: _End) -> NextSteps | None:
     """Returns how to tell the cluster that the nodes are off which it cannot fence."""
     lost = end.remainder.to_confirm
     if not lost:
         return None
     advice = f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}"
     command = NextStep("only then", "", (_confirmation(lost),), has_condition=True)
-    return WayOn((NextStep(BY_HAND, advice), command))
+    return NextSteps((NextStep(BY_HAND, advice), command))
 
 
-def _use_saved_plan(end: _End) -> WayOn | None:
+def _use_saved_plan(end: _End) -> NextSteps | None:
     """Returns the command that approves this run's plan, or saves one for what a script has left."""
     command = _command_with_saved_plan(end)
     if command is None:
         return None
     step = _command_step(command, end.diagnosis)
     if with_ssh := _command_with_ssh(end):
-        return WayOn(
+        return NextSteps(
             (
                 step._replace(label="without SSH, save a plan for a person to review"),
                 _command_step(with_ssh, end.diagnosis)._replace(
@@ -252,55 +252,55 @@ def _use_saved_plan(end: _End) -> WayOn | None:
                 ),
             )
         )
-    return WayOn((step,))
+    return NextSteps((step,))
 
 
-def _look_at_harm(end: _End) -> WayOn | None:
+def _look_at_harm(end: _End) -> NextSteps | None:
     """Returns a new diagnosis if the run has done harm, and no current problem shows what was lost."""
     has_cause = end.cause and is_current_problem(end.cause.findings)
-    return WayOn((_new_diagnosis(end),)) if end.outcome.is_worse and not has_cause else None
+    return NextSteps((_new_diagnosis(end),)) if end.outcome.is_worse and not has_cause else None
 
 
-def _avoid_declined_risk(end: _End) -> WayOn | None:
+def _avoid_declined_risk(end: _End) -> NextSteps | None:
     """Returns what would take the risk out of a change to which the person has said no."""
     ways = dict.fromkeys(risk.way_out for risk in end.declined_risks if risk.way_out)
     if end.refusal or not ways:
         return None
-    return WayOn((NextStep(BY_HAND, f"{'; '.join(ways)}; then run this again"),))
+    return NextSteps((NextStep(BY_HAND, f"{'; '.join(ways)}; then run this again"),))
 
 
-def _follow_steps_of_cause(end: _End) -> WayOn | None:
+def _follow_steps_of_cause(end: _End) -> NextSteps | None:
     """Returns the steps that the diagnosis has for the cause, unless hadoctor has a job for it."""
     cure = cure_with_steps(end.cause) if end.cause else None
     if cure is None or end.open_jobs or end.jobs(Reason.POSTPONED):
         return None
-    return WayOn((NextStep(cure.label, cure.advice, instructions=cure.steps),))
+    return NextSteps((NextStep(cure.label, cure.advice, instructions=cure.steps),))
 
 
-def _go_to_other_nodes(end: _End) -> WayOn | None:
+def _go_to_other_nodes(end: _End) -> NextSteps | None:
     """Returns how a run without ssh goes on, on the other nodes. A resource's fix is known without them."""
     referral, refusal = end.remainder.referral, end.refusal
     if referral is None or (end.is_about_resource and not refusal):
         return None
-    return WayOn(tuple(_steps_for_other_nodes(referral, end)), refusal)
+    return NextSteps(tuple(_steps_for_other_nodes(referral, end)), refusal)
 
 
-def _follow_refusal(end: _End) -> WayOn | None:
+def _follow_refusal(end: _End) -> NextSteps | None:
     """Returns the way forward, if the gate has refused the fix of the cause."""
     refusal = end.refusal
     if refusal is None:
         return None
-    return WayOn((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
+    return NextSteps((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
 
 
-def _examine_unread_nodes(end: _End) -> WayOn | None:
+def _examine_unread_nodes(end: _End) -> NextSteps | None:
     """Returns a run with ssh, if the person has declined a risk that is due to a node that was not read."""
     if end.outcome.ssh_failed or not any(risk.needs_ssh for risk in end.declined_risks):
         return None
-    return WayOn((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
+    return NextSteps((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
 
 
-def _cure_failed_resource(end: _End) -> WayOn | None:
+def _cure_failed_resource(end: _End) -> NextSteps | None:
     """Returns what a person must correct for a resource, unless hadoctor has an open job for that."""
     declined = end.jobs(Reason.DECLINED)
     has_repair = any(not job.cleanups and job not in declined for job in end.open_jobs)
@@ -309,66 +309,68 @@ def _cure_failed_resource(end: _End) -> WayOn | None:
     if needs_no_cleanup(end.cause.finding) and (cure := cure_of(end.cause.finding, end.diagnosis)):
         # A second run would find only advice, and offer changes that have nothing to do with the outage.
         check = NextStep("then", commands=(end.run.diagnose_command(),), has_condition=True)
-        return WayOn((NextStep(cure.label, cure.advice), check))
+        return NextSteps((NextStep(cure.label, cure.advice), check))
     step = _cure_of_failure(end.cause, end)
-    return WayOn((step,)) if step else None
+    return NextSteps((step,)) if step else None
 
 
-def _accept_declined_job(end: _End) -> WayOn | None:
+def _accept_declined_job(end: _End) -> NextSteps | None:
     """Returns the same run again, if the person has said no to the fix. If all works, nothing follows."""
     if not end.jobs(Reason.DECLINED):
         return None
     again = NextStep("when you are ready", "", (end.fix_again,), has_condition=True)
-    return WayOn((again,) if has_problem(end.diagnosis) else ())
+    return NextSteps((again,) if has_problem(end.diagnosis) else ())
 
 
-def _run_open_job(end: _End) -> WayOn | None:
+def _run_open_job(end: _End) -> NextSteps | None:
     """Returns the run that may make the change which this one could only show."""
     if not (end.cause and end.open_jobs):
         return None
     label = "next" if end.run.consent.dry_run else "next, as root"
-    return WayOn((NextStep(label, "", (end.fix_again,)),))
+    return NextSteps((NextStep(label, "", (end.fix_again,)),))
 
 
-def _run_postponed_job(end: _End) -> WayOn | None:
+def _run_postponed_job(end: _End) -> NextSteps | None:
     """Returns the same run again, if the fix has only waited for the end of the outage."""
     if not (end.cause and end.jobs(Reason.POSTPONED)):
         return None
-    return WayOn((NextStep(commands=(end.fix_again,)),))
+    return NextSteps((NextStep(commands=(end.fix_again,)),))
 
 
-def _follow_procedure(end: _End) -> WayOn | None:
+def _follow_procedure(end: _End) -> NextSteps | None:
     """Returns the steps by hand that the plan has for the cause."""
     work = _procedure(end)
-    return WayOn((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
+    return NextSteps((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
 
 
-def _check_silent_nodes(end: _End) -> WayOn | None:
+def _check_silent_nodes(end: _End) -> NextSteps | None:
     """Returns a look at the missing nodes, if ssh has got no answer from them. The fix of that cause would
     only be to run something there."""
     nodes = end.outcome.silent_nodes
     if not (nodes and end.cause and causal_role(end.cause.finding).shows == Condition.NODE_ABSENT):
         return None
-    return WayOn((NextStep(BY_HAND, f"check the power, console and network of {listed(nodes)}"),))
+    return NextSteps(
+        (NextStep(BY_HAND, f"check the power, console and network of {listed(nodes)}"),)
+    )
 
 
-def _follow_diagnosis(end: _End) -> WayOn | None:
+def _follow_diagnosis(end: _End) -> NextSteps | None:
     """Returns the fix of the cause, or a command that shows more, much as a plain `diagnose` ends."""
-    return WayOn(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
+    return NextSteps(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
 
 
-def _follow_hint(end: _End) -> WayOn | None:
+def _follow_hint(end: _End) -> NextSteps | None:
     """Returns what a plain `diagnose` advises although it has found nothing."""
     step = None if end.diagnosis.report.causes else step_for_a_person(end.diagnosis)
-    return WayOn((NextStep(step.label, step.advice),)) if isinstance(step, Cure) else None
+    return NextSteps((NextStep(step.label, step.advice),)) if isinstance(step, Cure) else None
 
 
-def _look_after_failure(end: _End) -> WayOn | None:
+def _look_after_failure(end: _End) -> NextSteps | None:
     """Returns a new diagnosis, if a change has failed and no cause is known."""
-    return WayOn((_new_diagnosis(end),)) if end.outcome.failed else None
+    return NextSteps((_new_diagnosis(end),)) if end.outcome.failed else None
 
 
-_IN_ORDER: tuple[Callable[[_End], WayOn | None], ...] = (
+_IN_ORDER: tuple[Callable[[_End], NextSteps | None], ...] = (
     # While these last, nothing else can help.
     _take_way_back,
     _make_fencing_work,
@@ -486,10 +488,10 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
 
     That shows a correction, which the user may have made on all nodes."""
     worked = (result.job for result in outcome.results if result.succeeded)
-    mended = {cleanup.resource for job in worked for cleanup in job.cleanups}
+    working = {cleanup.resource for job in worked for cleanup in job.cleanups}
     places = [(name, node) for name, nodes in failed_nodes(cause).items() for node in nodes]
     if not places or any(
-        name not in mended or cause_in_view(name, node, diagnosis.snapshots)
+        name not in working or cause_in_view(name, node, diagnosis.snapshots)
         for name, node in places
     ):
         return ""

@@ -24,8 +24,8 @@ from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
+from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.hosts import LiveHost, live_hosts
 from hadoctor.repair.observe.status import NodeAccess, poll
@@ -36,12 +36,12 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import cluster_procedures, without_separate_key_copy
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.first_start import start_together
+from hadoctor.repair.plan.healthy_peers import with_differences
+from hadoctor.repair.plan.local_rollout import absent_nodes, with_local_rollouts
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
-from hadoctor.repair.plan.share import absent_nodes, with_own_share
-from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
-from hadoctor.repair.trials import with_trials
+from hadoctor.repair.retry_planner import with_retries
 from hadoctor.repair.typed_cleanups import with_typed_cleanups
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
@@ -199,8 +199,8 @@ class RepairPlanner:
         (node,) = snapshots.members
         own_plan = self.plan_here(self.full_diagnosis, access)
         absent: tuple[str, ...] = ()
-        if self.scope is Scope.OWN_SHARE:
-            own_plan = self._with_own_share(own_plan, access)
+        if self.scope is Scope.WITHOUT_SSH:
+            own_plan = self._with_local_rollouts(own_plan, access)
             absent = absent_nodes(node.facts)
         # Without ssh, rollouts are only printed for the user, and must be predicted from this node's view
         # of the cluster.
@@ -213,9 +213,9 @@ class RepairPlanner:
                 return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
             return gate_of_node().predict_printed(rollout)
 
-        plans = {node.name: with_trials(own_plan, snapshots, access)}
+        plans = {node.name: with_retries(own_plan, snapshots, access)}
         plan = repair_plan((), (), plans, {node.name: node.facts}, gate, predict)
-        return plan._replace(nodes_with_share=absent)
+        return plan._replace(absent_nodes=absent)
 
     def _plan_all_nodes(self, access: NodeAccess, gate: Gate) -> RepairPlan:
         snapshots = self.diagnosis.snapshots
@@ -224,7 +224,7 @@ class RepairPlanner:
         differing = [file for file in proposals(hosts) if file.code in self._selected]
         files = without_separate_key_copy(differing, hosts, all_findings)
         plans = {
-            name: with_trials(plan, snapshots, access)
+            name: with_retries(plan, snapshots, access)
             for name, plan in self._node_plans(files, access).items()
         }
         copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
@@ -258,17 +258,17 @@ class RepairPlanner:
             world,
             self._is_shown,
             selected=self._request.has_selection,
-            has_ssh=self.scope is not Scope.OWN_SHARE,
+            has_ssh=self.scope is not Scope.WITHOUT_SSH,
         )
 
-    def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:
+    def _with_local_rollouts(self, plan: Plan, access: NodeAccess) -> Plan:
         (node,) = self.full_diagnosis.snapshots.members
         findings = self._steady_findings()
         shown = tuple(filter(self._is_shown, findings))
         context = Context(shown, findings, access.world(node.name), node.targets)
         host = LiveHost(node.name, node.facts, node.targets.corosync)
         down = down_services(self.full_diagnosis)
-        return with_own_share(plan, host, context, self._selected, down)
+        return with_local_rollouts(plan, host, context, self._selected, down)
 
     def _steady_findings(self) -> tuple[Reported, ...]:
         """Returns the findings, with the earlier proposals that rest on packets. A short capture can miss

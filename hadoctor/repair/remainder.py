@@ -49,7 +49,7 @@ class Referral(NamedTuple):
 
     nodes: tuple[str, ...]
     is_certain: bool = False
-    """Whether the same command has work to do there, as this node has done its share."""
+    """Whether the same command has work to do there, as this node has done its part."""
     is_awaited: bool = False
     """Whether this node waits for them."""
     may_need_ssh: bool = False
@@ -234,7 +234,7 @@ def _open_work(
     has_selection: bool,
 ) -> Remainder:
     plan, report = outcome.last_plan, diagnosis.report
-    # What is still wrong on a node that waits ends with the other nodes' shares.
+    # What is still wrong on a node that waits ends with the other nodes' local rollouts.
     if outcome.failed or (referral and referral.is_awaited and not has_selection):
         return Remainder(referral)
     # The user who has selected a rule gets its steps, even if a job could replace them.
@@ -291,7 +291,7 @@ def _steps_to_follow(
             procedure = Procedure(job.title, job.cures, doubt.why, way, way_forward=way)
             return (ManualWork(procedure, job.changed_nodes[0]),)
     # Open jobs come first, and so does the other node's half of a repair that this node has begun.
-    if not urgent or plan.jobs or (plan.nodes_with_share and outcome.results):
+    if not urgent or plan.jobs or (plan.absent_nodes and outcome.results):
         return ()
     procedure = urgent[0].procedure
     # No run on another node can bring a file here.
@@ -308,7 +308,7 @@ def _steps_to_follow(
 
 
 def _referral(outcome: RepairOutcome, diagnosis: Diagnosis) -> Referral | None:
-    absent, results = outcome.last_plan.nodes_with_share, outcome.results
+    absent, results = outcome.last_plan.absent_nodes, outcome.results
     if not absent:
         edited = (node for result in results if result.succeeded for node in result.job.also_on)
         nodes = tuple(dict.fromkeys(edited))

@@ -25,8 +25,8 @@ from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import Journal
 from hadoctor.repair.on_node.unmask import AFFECTS_SECRET, has_stars
 from hadoctor.repair.plan.failed_before import defer_failed
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, peers_of
 from hadoctor.repair.plan.node_plan import Plan, plan_node
-from hadoctor.repair.plan.sound_peers import SoundPeers, peers_of
 from hadoctor.repair.plan.urgency import sort_by_urgency
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import Targets
@@ -76,7 +76,7 @@ def plan_remote_node(
     *,
     selected: bool = False,
     upgrade_to: Targets | None = None,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Plan | None:
     """Plans for one node, or returns None if it no longer answers.
 
@@ -84,7 +84,7 @@ def plan_remote_node(
     `selected` means that the user asked for these rules. `upgrade_to` is the distribution to prepare for."""
     alone = diagnose(local_snapshots(result.node, targets), rules, settings)
     report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
-    facts = alone.facts.with_({SoundPeers: peers})
+    facts = alone.facts.with_({HealthyPeers: peers})
     try:
         planned = _plan_remotely(result, report, facts, targets, codes)
     except ConnectionLostError:

@@ -18,7 +18,7 @@ from hadoctor.repair.plan.planners.failures import may_have_left_copy
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
 from hadoctor.repair.work.cleanups import cleanup_commands
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import EDITS_CIB, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, Harm, Repair, Run
 
 
 def with_typed_cleanups(plan: RepairPlan, snapshots: Snapshots, gate: Gate) -> RepairPlan:
@@ -63,12 +63,12 @@ def _warnings(prediction: Prediction) -> Iterator[str]:
         yield f"it moves {listed(sorted(moved))}, with a short outage"
     if stopped := {loss.subject for loss in prediction.outages} - moved:
         yield f"it interrupts {listed(sorted(stopped))}"
-    restarted = prediction.subjects_of(Stake.RESTART)
+    restarted = prediction.subjects_of(Harm.RESTART)
     if restarted and not prediction.outages:
         yield f"it may restart {listed(restarted)}"
     yield from prediction.objections
     yield from (
-        risk.sentence or risk.text for risk in prediction.all_risks if risk.stake > Stake.OUTAGE
+        risk.sentence or risk.text for risk in prediction.all_risks if risk.harm > Harm.OUTAGE
     )
 
 

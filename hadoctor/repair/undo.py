@@ -12,7 +12,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.undo_stakes import undo_stakes
+from hadoctor.repair.gate.undo_risks import undo_risks
 from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
@@ -108,7 +108,7 @@ def must_ask(operator: Operator, *, yes: bool) -> bool:
 
 class UndoRun:
     """One run of `hadoctor undo`. `stop_consent` is None if the run is for this node alone; of the rollouts
-    (changes of the whole cluster), only this node's shares can be undone then."""
+    (changes of the whole cluster), only this node's local rollouts can be undone then."""
 
     def __init__(
         self,
@@ -205,8 +205,8 @@ class UndoRun:
 
         def predict() -> Prediction:
             gate = self._operations.gate(access, access.routes)
-            stakes = undo_stakes(gate.status, node, item.records, commands, item.cures)
-            return gate.undo(node, item.cures, commands).with_risks(stakes)
+            risks = undo_risks(gate.status, node, item.records, commands, item.cures)
+            return gate.undo(node, item.cures, commands).with_risks(risks)
 
         prediction = predict()
         if prediction.needs_person and not self._ask:
@@ -293,9 +293,9 @@ def _outage_in(prediction: Prediction) -> str:
     return "; ".join(describe_losses(sorted(prediction.outages, key=lambda loss: loss.text)))
 
 
-def _require_name(item: UndoItem, stake: str) -> None:
-    if stake:
-        raise RefusedError(f"{stake}; to accept that, name the repair: {item.name}")
+def _require_name(item: UndoItem, danger: str) -> None:
+    if danger:
+        raise RefusedError(f"{danger}; to accept that, name the repair: {item.name}")
 
 
 def _outcome(item: UndoItem, why: str, regressions: Sequence[str], *, undone: bool) -> UndoOutcome:

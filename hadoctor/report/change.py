@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.phrase import either, listed
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
 from hadoctor.report.wrap import wrap_text
@@ -19,14 +19,14 @@ QUESTION_ROWS = 2
 FULL_STOP = "corosync and Pacemaker stop on all nodes at once"
 _ANSWER = " [y/N] y"
 _HARM = {
-    Stake.PLANNED_WORK: "disturb planned work",
-    Stake.OUTAGE: "cause an outage",
-    Stake.SWITCHOVER: "reverse a manual switchover",
-    Stake.FENCING: "get a node fenced",
-    Stake.SECOND_COPY: "run a service twice",
-    Stake.CONFIGURATION: "replace the cluster's configuration",
-    Stake.SECOND_MOUNT: "mount a disk twice",
-    Stake.WRITES: "lose writes",
+    Harm.PLANNED_WORK: "disturb planned work",
+    Harm.OUTAGE: "cause an outage",
+    Harm.SWITCHOVER: "reverse a manual switchover",
+    Harm.FENCING: "get a node fenced",
+    Harm.SECOND_INSTANCE: "run a service twice",
+    Harm.CONFIGURATION: "replace the cluster's configuration",
+    Harm.SECOND_MOUNT: "mount a disk twice",
+    Harm.WRITES: "lose writes",
 }
 """What follows "This may" in a prompt."""
 
@@ -49,7 +49,7 @@ class Change(NamedTuple):
     outages: tuple[str, ...] = ()
     """The services that clients will lose, if only for the time of a move."""
     is_outage_short: bool = False
-    stakes: frozenset[Stake] = frozenset()
+    harms: frozenset[Harm] = frozenset()
     """The kinds of harm behind the risks."""
     fenced: tuple[str, ...] = ()
     """The nodes that the cluster is predicted to fence."""
@@ -148,28 +148,28 @@ def _statements(changes: Sequence[Change], *, with_names: bool) -> Iterator[str]
 def _risk_sentence(changes: Sequence[Change], *, with_names: bool) -> str:
     """Returns a sentence with the kinds of harm that may follow. Even the short form, without names, has
     all that are worse than an outage."""
-    stakes = {stake for change in changes for stake in change.stakes}
-    harm = dict(_HARM)
+    harms = {harm for change in changes for harm in change.harms}
+    wording = dict(_HARM)
     restarted = [name for change in changes for name in change.restarted]
-    harm[Stake.RESTART] = f"restart {listed(restarted) if with_names else 'a service'}"
+    wording[Harm.RESTART] = f"restart {listed(restarted) if with_names else 'a service'}"
     endangered = [name for change in changes for name in change.endangered]
     if any(change.outages for change in changes):
-        harm[Stake.OUTAGE] = "cause a longer outage"
+        wording[Harm.OUTAGE] = "cause a longer outage"
     elif endangered and with_names:
-        harm[Stake.OUTAGE] += f" of {listed(endangered, 3)}"
+        wording[Harm.OUTAGE] += f" of {listed(endangered, 3)}"
     fenced = {node for change in changes for node in change.fenced}
     exposed = sorted({node for change in changes for node in change.may_be_fenced} - fenced)
     if exposed and with_names:
-        harm[Stake.FENCING] = f"get {either(exposed)} fenced"
+        wording[Harm.FENCING] = f"get {either(exposed)} fenced"
     elif fenced and not exposed:
-        stakes.discard(Stake.FENCING)
-    if not with_names and max(stakes, default=Stake.OTHER) > Stake.OUTAGE:
-        stakes = {stake for stake in stakes if stake > Stake.OUTAGE}
-        harm[Stake.CONFIGURATION] = "replace the configuration"
-    if named := sorted(stakes - {Stake.OTHER}):
-        phrases = [harm[stake] for stake in named]
+        harms.discard(Harm.FENCING)
+    if not with_names and max(harms, default=Harm.OTHER) > Harm.OUTAGE:
+        harms = {harm for harm in harms if harm > Harm.OUTAGE}
+        wording[Harm.CONFIGURATION] = "replace the configuration"
+    if named := sorted(harms - {Harm.OTHER}):
+        phrases = [wording[harm] for harm in named]
         return f"This may {either(phrases)}."
-    if stakes:
+    if harms:
         count = sum(len(change.risks) for change in changes)
         return "Note the risks above." if count > 1 else "Note the risk above."
     return ""

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import listed
 from hadoctor.repair.drill.drill_permission import DrillPlan
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.report.change import Change
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.objection import Risk, StopKind
@@ -33,7 +33,7 @@ def drill_change(plan: DrillPlan, *, is_refused: bool = False) -> Change:
         short_action="put the node on standby",
         outages=_interrupted(plan),
         is_outage_short=not (answer.objections or plan.handover.down),
-        stakes=frozenset(risks.values()),
+        harms=frozenset(risks.values()),
     )
 
 
@@ -102,36 +102,36 @@ def _move_sentences(moves: Iterable[Move]) -> Iterator[str]:
         yield f"{move.resource} {verb} {listed(move.to, len(move.to))}"
 
 
-def _risks(plan: DrillPlan, *, is_refused: bool) -> Iterator[tuple[str, Stake]]:
+def _risks(plan: DrillPlan, *, is_refused: bool) -> Iterator[tuple[str, Harm]]:
     answer, unexamined = plan.expected.answer, plan.examination.unexamined
     if not _is_on_standby(plan):
         yield from _risks_of_standby(plan)
     if not is_refused:
         overridden = (item for item in answer.objections if item.risk in _MET_BY_STANDBY)
-        yield from ((item.text, Stake.OUTAGE) for item in overridden)
+        yield from ((item.text, Harm.OUTAGE) for item in overridden)
     unseen = {why for change in answer.changes for why in change.unknown}
     for why in answer.unknown:
         # The last lines say once what is unknown for each resource of a node that was not examined.
         if answer.handover and not (unexamined and why in unseen):
-            yield why, Stake.OUTAGE
+            yield why, Harm.OUTAGE
     for change in answer.changes:
         if change.action == "promote" and change.unknown and not change.replica_current:
             yield (
                 f"if the replica of {change.resource} lags, its promotion loses writes",
-                Stake.WRITES,
+                Harm.WRITES,
             )
     for node, why in unexamined.items():
-        yield f"{node} was not examined, so services may not work there: {why}", Stake.OUTAGE
+        yield f"{node} was not examined, so services may not work there: {why}", Harm.OUTAGE
 
 
-def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Stake]]:
+def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Harm]]:
     if plan.examination.cluster.state.fencing_enabled:
-        yield "if a resource doesn't stop in time, its node is fenced", Stake.FENCING
+        yield "if a resource doesn't stop in time, its node is fenced", Harm.FENCING
     else:
-        yield "if a resource doesn't stop in time, it is blocked and stays down", Stake.OUTAGE
+        yield "if a resource doesn't stop in time, it is blocked and stays down", Harm.OUTAGE
     if plan.runs_on != plan.node:
         text = (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
             f" to avoid this, run the drill on '{plan.node}'"
         )
-        yield text, Stake.OTHER
+        yield text, Harm.OTHER

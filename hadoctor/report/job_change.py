@@ -14,7 +14,7 @@ from hadoctor.repair.plan.cluster import DOWN_CODES, RUNS_SAMPLE
 from hadoctor.repair.plan.planners.cib import CHANGES_BEHAVIOUR
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import CONF, Rollout
-from hadoctor.repair.work.step import Repair, Stake
+from hadoctor.repair.work.step import Harm, Repair
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.job_steps import full_steps, short_steps
 from hadoctor.report.predicted import with_prediction
@@ -61,15 +61,15 @@ def change_of(
         risks=tuple(_own_risks(job, cautions)),
         action=name.removesuffix(RUNS_SAMPLE).replace(CONF, posixpath.basename(CONF)),
         outages=tuple(sorted(interrupted_by(job))),
-        stakes=frozenset([Stake.PLANNED_WORK] if job.who else ()),
+        harms=frozenset([Harm.PLANNED_WORK] if job.who else ()),
     )
     preview = job.work.preview if isinstance(job.work, Repair) else ()
     retried = job.cleanups[0].resource if job.cleanups else ""
     change = with_prediction(change, job.prediction, preview, retried=retried)
-    if job.is_trial and change.outages and not job.prediction.outages:
+    if job.is_retry and change.outages and not job.prediction.outages:
         # These services only move if the first start fails again.
-        stakes = change.stakes | {Stake.OUTAGE}
-        change = change._replace(outages=(), endangered=change.outages, stakes=stakes)
+        harms = change.harms | {Harm.OUTAGE}
+        change = change._replace(outages=(), endangered=change.outages, harms=harms)
     # The name of a start says already that its nodes join.
     is_start = bool(job.cures) and all(cure.code in DOWN_CODES for cure in job.cures)
     return change._replace(lets_nodes_join=False) if is_start else change

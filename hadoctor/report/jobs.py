@@ -51,13 +51,13 @@ def job_object(job: Job) -> dict[str, Any]:
         "cures": [{"code": cure.code, "message": cure.message} for cure in job.cures],
         "disruption": job.disruption.word,
         "stops_cluster": job.stops_cluster,
-        **stakes_object(job),
+        **approval_fields(job),
         "preview": list(job.preview),
         "shows": _work_lines(job.work),
     }
 
 
-def stakes_object(job: Job) -> dict[str, Any]:
+def approval_fields(job: Job) -> dict[str, Any]:
     """Returns the fields that say what a terminal would ask about a job, besides its outages."""
     return {
         "intent": job.intent or None,

@@ -12,7 +12,7 @@ from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.interruptions import planned_stops
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.report.change import Change
 from hadoctor.scheduler.transition import ClusterAction
 
@@ -41,7 +41,7 @@ def with_prediction(
         f"the effect was not predicted, so any service may stop or move: {why}"
         for why in prediction.unknown_effects
     )
-    stakes = prediction.stakes | ({Stake.OUTAGE} if prediction.unknown_effects else set())
+    harms = prediction.harms | ({Harm.OUTAGE} if prediction.unknown_effects else set())
     unchecked = {item.text for item in prediction.unchecked}
     effects = (text for text in _effects(prediction, preview, retried) if text not in unchecked)
     outages = prediction.outages
@@ -57,10 +57,10 @@ def with_prediction(
         risks=_once(risks, change.risks),
         outages=tuple(sorted(services - fenced)),
         is_outage_short=bool(outages) and all(loss.kind in _SHORT_OUTAGES for loss in outages),
-        stakes=change.stakes | stakes,
+        harms=change.harms | harms,
         fenced=tuple(sorted(fenced)),
-        may_be_fenced=prediction.subjects_of(Stake.FENCING),
-        restarted=prediction.subjects_of(Stake.RESTART),
+        may_be_fenced=prediction.subjects_of(Harm.FENCING),
+        restarted=prediction.subjects_of(Harm.RESTART),
         purpose=_rescue_sentence(rescued),
         lets_nodes_join=bool(joins),
     )
@@ -112,9 +112,9 @@ def unchecked_notes(prediction: Prediction) -> Iterator[str]:
     """Yields what was not checked, except what a risk says already."""
     names_unread_nodes = any(join.unread_nodes for join in prediction.joins)
     for gap in prediction.unchecked:
-        if gap.stake is None and not (gap.is_unread_node and names_unread_nodes):
+        if gap.harm is None and not (gap.is_unread_node and names_unread_nodes):
             yield gap.text
     unsearched = {name for join in prediction.joins for name in join.unsearched_services}
-    unsearched -= set(prediction.subjects_of(Stake.SECOND_COPY))
+    unsearched -= set(prediction.subjects_of(Harm.SECOND_INSTANCE))
     if unsearched:
         yield f"not checked: whether {either(sorted(unsearched))} was also started manually"

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import with_prediction
@@ -30,13 +30,13 @@ def undo_change(planned: PlannedUndo) -> Change:
         risks=delayed,
         action=f'undo the change "{item.description}"',
         short_action="undo this change",
-        stakes=frozenset([Stake.OTHER] if delayed else ()),
+        harms=frozenset([Harm.OTHER] if delayed else ()),
     )
     change = with_prediction(change, planned.prediction)
-    names_outage = change.outages or Stake.OUTAGE in change.stakes
+    names_outage = change.outages or Harm.OUTAGE in change.harms
     if planned.disruption >= Disruption.FAILOVER and not names_outage:
         risk = "services may move or stop while the nodes are changed"
-        return change._replace(risks=(*change.risks, risk), stakes=change.stakes | {Stake.OUTAGE})
+        return change._replace(risks=(*change.risks, risk), harms=change.harms | {Harm.OUTAGE})
     return change
 
 

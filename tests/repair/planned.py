@@ -16,8 +16,8 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
 )
 from hadoctor.collect.probe.world import World
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.node_plan import Plan, plan_node
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.step import Argv, Repair, Run
 from hadoctor.report.repairs import plan_object
 from hadoctor.target import Targets
@@ -43,7 +43,7 @@ def planned(
     hosts: bytes = b"",
     addresses: str = "",
     sbd: bytes = b"",
-    peers: SoundPeers | None = None,
+    peers: HealthyPeers | None = None,
 ) -> Plan:
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
@@ -58,7 +58,7 @@ def planned(
     node = NodeSnapshot("node", 0.0, given, {type(fact): fact for fact in facts})
     looked = alone(node)
     assert looked.report.broken == ()
-    known = looked.facts.with_({SoundPeers: peers}) if peers else looked.facts
+    known = looked.facts.with_({HealthyPeers: peers}) if peers else looked.facts
     plans = plan_node(looked.report, known, world, Targets(), lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(plan_object(plans))) == plan_object(plans)

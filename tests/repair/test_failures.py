@@ -9,8 +9,8 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.repair.plan.healthy_peers import peers_of
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.sound_peers import peers_of
 from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle

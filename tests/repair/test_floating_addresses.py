@@ -9,15 +9,15 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.routing import NetworkRoutes
 from hadoctor.repair.plan.cib_prediction import CibPrediction
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners import cib, floating_addresses
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.step import Disruption
 from hadoctor.source import Source
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 from .tables import table
-from .test_sound_peers import peer
+from .test_healthy_peers import peer
 
 CIB = b"""<cib admin_epoch="0" epoch="1" num_updates="0"><configuration><crm_config/><nodes/><resources>
 <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="p">
@@ -46,7 +46,7 @@ def test_the_interface_is_removed(monkeypatch, addresses, disruption, is_repaire
     for planner in (cib, floating_addresses):
         monkeypatch.setattr(planner, "predict_cib", lambda *_: prediction)
         monkeypatch.setattr(planner, "why_busy", lambda *_: "")
-    peers = SoundPeers((other_node(addresses),) if addresses else ())
+    peers = HealthyPeers((other_node(addresses),) if addresses else ())
     facts = ClusterState("alpha"), Identity("alpha"), NetworkRoutes(())
     plan = planned(world(), *facts, conf=CONF, cib=CIB, addresses=ADDRESSES, peers=peers)
     offered = [repair for repair in plan.repairs if repair.cures[0].code == "RES014"]

@@ -34,7 +34,7 @@ ELSEWHERE = {
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
     "remote_plan._plan_remotely": "it has no command: it only says to run --fix on the node",
-    "plan.share._share": "it has no lines, only a rollout",
+    "plan.local_rollout._local_procedure": "it has no lines, only a rollout",
     "gate.jobs._node_job": "it has the steps of a repair that the gate has refused",
     "plan.script.rollout_procedure": "it has no lines, only a rollout",
     "remainder._steps_to_follow": "it repeats the way forward of a refusal, after a no to its question",

@@ -8,8 +8,8 @@ from hadoctor.collect.probe.conf_test import quiet_check_command
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.plan.planners import start_overrides
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.step import Disruption, WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
@@ -164,7 +164,7 @@ class TestDropIn:
         running = Services((Service("corosync", active_state="active", drop_ins=(DROP_IN,)),))
         peer = Peer("beta", Facts({Services: running}), lambda: world({DROP_IN: text}))
         known = failed(drop_ins=(DROP_IN,))
-        found = planned(LIMITED, Stack(), known, conf=QUORATE, peers=SoundPeers((peer,)))
+        found = planned(LIMITED, Stack(), known, conf=QUORATE, peers=HealthyPeers((peer,)))
         assert len(found.repairs) == repairs
 
     def test_not_if_the_log_names_another_cause(self) -> None:

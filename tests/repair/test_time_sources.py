@@ -17,8 +17,8 @@ from hadoctor.facts.node.time_sync import (
 )
 from hadoctor.model.time_services import TIME_SERVICES
 from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners.time_sources import steps_at_start
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.verify.verification import _remaining_problem
 from hadoctor.repair.work.step import FINDS_TIME, WriteFile
 from hadoctor.repair.work.step_events import work_events
@@ -27,7 +27,7 @@ from tests.diagnosis.recorded import alone
 
 from .planned import only, planned
 from .tables import table
-from .test_sound_peers import SYNCHRONISED, peer, written
+from .test_healthy_peers import SYNCHRONISED, peer, written
 
 HOST = "10.9.0.1"
 SERVER = f"server {HOST} iburst"
@@ -49,7 +49,11 @@ def repaired(kind, text, state, *peers, rejected=False) -> str | None:
     found = configuration.with_mistakes(where, daemon(kind), state)
     found = found._replace(rejected_lines=(RejectedLine(path, 1, "error"),) if rejected else ())
     plan = planned(
-        where, Clock((found,), state=state), addresses=ADDRESSES, conf=CONF, peers=SoundPeers(peers)
+        where,
+        Clock((found,), state=state),
+        addresses=ADDRESSES,
+        conf=CONF,
+        peers=HealthyPeers(peers),
     )
     if not plan.repairs:
         return None
@@ -180,7 +184,9 @@ def test_only_files_in_etc_are_written():
     }
     other = peer(Clock((daemon("chrony"),), state=SYNCHRONISED), files={"/etc/chrony.conf": SERVER})
     clock = Clock((daemon("chrony"),), state=NONE)
-    plan = planned(world(files), clock, addresses=ADDRESSES, conf=CONF, peers=SoundPeers((other,)))
+    plan = planned(
+        world(files), clock, addresses=ADDRESSES, conf=CONF, peers=HealthyPeers((other,))
+    )
     edits = {step.path: step.before for step in only(plan).steps if isinstance(step, WriteFile)}
     assert edits == {"/etc/chrony.conf": None, "/etc/site": b"pool a"}
     assert written(only(plan))[0].startswith(files["/usr/etc/chrony.conf"])

@@ -5,7 +5,7 @@ from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import question
 from hadoctor.report.ending import ending_lines
 from hadoctor.report.undo import undo_change, undo_ending
@@ -13,7 +13,7 @@ from tests.repair.tables import table
 
 ITEM = UndoItem("id", "open the port", "kept")
 MOVE = Prediction(losses=frozenset([LiveLoss(LossKind.MOVE, "web", "web moves")]))
-FENCING = Prediction().with_risks([Risk("n1 may be fenced", stake=Stake.FENCING)])
+FENCING = Prediction().with_risks([Risk("n1 may be fenced", harm=Harm.FENCING)])
 FENCES = Prediction(losses=frozenset([LiveLoss(LossKind.FENCED, "n1", "the cluster fences n1")]))
 NAME = 'Undo the change "open the port"'
 

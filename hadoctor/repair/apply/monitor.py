@@ -6,9 +6,9 @@ from collections.abc import Callable, Collection, Iterable
 
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.objections import why_not_idle
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.health import SYNC_TIME, Approval, LossKind
 from hadoctor.repair.observe.status import ClusterStatus, PacemakerStatus, poll
 from hadoctor.repair.observe.waiting import Notify, wait

@@ -22,12 +22,12 @@ from hadoctor.repair.apply.monitor import RunMonitor
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.apply.steps import get_property
 from hadoctor.repair.gate.gate import narrow_rollout
+from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.objections import (
     unmet_conditions,
     why_not_joined,
 )
 from hadoctor.repair.gate.prediction import Prediction, Risk
-from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import (
     RolloutRun,

@@ -177,7 +177,7 @@ def start(
 ) -> None:
     """Starts the units, and then their `dependents`. Pacemaker only starts on nodes that have joined the
     cluster. `alone` says that they are predicted not to join; then Pacemaker is left to the fallback service,
-    which keeps waiting. The same holds for a share, if the other nodes do not appear, and with
+    which keeps waiting. The same holds for a local rollout, if the other nodes do not appear, and with
     `may_stay_alone` if the nodes do not join soon."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
@@ -227,7 +227,7 @@ def _joins_soon(monitor: RunMonitor, action: Start | WhileStopped) -> bool:
 
 
 def _meets_peers(monitor: RunMonitor, action: Start | WhileStopped) -> bool:
-    """Returns whether the node of a share soon has quorum together with all other nodes."""
+    """Returns whether the node of a local rollout soon has quorum together with all other nodes."""
     peers = monitor.rollout.peers
 
     def obstacle() -> str:

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.repair.choose.proxmox import conf_of_member, is_sound_member, only_to_outsider
+from hadoctor.repair.choose.proxmox import conf_of_member, is_healthy_member, only_to_outsider
 from hadoctor.repair.choose.transfer import (
     Excluded,
     Transfer,
@@ -181,7 +181,7 @@ def _transfers(
 def _source_rank(host: LiveHost) -> tuple[bool, ...]:
     """Ranks a host as a source. The best one has a nodelist, and runs with exactly its file."""
     listed = isinstance(host.conf, Corosync) and len(host.conf.nodes) > 1
-    return listed, is_sound_member(host), host.quorate, host.drift(host.conf) == ()
+    return listed, is_healthy_member(host), host.quorate, host.drift(host.conf) == ()
 
 
 def _why_secret(transfer: Transfer) -> str:

@@ -44,14 +44,14 @@ def conf_of_member(
     versions: Sequence[FileVersion], hosts: Sequence[LiveHost]
 ) -> ChosenVersion | NoChoice:
     """Chooses the corosync.conf of the members with quorum whose two copies agree."""
-    sound = {host.name for host in hosts if is_sound_member(host)}
+    sound = {host.name for host in hosts if is_healthy_member(host)}
     right = [version for version in versions if sound.intersection(version.nodes)]
     if len(right) != 1 or right[0].defect:
         return NoChoice(f"Proxmox VE manages this file; its original is {PROXMOX_CONF}")
     return ChosenVersion(right[0], f"it is that in {PROXMOX_CONF} of a node with quorum")
 
 
-def is_sound_member(host: LiveHost) -> bool:
+def is_healthy_member(host: LiveHost) -> bool:
     """Returns whether a node of Proxmox VE has quorum, and two copies of corosync.conf that agree."""
     node = PveNode(host.name, host.facts)
     return node.quorate and node.has_one_conf

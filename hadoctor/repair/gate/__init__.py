@@ -1,11 +1,12 @@
 """Predicts each change, and refuses it unless it is known to be safe.
 
-* `gate` returns a `prediction`, and so does `share_gate` for a share. `jobs` orders the work that has passed.
-* `undo_stakes` says what an undo takes from the resources.
+* `gate` returns a `prediction`, and so does `local_rollout_gate` for a local rollout.
+  `jobs` orders the work that has passed.
+* `undo_risks` says what an undo takes from the resources.
 * `checklist` collects the `preconditions` of each event, which use `objections`, `second_copies`,
   `replication_ports`, `cib_meeting` and `proxmox_join`.
-* `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes`,
-  `joining_attributes` and `named_links`.
+* `simulation` follows the steps, with `simulated_resources`, `quorum_model`, `handover`, `connections`,
+  `restored_attributes`, `joining_attributes` and `named_links`.
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a
   restart does. `new_probes` says what a probe or a resumed monitor may set off.
 * `end_of_maintenance` searches for what somebody has done by hand meanwhile.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hadoctor.command import sh
-from hadoctor.repair.gate.preconditions import PRECONDITIONS, Occasion
+from hadoctor.repair.gate.preconditions import PRECONDITIONS, EventContext
 from hadoctor.repair.gate.prediction import Concern, Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -40,8 +40,8 @@ class Checklist:
         if events is None:
             self.unknown(action.do if isinstance(action, Execute) else (type(action).__name__,))
         elif events:
-            occasion = Occasion(self._access, self._status, model, action, nodes_of(action))
-            self._check(events, occasion._replace(in_maintenance=in_maintenance))
+            context = EventContext(self._access, self._status, model, action, nodes_of(action))
+            self._check(events, context._replace(in_maintenance=in_maintenance))
 
     def printed(self, action: Action, model: QuorumModel, events: Events) -> None:
         """Checks an action that a person types. Its commands check what needs ssh."""
@@ -66,7 +66,7 @@ class Checklist:
             elif events:
                 self._check(
                     events,
-                    Occasion(
+                    EventContext(
                         access=self._access,
                         status=self._status,
                         model=model,
@@ -96,13 +96,13 @@ class Checklist:
         )
         return prediction.plus(checked).with_risks(item for item in found if isinstance(item, Risk))
 
-    def _check(self, events: Events, occasion: Occasion) -> None:
+    def _check(self, events: Events, context: EventContext) -> None:
         status = self._status
-        if lost := [name for name in occasion.nodes if name not in status.nodes]:
+        if lost := [name for name in context.nodes if name not in status.nodes]:
             self._found.append(
                 Unmet(status.lost.get(lost[0], f"{lost[0]} does not answer"), _CONNECT)
             )
             return
         for event in events:
-            self._found += PRECONDITIONS[event](occasion._replace(firewalled=self._firewalled))
+            self._found += PRECONDITIONS[event](context._replace(firewalled=self._firewalled))
             self._events.add(event)

@@ -11,7 +11,7 @@ from hadoctor.repair.observe.cib_choice import PartitionCib, right_cib, wrong_ci
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 
 COMPARE_CIBS = (
     "Compare the copies of the cluster's configuration (CIB). The highest admin_epoch wins, and then"
@@ -55,7 +55,7 @@ class CibMeeting(NamedTuple):
                     way_forward,
                     danger.needs_ssh,
                     risk=why,
-                    stake=Stake.CONFIGURATION,
+                    harm=Harm.CONFIGURATION,
                     subjects=danger.subjects or danger.cibs_to_set_aside,
                 )
 
@@ -97,7 +97,7 @@ class CibMeeting(NamedTuple):
             WITH_SSH + COMPARE_CIBS,
             needs_ssh=True,
             risk=risk,
-            stake=Stake.CONFIGURATION,
+            harm=Harm.CONFIGURATION,
             subjects=cib.nodes,
         )
 
@@ -113,7 +113,7 @@ def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterato
             yield Risk(
                 f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
                 f" others: {listed(edits, 3)}",
-                stake=Stake.CONFIGURATION,
+                harm=Harm.CONFIGURATION,
                 subjects=winner.nodes,
             )
             return

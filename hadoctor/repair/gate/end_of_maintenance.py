@@ -28,7 +28,7 @@ from hadoctor.repair.observe.untracked_processes import UntrackedProcess, untrac
 from hadoctor.repair.observe.unwatched import strict_monitors, unwatched_places
 from hadoctor.repair.work.cleanups import refresh_commands
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.history import last_operations
 
 _TYPE_FIRST = (
@@ -147,7 +147,7 @@ class EndOfMaintenance:
                     yield Unchecked(
                         f"{_describe(self._untracked[place][0], node)}. If that process is {resource},"
                         " Pacemaker cannot stop it, and will start a second instance",
-                        stake=Stake.SECOND_COPY,
+                        harm=Harm.SECOND_INSTANCE,
                         subjects=(resource,),
                     )
             elif not (is_home and all(process.agent_can_stop for process in new)):
@@ -157,7 +157,7 @@ class EndOfMaintenance:
                 yield self._remove(new, node, harm)
             else:
                 text = f"{_describe(new[0], node)}, so Pacemaker will restart {resource}"
-                yield Unchecked(text, stake=Stake.RESTART, subjects=(resource,))
+                yield Unchecked(text, harm=Harm.RESTART, subjects=(resource,))
 
     def _unrelated_before(self, place: Instance, *, is_home: bool) -> float:
         """Returns the time before which a process may be another instance of the same program.
@@ -263,9 +263,7 @@ class EndOfMaintenance:
             )
             risk = f"{why}; Pacemaker undoes that, and what was only written on {listed(wrong)} is lost"
             way = (*WITH_SSH, f"Or run this on {unread[0]}:", f"  {FIX_COMMAND}")
-            yield Unmet(
-                why, way, needs_ssh=True, risk=risk, stake=Stake.WRITES, subjects=(resource,)
-            )
+            yield Unmet(why, way, needs_ssh=True, risk=risk, harm=Harm.WRITES, subjects=(resource,))
         elif wrong:
             # After a probe, the agent would let the replicas follow that second primary.
             self._not_to_probe.add(resource)
@@ -278,7 +276,7 @@ class EndOfMaintenance:
             yield Unchecked(
                 f"{resource} calls itself the primary on {listed(wrong)}, where Pacemaker expects a replica;"
                 f" {result}, and what was only written there is lost",
-                stake=Stake.WRITES,
+                harm=Harm.WRITES,
                 subjects=(resource,),
             )
         elif len(unknown) > 1:
@@ -287,7 +285,7 @@ class EndOfMaintenance:
                 f"hadoctor could not look at the roles of {resource}; if they were swapped by hand,"
                 " Pacemaker restarts it, and may promote the old primary"
             )
-            yield Unchecked(text, stake=Stake.SWITCHOVER, subjects=(resource,))
+            yield Unchecked(text, harm=Harm.SWITCHOVER, subjects=(resource,))
 
     def _strict_monitors(self) -> Iterator[_Change | Concern]:
         policies = strict_monitors(self._state.pacemaker)
@@ -311,7 +309,7 @@ class EndOfMaintenance:
                     f"hadoctor has not seen {resource} run on {node}; if it was stopped by hand, {harm},"
                     f" as {setting}",
                     is_unread_node=self._could_search(resource, node),
-                    stake=Stake.FENCING if fences else Stake.OUTAGE,
+                    harm=Harm.FENCING if fences else Harm.OUTAGE,
                     subjects=(node if fences else resource,),
                 )
 
@@ -328,7 +326,7 @@ class EndOfMaintenance:
             f"hadoctor could not look for {listed(resources)} on {either(nodes)}; a copy that was started"
             " there by hand would keep running next to Pacemaker's",
             is_unread_node=any(self._could_search(*place) for place in places),
-            stake=Stake.SECOND_COPY,
+            harm=Harm.SECOND_INSTANCE,
             subjects=tuple(resources),
         )
 

@@ -87,9 +87,9 @@ from hadoctor.repair.work.step import (
     ClusterEvent,
     CuredSymptom,
     Events,
+    Harm,
     Repair,
     Run,
-    Stake,
     Step,
 )
 from hadoctor.repair.work.step_events import step_events, undo_events, work_events
@@ -428,7 +428,7 @@ class Gate:
                         text,
                         is_failover=True,
                         needs_person=True,
-                        stake=Stake.OUTAGE,
+                        harm=Harm.OUTAGE,
                         subjects=(objection.subject,),
                     )
                 )

@@ -27,7 +27,7 @@ from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
 from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
 from hadoctor.scheduler.plan.stop import handover_between
@@ -88,7 +88,7 @@ def predict_takeover(
                     service, pacemaker, judge.node(left[0]), judge.node(name)
                 )
         outages += (
-            Risk(text, is_failover=True, stake=Stake.OUTAGE, subjects=(service.id,))
+            Risk(text, is_failover=True, harm=Harm.OUTAGE, subjects=(service.id,))
             for text in doubts
         )
     # The first unknown is enough, as the others have the same cause.
@@ -135,7 +135,7 @@ def starts_without_primary(
                 text,
                 is_failover=True,
                 needs_person=True,
-                stake=Stake.WRITES,
+                harm=Harm.WRITES,
                 subjects=(service.id,),
             )
             way_out = (
@@ -167,7 +167,7 @@ def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:
         f"{service.id} may be promoted on {either(nodes)}, whose data is not known to be"
         " the newest, so writes may be lost"
     )
-    return Unchecked(text, stake=Stake.WRITES, subjects=(service.id,))
+    return Unchecked(text, harm=Harm.WRITES, subjects=(service.id,))
 
 
 def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
@@ -181,7 +181,7 @@ def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
         f"{danger}; to avoid that, first remove any constraint that prefers {node}",
         is_failover=True,
         needs_person=True,
-        stake=Stake.WRITES,
+        harm=Harm.WRITES,
         subjects=(resource.id,),
         sentence=f"{danger}; to avoid that, first {way_out}" if way_out else danger,
         way_out=way_out,

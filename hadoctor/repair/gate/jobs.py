@@ -48,9 +48,9 @@ from hadoctor.repair.work.step import (
     ClusterEvent,
     CuredSymptom,
     Disruption,
+    Harm,
     Repair,
     Run,
-    Stake,
 )
 from hadoctor.repair.work.step_events import starts_corosync, work_events
 from hadoctor.rule import When
@@ -68,7 +68,7 @@ _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _SPLIT_BRAIN = Risk(
     "fencing is off, so with two_node both nodes run the services if they lose each other",
     needs_person=True,
-    stake=Stake.SECOND_COPY,
+    harm=Harm.SECOND_INSTANCE,
     excuses="QUO005",
 )
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
@@ -88,8 +88,8 @@ class Job(NamedTuple):
     """If it ends a state that may be intentional, such as a standby: who has set that, and when."""
     note: str = ""
     """What its planner wants the user to know."""
-    is_trial: bool = False
-    """Whether it is a person's cleanup, which may leave the failures of some nodes on record."""
+    is_retry: bool = False
+    """Whether it is the retry of a resource, which may leave the failures of some nodes on record."""
     is_fallback: bool = False
     """Whether a guess cures the same findings. This job then only runs if nobody can approve the guess."""
 
@@ -145,7 +145,7 @@ class Job(NamedTuple):
     @property
     def required_allowance(self) -> Disruption:
         """Returns the value of --allow that a script needs. A mere risk of a restart counts too."""
-        may_interrupt = any(gap.stake for gap in self.prediction.unchecked)
+        may_interrupt = any(gap.harm for gap in self.prediction.unchecked)
         return max(self.disruption, Disruption.FAILOVER if may_interrupt else Disruption.NONE)
 
     @property
@@ -177,7 +177,7 @@ class Job(NamedTuple):
         return tuple(cleanup.node for cleanup in self.cleanups if cleanup in starts)
 
     @property
-    def is_share(self) -> bool:
+    def is_local_rollout(self) -> bool:
         """Returns whether the job is this node's part of a change, which it makes without the others."""
         return isinstance(self.work, Rollout) and bool(self.work.peers)
 
@@ -260,8 +260,8 @@ class RepairPlan(NamedTuple):
     jobs: tuple[Job, ...] = ()
     by_node: Mapping[str, Plan] = {}
     """The plan of each node, as it is shown to somebody who works there."""
-    nodes_with_share: tuple[str, ...] = ()
-    """With Scope.OWN_SHARE, the other nodes that are not members. `diagnose --fix` must run there too."""
+    absent_nodes: tuple[str, ...] = ()
+    """With Scope.WITHOUT_SSH, the other nodes that are not members. `diagnose --fix` must run there too."""
     typed_cleanups: tuple[TypedCleanup, ...] = ()
 
     @property
@@ -412,7 +412,7 @@ class _WorkSorter:
         if not (starts_corosync(work) and all(stopped)):
             return prediction
         risks = (
-            risk._replace(stake=Stake.OTHER) if risk.needs_crash else risk
+            risk._replace(harm=Harm.OTHER) if risk.needs_crash else risk
             for risk in prediction.risks
         )
         return prediction._replace(risks=tuple(risks))
@@ -446,7 +446,7 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
         if isinstance(job, Job):
             risk = Risk(
                 f"{why}; it is kept in {ASIDE_FOLDER}",
-                stake=Stake.CONFIGURATION,
+                harm=Harm.CONFIGURATION,
                 subjects=(node,),
                 sentence=f"{why}. That node gets the cluster's configuration (CIB) from the others"
                 f" instead, and its own is kept in {ASIDE_FOLDER}",
@@ -460,7 +460,7 @@ def _node_job(
     if prediction.objections:
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
-    note, is_trial = repair.risk, repair in plan.trials
+    note, is_retry = repair.risk, repair in plan.retries
     unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
@@ -480,7 +480,7 @@ def _node_job(
         is_proposed=repair.is_proposed,
         who=who,
         note=note,
-        is_trial=is_trial,
+        is_retry=is_retry,
     )
 
 
@@ -550,7 +550,7 @@ def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Pred
         return prediction
     risk = Risk(work.later_effect, subjects=tuple(symptom.code for symptom in work.cures))
     if isinstance(work, Repair):
-        risk = risk._replace(stake=work.later_stake, sentence=work.later_sentence)
+        risk = risk._replace(harm=work.later_harm, sentence=work.later_sentence)
     return prediction.with_unpredictable(risk)
 
 

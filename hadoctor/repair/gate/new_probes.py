@@ -12,13 +12,13 @@ from hadoctor.model.pacemaker.services import UNIT_CLASSES
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.prediction import Unchecked
-from hadoctor.repair.observe.failures import instances_in, is_mended
+from hadoctor.repair.observe.failures import instances_in, is_cause_gone
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import Instance
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import examine
 from hadoctor.repair.observe.unwatched import unwatched
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 
 
 def effects_of_probes(
@@ -36,7 +36,8 @@ def effects_of_probes(
     doubtful = [
         cleanup.node
         for cleanup in cleanups
-        if cleanup.node not in resource.nodes and not (snapshots and is_mended(*cleanup, snapshots))
+        if cleanup.node not in resource.nodes
+        and not (snapshots and is_cause_gone(*cleanup, snapshots))
     ]
     # With only a fail count, a cleanup keeps the history, and probes nothing.
     probed = [node for node in doubtful if any(item.node == node for item in resource.failures)]
@@ -48,7 +49,7 @@ def effects_of_probes(
             f"this probes {resource.id} on {listed(probed)}; if the cause lets that fail too,"
             f" Pacemaker restarts it on {listed(resource.nodes)}, with all that depends on it"
         )
-        yield Unchecked(text, stake=Stake.RESTART, subjects=(resource.id,))
+        yield Unchecked(text, harm=Harm.RESTART, subjects=(resource.id,))
     elif resource.nodes and unstarted:
         yield Unchecked(
             f"this does not start {resource.id} on {listed(unstarted)}; if the cause is still there, only"
@@ -76,7 +77,7 @@ def effects_of_monitors(
             f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
             " with all that depends on it"
         )
-        yield Unchecked(text, stake=Stake.RESTART, subjects=tuple(unseen))
+        yield Unchecked(text, harm=Harm.RESTART, subjects=tuple(unseen))
 
 
 def _serving_nodes(resource: Instances) -> list[str]:

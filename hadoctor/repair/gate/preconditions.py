@@ -79,7 +79,7 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
-from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Stake, Step
+from hadoctor.repair.work.step import Argv, ClusterEvent, Harm, Run, Step
 from hadoctor.repair.work.step_events import step_events
 from hadoctor.scheduler.cib_xml import expected_members, in_maintenance
 
@@ -92,7 +92,7 @@ _FIX = "  hadoctor diagnose --fix"
 _FIND_CAUSE = ("Find out why, as root:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
 
 
-class Occasion(NamedTuple):
+class EventContext(NamedTuple):
     """A step that can cause an event, and the cluster around it."""
 
     access: NodeAccess
@@ -134,12 +134,12 @@ class Occasion(NamedTuple):
         return copies_after_join(self.access, self.status, self.restarting)
 
 
-def _reload(occasion: Occasion) -> Iterator[Unmet]:
+def _reload(context: EventContext) -> Iterator[Unmet]:
     """Each member reads its own corosync.conf and its own key, and leaves the others if they differ."""
-    access = occasion.access
-    model = occasion.model
-    (node,) = occasion.nodes
-    yield from _each(proxmox_objections(access, occasion.status), _FIND_CAUSE)
+    access = context.access
+    model = context.model
+    (node,) = context.nodes
+    yield from _each(proxmox_objections(access, context.status), _FIND_CAUSE)
     if COROSYNC not in model.nodes[node].daemons:
         return
     members = sorted(model.partitions[node])
@@ -150,7 +150,7 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
     if not members:
         yield Unmet(f"cannot check the membership of {node}", _FIND_CAUSE)
         return
-    paths = _files_of_reload(occasion, settings)
+    paths = _files_of_reload(context, settings)
     by_hand = (
         "By hand, check that this prints the same on all nodes:",
         sh("  sha256sum -- {}", paths),
@@ -172,11 +172,11 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
             yield Unmet(f"{path} is not the same on {listed(members)}", copy)
 
 
-def _files_of_reload(occasion: Occasion, settings: RunningMap) -> tuple[str, ...]:
+def _files_of_reload(context: EventContext, settings: RunningMap) -> tuple[str, ...]:
     """Returns corosync.conf, and the file of the key if corosync reads one."""
-    (node,) = occasion.nodes
-    text = occasion.model.file(node, CONF)
-    conf = parse_conf(text, occasion.access.targets[node]) if isinstance(text, bytes) else None
+    (node,) = context.nodes
+    text = context.model.file(node, CONF)
+    conf = parse_conf(text, context.access.targets[node]) if isinstance(text, bytes) else None
     if conf is None:
         key_file = settings.keys.get("totem.keyfile")
         reads_key = settings.encrypts
@@ -189,35 +189,35 @@ def _files_of_reload(occasion: Occasion, settings: RunningMap) -> tuple[str, ...
     return (CONF,)
 
 
-def _join(occasion: Occasion) -> Iterator[Concern]:
+def _join(context: EventContext) -> Iterator[Concern]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
     No service may get a second copy, and no two primaries may meet.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
     a sign of danger. Otherwise an unread node is a risk, which only a person can accept."""
-    status = occasion.status
-    unread = occasion.unread_nodes()
-    conf = occasion.access.world(occasion.nodes[0]).read(CONF)
+    status = context.status
+    unread = context.unread_nodes()
+    conf = context.access.world(context.nodes[0]).read(CONF)
     if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
         yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
-    yield from lost_databases(occasion.access, status, occasion.nodes, unread)
-    if occasion.starts_pacemaker:
-        yield from _startup_fencing(occasion)
+    yield from lost_databases(context.access, status, context.nodes, unread)
+    if context.starts_pacemaker:
+        yield from _startup_fencing(context)
     joining = set(status.running(PACEMAKER))
-    joining.update(waiting_nodes(occasion.access, status))
-    if occasion.starts_pacemaker:
-        joining.update(occasion.nodes)
+    joining.update(waiting_nodes(context.access, status))
+    if context.starts_pacemaker:
+        joining.update(context.nodes)
     cluster_size = len(status.nodes) + len(unread)
     if not joining:
-        if unread or len(status.nodes[occasion.nodes[0]].members) < cluster_size:
+        if unread or len(status.nodes[context.nodes[0]].members) < cluster_size:
             # Its vote may let a Pacemaker on an unread node start the services.
-            is_proxmox = is_installed(occasion.access.world(occasion.nodes[0]))
+            is_proxmox = is_installed(context.access.world(context.nodes[0]))
             yield Join(bool(unread), tuple(unread), is_proxmox=is_proxmox)
-            stored = read_cibs(occasion.access, status, occasion.nodes)
+            stored = read_cibs(context.access, status, context.nodes)
             if not isinstance(stored, Unknown):
-                pacemaker = _configuration(occasion, right_cib(stored))
-                yield from _replication_ports(occasion, pacemaker)
-                yield from _data_at_stake(pacemaker, unread)
+                pacemaker = _configuration(context, right_cib(stored))
+                yield from _replication_ports(context, pacemaker)
+                yield from _data_at_risk(pacemaker, unread)
         return
     # A corosync that cannot even reach itself goes on listing its former members.
     if not unread and _share_one_cib(status, joining, cluster_size):
@@ -226,51 +226,49 @@ def _join(occasion: Occasion) -> Iterator[Concern]:
         # Only the person who chooses the primary can say which CIB to set aside.
         yield from primaries
         return
-    yield from occasion.second_copies()
-    cibs = read_cibs(occasion.access, status, joining)
+    yield from context.second_copies()
+    cibs = read_cibs(context.access, status, joining)
     if isinstance(cibs, Unknown):
         yield Unmet(cibs.why, COMPARE_CIBS)
         return
     right = right_cib(cibs)
-    pacemaker = _configuration(occasion, right)
-    yield _stakes_of_join(occasion, right, pacemaker, unread)
-    yield from _replication_ports(occasion, pacemaker)
-    yield from _data_at_stake(pacemaker, unread)
+    pacemaker = _configuration(context, right)
+    yield _unchecked_before_join(context, right, pacemaker, unread)
+    yield from _replication_ports(context, pacemaker)
+    yield from _data_at_risk(pacemaker, unread)
     if pacemaker:
-        yield from mounts_before_join(occasion.access, status, pacemaker)
+        yield from mounts_before_join(context.access, status, pacemaker)
     if right and pacemaker:
         yield from _first_start(
-            occasion, joining, ResourceHealth(ClusterState(""), right.xml, pacemaker)
+            context, joining, ResourceHealth(ClusterState(""), right.xml, pacemaker)
         )
-    is_restart = isinstance(occasion.step, WhileStopped)
+    is_restart = isinstance(context.step, WhileStopped)
     yield from CibMeeting(cibs, unread, cluster_size, is_restart).concerns()
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared", is_unread_node=True)
 
 
 def _first_start(
-    occasion: Occasion, joining: set[str], stored: ResourceHealth
+    context: EventContext, joining: set[str], stored: ResourceHealth
 ) -> Iterator[Concern]:
     """Yields what speaks against starting Pacemaker on only some nodes, while it runs on none."""
-    status = occasion.status
-    is_first = occasion.starts_pacemaker and not status.running(PACEMAKER)
+    status = context.status
+    is_first = context.starts_pacemaker and not status.running(PACEMAKER)
     if not is_first or joining.issuperset(status.nodes) or in_maintenance(stored.cib):
         return
-    yield from copies_outside(occasion.access, status, joining, stored)
+    yield from copies_outside(context.access, status, joining, stored)
     yield from starts_without_others(stored.pacemaker, sorted(joining))
 
 
-def _configuration(occasion: Occasion, cib: PartitionCib | None) -> Pacemaker | None:
-    return cib.configuration(occasion.access) if cib and cib.resources else None
+def _configuration(context: EventContext, cib: PartitionCib | None) -> Pacemaker | None:
+    return cib.configuration(context.access) if cib and cib.resources else None
 
 
-def _replication_ports(occasion: Occasion, pacemaker: Pacemaker | None) -> Iterator[Concern]:
-    return closed_replication_ports(
-        occasion.access, occasion.status.nodes, occasion.nodes, pacemaker
-    )
+def _replication_ports(context: EventContext, pacemaker: Pacemaker | None) -> Iterator[Concern]:
+    return closed_replication_ports(context.access, context.status.nodes, context.nodes, pacemaker)
 
 
-def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:
+def _data_at_risk(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:
     """An unread node may have newer writes, a mount, or a constraint that promotes the other copy."""
     holders = [item for item in pacemaker.services if holds_data(item)] if pacemaker else []
     if pacemaker and holders and unread:
@@ -284,29 +282,27 @@ def _data_at_stake(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[R
         yield Risk(
             text,
             needs_person=True,
-            stake=Stake.WRITES,
+            harm=Harm.WRITES,
             subjects=tuple(sorted(item.id for item in holders)),
             needs_ssh=True,
             needs_crash=all(item.promotable for item in holders) and not is_steered,
         )
 
 
-def _stakes_of_join(
-    occasion: Occasion, cib: PartitionCib | None, pacemaker: Pacemaker | None, unread: list[str]
+def _unchecked_before_join(
+    context: EventContext, cib: PartitionCib | None, pacemaker: Pacemaker | None, unread: list[str]
 ) -> Join:
     if pacemaker is None or not pacemaker.services:
         is_in_service = cib is not None and cib.serving_members > 0
         return Join(has_services=bool(unread) and not is_in_service, unread_nodes=tuple(unread))
     unsearched: set[str] = set()
-    for name, node in occasion.status.nodes.items():
+    for name, node in context.status.nodes.items():
         unsearched |= unsearched_services(
-            occasion.access.world(name), pacemaker, own_partition(node)
+            context.access.world(name), pacemaker, own_partition(node)
         )
     unseen = single_services(pacemaker) if unread else unsearched
     # The end of maintenance mode probes again.
-    waiting = (
-        () if occasion.in_maintenance else waiting_services(occasion.status, occasion.restarting)
-    )
+    waiting = () if context.in_maintenance else waiting_services(context.status, context.restarting)
     return Join(
         has_services=True,
         unread_nodes=tuple(unread),
@@ -321,21 +317,21 @@ def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) 
     return joining <= together and len(status.nodes[first].members) >= cluster_size
 
 
-def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
-    status = occasion.status
-    step = occasion.step
+def _startup_fencing(context: EventContext) -> Iterator[Unmet]:
+    status = context.status
+    step = context.step
     if isinstance(step, Run):
-        if step.awaited_members < len(occasion.all_nodes()):
+        if step.awaited_members < len(context.all_nodes()):
             yield Unmet(
                 "Pacemaker would not wait for all nodes, and could fence them",
                 (*WITH_SSH, "Start corosync on all nodes first."),
             )
         return
     assert isinstance(step, (Start, WhileStopped))
-    members = {name for name, node in occasion.model.nodes.items() if COROSYNC in node.daemons}
+    members = {name for name, node in context.model.nodes.items() if COROSYNC in node.daemons}
     if COROSYNC in step.units:
         members.update(step.nodes)
-    # A rollout names all nodes, except a share, whose Pacemaker waits for the others.
+    # A rollout names all nodes, except a local one, whose Pacemaker waits for the others.
     missing = sorted({*status.nodes, *status.lost} - members)
     stay = set(status.running(PACEMAKER)).difference(step.nodes)
     if missing and not any(status.nodes[name].quorate for name in stay):
@@ -343,17 +339,17 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
 
 
-def _quorum_gain(occasion: Occasion) -> Iterator[Concern]:
+def _quorum_gain(context: EventContext) -> Iterator[Concern]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
-    status = occasion.status
-    model = occasion.model
-    node = occasion.nodes[0]
+    status = context.status
+    model = context.model
+    node = context.nodes[0]
     if status.nodes[node].quorate:
         return
-    yield from occasion.second_copies()
-    is_recounted = isinstance(occasion.step, (Reload, Execute)) and model.nodes[node].quorate
+    yield from context.second_copies()
+    is_recounted = isinstance(context.step, (Reload, Execute)) and model.nodes[node].quorate
     if is_recounted:
-        unread = occasion.unread_nodes()
+        unread = context.unread_nodes()
         is_complete = model.nodes[node].members >= len(status.nodes) + len(unread)
         outside = sorted({*status.running(PACEMAKER), *unread} - model.partitions[node])
         if outside and not is_complete:
@@ -364,82 +360,82 @@ def _quorum_gain(occasion: Occasion) -> Iterator[Concern]:
             )
             yield Unmet(why, connect, needs_ssh=bool(unread))
     elif not any(other.quorate for other in status.nodes.values()):
-        yield from _fencing_of_sound_nodes(occasion)
-        yield from _possible_fencing(occasion)
+        yield from _fencing_of_healthy_nodes(context)
+        yield from _possible_fencing(context)
 
 
-def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
-    doubtful = _nodes_that_may_stay_out(occasion)
+def _possible_fencing(context: EventContext) -> Iterator[Risk]:
+    doubtful = _nodes_that_may_stay_out(context)
     exposed: set[str] = set()
-    for name in occasion.status.running(PACEMAKER):
+    for name in context.status.running(PACEMAKER):
         # After a restart, Pacemaker waits for all nodes.
-        if name not in occasion.restarting:
-            exposed |= _to_be_fenced(occasion, name, doubtful - {name})
+        if name not in context.restarting:
+            exposed |= _to_be_fenced(context, name, doubtful - {name})
     if exposed:
         danger = f"if {either(sorted(exposed))} stays cut off, the new quorum fences it"
         text = f"{danger}; if no node has quorum, first stop Pacemaker on all nodes"
         # A quorum device is meant to let one node go on alone.
-        sentence = "" if ClusterEvent.JOIN in (step_events(occasion.step) or ()) else danger
+        sentence = "" if ClusterEvent.JOIN in (step_events(context.step) or ()) else danger
         yield Risk(
             text,
             is_failover=True,
-            stake=Stake.FENCING,
+            harm=Harm.FENCING,
             subjects=tuple(sorted(exposed)),
-            needs_ssh=bool(occasion.unread_nodes()),
+            needs_ssh=bool(context.unread_nodes()),
             needs_person=True,
             sentence=sentence,
         )
-    elif _may_give_quorum_to_unread_nodes(occasion):
-        unread = tuple(occasion.unread_nodes())
+    elif _may_give_quorum_to_unread_nodes(context):
+        unread = tuple(context.unread_nodes())
         text = (
             f"if Pacemaker waits for quorum on {either(unread)}, it may now get it,"
             " and fence the nodes that are still missing"
         )
-        yield Risk(text, is_failover=True, stake=Stake.FENCING, subjects=unread, needs_ssh=True)
+        yield Risk(text, is_failover=True, harm=Harm.FENCING, subjects=unread, needs_ssh=True)
 
 
-def _may_give_quorum_to_unread_nodes(occasion: Occasion) -> bool:
+def _may_give_quorum_to_unread_nodes(context: EventContext) -> bool:
     """Returns whether this node's vote could let one unread node fence another."""
-    status = occasion.status
-    step = occasion.step
-    still_running = set(status.running(PACEMAKER)) - set(occasion.restarting)
-    if still_running or len(occasion.unread_nodes()) < 2:
+    status = context.status
+    step = context.step
+    still_running = set(status.running(PACEMAKER)) - set(context.restarting)
+    if still_running or len(context.unread_nodes()) < 2:
         return False
-    is_start = isinstance(step, Start) or occasion.starts_pacemaker
+    is_start = isinstance(step, Start) or context.starts_pacemaker
     if not (is_start or status.running(COROSYNC)):
         return False
-    cibs = read_cibs(occasion.access, status, occasion.nodes)
+    cibs = read_cibs(context.access, status, context.nodes)
     if isinstance(cibs, Unknown):
         return True
-    configurations = (cib.configuration(occasion.access) for cib in cibs if cib.resources)
+    configurations = (cib.configuration(context.access) for cib in cibs if cib.resources)
     return any(item is None or item.is_fencing_enabled is not False for item in configurations)
 
 
-def _nodes_that_may_stay_out(occasion: Occasion) -> set[str]:
+def _nodes_that_may_stay_out(context: EventContext) -> set[str]:
     """Returns the nodes without which a quorum may form.
 
     A step can only connect its own nodes. If the others are apart from each other, or were not read, a
     further fault may keep one out. A quorum device can also replace all of them."""
-    status = occasion.status
-    sides = {frozenset([name]) for name in occasion.unread_nodes()}
+    status = context.status
+    sides = {frozenset([name]) for name in context.unread_nodes()}
     for name in status.running(COROSYNC):
         side = status.partition(name) | {name}
-        if side.isdisjoint(occasion.nodes):
+        if side.isdisjoint(context.nodes):
             sides.add(side)
-    if len(sides) > 1 or occasion.model.has_device(occasion.nodes[0]):
+    if len(sides) > 1 or context.model.has_device(context.nodes[0]):
         return set().union(*sides)
     return set()
 
 
-def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
+def _fencing_of_healthy_nodes(context: EventContext) -> Iterator[Unmet]:
     """Objects if a majority forms while another node, which answers, is still stopped or shut out."""
-    status = occasion.status
+    status = context.status
     stopped = status.nodes.keys() - status.running(COROSYNC)
-    absent = (stopped | occasion.firewalled).difference(occasion.nodes)
+    absent = (stopped | context.firewalled).difference(context.nodes)
     for name in sorted(set(status.running(PACEMAKER)) - absent):
-        exposed = absent | _expected_without_pacemaker(occasion, name)
-        fenced = _to_be_fenced(occasion, name, exposed)
-        if fenced and occasion.model.may_have_quorum(name, status.nodes.keys() - absent):
+        exposed = absent | _expected_without_pacemaker(context, name)
+        fenced = _to_be_fenced(context, name, exposed)
+        if fenced and context.model.may_have_quorum(name, status.nodes.keys() - absent):
             way_forward = (
                 f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
                 " starts Pacemaker when all nodes are members:",
@@ -449,9 +445,9 @@ def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
             return
 
 
-def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) -> set[str]:
+def _to_be_fenced(context: EventContext, node: str, candidates: Collection[str]) -> set[str]:
     """Returns the candidates that the Pacemaker on `node` may fence as soon as it has quorum."""
-    polled = occasion.status.nodes[node].pacemaker
+    polled = context.status.nodes[node].pacemaker
     if not isinstance(polled, PacemakerStatus):
         return set(candidates)
     states = polled.cluster.nodes
@@ -462,15 +458,15 @@ def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) ->
     return {name for name in candidates if short_name(name) not in clean}
 
 
-def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
+def _expected_without_pacemaker(context: EventContext, node: str) -> set[str]:
     """Returns the nodes that would join without the Pacemaker that `node` still expects there."""
-    status = occasion.status
+    status = context.status
     idle = set(status.running(COROSYNC)) - set(status.running(PACEMAKER))
-    if occasion.starts_pacemaker:
-        idle -= set(occasion.nodes)
+    if context.starts_pacemaker:
+        idle -= set(context.nodes)
     if not idle:
         return set()
-    cib = live_cib(occasion.access.world(node))
+    cib = live_cib(context.access.world(node))
     polled = status.nodes[node].pacemaker
     if not (isinstance(cib, bytes) and isinstance(polled, PacemakerStatus)):
         return idle
@@ -478,10 +474,10 @@ def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
     return {name for name in idle if unames[name] in expected_members(cib)}
 
 
-def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
+def _end_of_maintenance(context: EventContext) -> Iterator[Unmet]:
     """The cluster must know where each resource runs. It cannot probe a node that is not a member."""
-    access = occasion.access
-    status = occasion.status
+    access = context.access
+    status = context.status
     state = resource_health(access, status)
     if not isinstance(state, ResourceHealth):
         if status.running(PACEMAKER):
@@ -496,13 +492,13 @@ def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(loss.text, way_forward, resources=(loss.subject,))
     if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
         return
-    yield from _services_on_absent_nodes(occasion, state)
+    yield from _services_on_absent_nodes(context, state)
 
 
-def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iterator[Unmet]:
+def _services_on_absent_nodes(context: EventContext, state: ResourceHealth) -> Iterator[Unmet]:
     """Objects if a node outside the cluster runs a service, or may run one that would now start."""
-    access = occasion.access
-    status = occasion.status
+    access = context.access
+    status = context.status
     asked = {name_on_joining(status, name, state): name for name in status.nodes}
     services = {item.id for item in state.pacemaker.services if not item.clone}
     to_start = sorted(
@@ -516,7 +512,7 @@ def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iter
             continue
         first = (f"First let {node.name} join, so that the cluster can probe it. There:", _FIX)
         if name := asked.get(node.name):
-            if PACEMAKER in occasion.model.nodes[name].daemons - status.nodes[name].running:
+            if PACEMAKER in context.model.nodes[name].daemons - status.nodes[name].running:
                 continue  # An earlier step starts Pacemaker there.
             strays = find_strays(
                 access.world(name), node.name, state, OwnPartition(), restarts=True
@@ -532,23 +528,23 @@ def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iter
                 (*first, off),
                 needs_ssh=True,
                 risk=risk,
-                stake=Stake.SECOND_COPY,
+                harm=Harm.SECOND_INSTANCE,
                 subjects=tuple(to_start),
             )
 
 
-def _stop(occasion: Occasion) -> Iterator[Unmet]:
+def _stop(context: EventContext) -> Iterator[Unmet]:
     """Nothing may be left behind that needs the daemons. The simulation judges quorum and the handover."""
-    access = occasion.access
-    status = occasion.status
-    step = occasion.step
+    access = context.access
+    status = context.status
+    step = context.step
     if isinstance(step, Run):
-        step = WhileStopped(occasion.nodes, step.do[-1:])
+        step = WhileStopped(context.nodes, step.do[-1:])
     assert isinstance(step, WhileStopped)
     objections: list[str] = []
     if COROSYNC in step.units:
         objections += proxmox_stop_objections(access, status, step.nodes)
-    objections += stop_objections(status, step, maintenance=occasion.in_maintenance)
+    objections += stop_objections(status, step, maintenance=context.in_maintenance)
     plan = sh("  hadoctor plan --stop {}", step.nodes[0])
     is_silent = status.running(PACEMAKER) and status.pacemaker(step.nodes) is None
     if is_silent and PACEMAKER in step.units:
@@ -559,25 +555,25 @@ def _stop(occasion: Occasion) -> Iterator[Unmet]:
         yield from _each(objections, ("See what the stop needs:", plan))
 
 
-def _cib_change(occasion: Occasion) -> Iterator[Unmet]:
+def _cib_change(context: EventContext) -> Iterator[Unmet]:
     """Pacemaker must answer, so that the scheduler can predict the effect."""
-    status = occasion.status
+    status = context.status
     is_started_first = any(
         PACEMAKER in node.daemons - status.nodes[name].running
-        for name, node in occasion.model.nodes.items()
+        for name, node in context.model.nodes.items()
     )
     if status.pacemaker() is None and not is_started_first:
         yield Unmet(PACEMAKER_SILENT, _FIND_CAUSE)
 
 
-def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
+def _time_source(context: EventContext) -> Iterator[Unmet | Risk]:
     """The clock must not jump under corosync. A daemon that never had a source may still step it, and only
     chronyd can be told not to."""
-    (node,) = occasion.nodes
-    step = occasion.step
-    if COROSYNC not in occasion.status.nodes[node].running:
+    (node,) = context.nodes
+    step = context.step
+    if COROSYNC not in context.status.nodes[node].running:
         return
-    world = occasion.access.world(node)
+    world = context.access.world(node)
     if isinstance(step, Run) and step.do[0] == "systemctl":
         is_chrony = step.do[-1].removesuffix(".service") in CHRONY_UNITS
         can_forbid = is_chrony and not steps_at_start(world)
@@ -589,7 +585,7 @@ def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
         if not daemons:
             return
         can_forbid = list(daemons) == ["chronyd"]
-    if not (can_forbid and NO_STEP.do in occasion.commands):
+    if not (can_forbid and NO_STEP.do in context.commands):
         yield Risk(
             f"if the clock of {node} is wrong, it may jump while the cluster runs", subjects=(node,)
         )
@@ -599,7 +595,7 @@ def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[U
     return (Unmet(why, way_forward) for why in objections)
 
 
-PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Concern]]] = {
+PRECONDITIONS: Mapping[ClusterEvent, Callable[[EventContext], Iterable[Concern]]] = {
     ClusterEvent.RELOAD: _reload,
     ClusterEvent.JOIN: _join,
     ClusterEvent.QUORUM_GAIN: _quorum_gain,

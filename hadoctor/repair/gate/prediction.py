@@ -12,7 +12,7 @@ from hadoctor.repair.observe.health import (
     LossKind,
 )
 from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
-from hadoctor.repair.work.step import ClusterEvent, Disruption, Stake
+from hadoctor.repair.work.step import ClusterEvent, Disruption, Harm
 from hadoctor.scheduler.transition import ClusterAction
 
 T = TypeVar("T")
@@ -45,7 +45,7 @@ class Risk(NamedTuple):
     """Whether services may stop or move."""
     needs_person: bool = False
     """Whether only an answer or an approved plan accepts it, even if its harm is at most an outage."""
-    stake: Stake = Stake.OTHER
+    harm: Harm = Harm.OTHER
     subjects: tuple[str, ...] = ()
     """The resources, nodes or findings that it is about. With its harm, they identify it in a saved plan."""
     needs_ssh: bool = False
@@ -66,14 +66,14 @@ class Unchecked(NamedTuple):
     text: str
     is_unread_node: bool = False
     """Whether it only follows from a node that was not read."""
-    stake: Stake | None = None
+    harm: Harm | None = None
     subjects: tuple[str, ...] = ()
     """See `Risk.subjects`."""
 
     def risks(self) -> Iterator[Risk]:
-        if self.stake is not None:
+        if self.harm is not None:
             yield Risk(
-                self.text, stake=self.stake, subjects=self.subjects, needs_ssh=self.is_unread_node
+                self.text, harm=self.harm, subjects=self.subjects, needs_ssh=self.is_unread_node
             )
 
 
@@ -98,13 +98,13 @@ class Join(NamedTuple):
                 harm = "its cluster configuration (CIB) may replace the one in use"
             harm = harm.replace("its", "their", 1) if unread[1:] else harm
             text = f"hadoctor has not checked {listed(unread)}, so {harm}"
-            yield Risk(text, stake=Stake.CONFIGURATION, subjects=unread, needs_ssh=True)
+            yield Risk(text, harm=Harm.CONFIGURATION, subjects=unread, needs_ssh=True)
         if services := self.unchecked_starts:
             text = (
                 f"hadoctor cannot check whether {either(services)} was started manually; if so,"
                 " Pacemaker will start a second instance"
             )
-            yield Risk(text, stake=Stake.SECOND_COPY, subjects=services, needs_ssh=bool(unread))
+            yield Risk(text, harm=Harm.SECOND_INSTANCE, subjects=services, needs_ssh=bool(unread))
 
 
 Concern = Unmet | Risk | Unchecked | Join
@@ -170,20 +170,20 @@ class Prediction(NamedTuple):
         return tuple(sorted(loss.subject for loss in self.losses if loss.kind is LossKind.FENCED))
 
     @property
-    def stakes(self) -> frozenset[Stake]:
+    def harms(self) -> frozenset[Harm]:
         """Returns the kinds of harm that may follow."""
-        fencing = [Stake.FENCING] if self.fenced_nodes else []
-        return frozenset((*(risk.stake for risk in self.all_risks), *fencing))
+        fencing = [Harm.FENCING] if self.fenced_nodes else []
+        return frozenset((*(risk.harm for risk in self.all_risks), *fencing))
 
-    def subjects_of(self, stake: Stake) -> tuple[str, ...]:
+    def subjects_of(self, harm: Harm) -> tuple[str, ...]:
         """Returns the resources or nodes that may suffer this kind of harm."""
-        risks = (risk for risk in self.all_risks if risk.stake is stake)
+        risks = (risk for risk in self.all_risks if risk.harm is harm)
         return tuple(sorted({name for risk in risks for name in risk.subjects}))
 
     @property
     def is_dangerous(self) -> bool:
         """Returns whether anything worse than an outage may follow, such as lost data or a fencing."""
-        return any(stake > Stake.OUTAGE for stake in self.stakes)
+        return any(harm > Harm.OUTAGE for harm in self.harms)
 
     @property
     def needs_person(self) -> bool:
@@ -201,7 +201,7 @@ class Prediction(NamedTuple):
                 item.why,
                 is_failover=True,
                 needs_person=True,
-                stake=item.stake,
+                harm=item.harm,
                 subjects=item.subjects,
                 needs_ssh=item.needs_ssh,
                 sentence=item.risk,

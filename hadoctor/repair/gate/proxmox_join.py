@@ -14,7 +14,7 @@ from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import CONF, COROSYNC
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 
 _Sides = dict[frozenset[int], list[str]]
 """The names of the nodes with quorum, by the members of their partition."""
@@ -90,7 +90,7 @@ def _doubt(others: Sequence[str], *, needs_ssh: bool) -> Unmet:
         )
     risk = f"{why}; so first save /etc/pve on each side"
     return Unmet(
-        why, way, needs_ssh=needs_ssh, risk=risk, stake=Stake.CONFIGURATION, subjects=tuple(others)
+        why, way, needs_ssh=needs_ssh, risk=risk, harm=Harm.CONFIGURATION, subjects=tuple(others)
     )
 
 

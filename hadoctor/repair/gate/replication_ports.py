@@ -16,7 +16,7 @@ from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.status import NodeAccess
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 
 _NO_CIB = Unknown("no node that was read has a CIB")
 
@@ -58,7 +58,7 @@ def _risk(node: str, port: ClosedDrbdPort) -> Risk:
     return Risk(
         text,
         needs_person=True,
-        stake=Stake.WRITES,
+        harm=Harm.WRITES,
         subjects=(node,),
         sentence=f"{text}; to avoid that, first {port.advice}",
         way_out=f"on {node}, {port.advice}",
@@ -67,4 +67,4 @@ def _risk(node: str, port: ClosedDrbdPort) -> Risk:
 
 def _unchecked(node: str) -> Unchecked:
     text = f"it is not known whether the firewall of {node} lets DRBD reach its peer"
-    return Unchecked(text, stake=Stake.WRITES, subjects=(node,))
+    return Unchecked(text, harm=Harm.WRITES, subjects=(node,))

@@ -23,7 +23,7 @@ from hadoctor.repair.observe.strays import Sighting, examine, own_partition, sin
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.refusal import Unmet
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.history import last_operations
 
 
@@ -113,8 +113,8 @@ def copies_after_edit(
 
     Unlike a join, an edit makes Pacemaker probe nothing. So a search that has failed is a risk."""
     for concern in _search_before_edit(access, status, starts):
-        if isinstance(concern, Unchecked) and concern.stake is None:
-            concern = concern._replace(stake=Stake.SECOND_COPY)
+        if isinstance(concern, Unchecked) and concern.harm is None:
+            concern = concern._replace(harm=Harm.SECOND_INSTANCE)
         yield concern
 
 
@@ -155,13 +155,13 @@ def _starts_beside_unread_nodes(
             f"hadoctor has not searched {listed(unread)} for the disk of {listed(disks)}; if it is"
             " in use there, a second mount can destroy its data"
         )
-        yield Unchecked(text, is_unread_node=True, stake=Stake.SECOND_MOUNT, subjects=disks)
+        yield Unchecked(text, is_unread_node=True, harm=Harm.SECOND_MOUNT, subjects=disks)
     if others:
         text = (
             f"hadoctor has not checked {listed(unread)}; if {either(others)} was started there"
             " manually, it will run twice"
         )
-        yield Unchecked(text, is_unread_node=True, stake=Stake.SECOND_COPY, subjects=others)
+        yield Unchecked(text, is_unread_node=True, harm=Harm.SECOND_INSTANCE, subjects=others)
 
 
 def mounts_before_join(
@@ -255,7 +255,7 @@ def objections_to(
                 f" {sighting.resource}, it may run twice afterwards"
             )
             yield Risk(
-                text, is_failover=True, stake=Stake.SECOND_COPY, subjects=(sighting.resource,)
+                text, is_failover=True, harm=Harm.SECOND_INSTANCE, subjects=(sighting.resource,)
             )
         return
     names = listed(sorted(copy.sighting.resource for copy in copies))
@@ -290,4 +290,4 @@ def stop_of_possible_primary(resource: str, node: str) -> Risk:
         f"{resource} on {node} may be a primary with the only copy of recent writes, so back up its"
         " data first"
     )
-    return Risk(text, is_failover=True, stake=Stake.WRITES, subjects=(resource,))
+    return Risk(text, is_failover=True, harm=Harm.WRITES, subjects=(resource,))

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
-from functools import cached_property
 from itertools import product
 
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import have_joined, listed
 from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, after_edit, cib_effect
@@ -27,10 +26,11 @@ from hadoctor.repair.gate.handover import (
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
 from hadoctor.repair.gate.objections import waiting_nodes
-from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
 from hadoctor.repair.gate.second_copies import stop_of_possible_primary
+from hadoctor.repair.gate.simulated_resources import SimulatedResources
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.dependent_units import managed_dependents, managed_units
@@ -45,13 +45,9 @@ from hadoctor.repair.observe.health import (
     has_masked_parameters,
     losses,
     promotable_nodes,
-    resource_health,
-    resource_losses,
 )
 from hadoctor.repair.observe.interruptions import (
-    Instance,
     affected_resources,
-    interruptions,
     planned_stops,
 )
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -82,7 +78,7 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.work.step import Argv, Stake
+from hadoctor.repair.work.step import Argv, Harm
 from hadoctor.repair.work.tasks import Task
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes
@@ -92,16 +88,12 @@ from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
 
-_LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
-"""The losses that every standby causes, so they need no consent of their own."""
-_NO_COORDINATOR = "Pacemaker has not elected a coordinator, so it is not known where services run"
-
 
 def starts_pacemaker(command: Argv) -> bool:
     return command[:2] == ("systemctl", "start") and PACEMAKER in command
 
 
-class Simulation:
+class Simulation(SimulatedResources):
     """Simulates tasks with the scheduler. Its methods raise SchedulerError or SyntaxError if the scheduler
     cannot answer. `undoing` is the ID of the run that the tasks undo. `check` gets each action with the
     members after it, and whether maintenance mode is on."""
@@ -115,10 +107,8 @@ class Simulation:
         diagnosis: Diagnosis | None,
         check: Callable[[Action, QuorumModel, bool], None],
     ) -> None:
+        super().__init__(access, polled, scheduler)
         self._check = check
-        self._access = access
-        self._status = polled
-        self._scheduler = scheduler
         self._undoing = undoing
         self._diagnosis = diagnosis
         self.is_recovery = bool(undoing)
@@ -126,44 +116,17 @@ class Simulation:
         self._unsafe_stops: list[str] = []
         self.handover_harm: list[Objection] = []
         """What speaks against the handovers. The gate knows which of the services are down anyway."""
-        self._further = Prediction()  # the risks, and what was predicted without the live state
         self.membership = QuorumModel(access, polled)
         answer = polled.pacemaker()
         self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
         self._resources_stay = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
         self._stays_in_maintenance = self._resources_stay
-        self._latest: ResourceHealth | None = None  # the simulated state
-        self._lines: list[str] = []
-        self._loss_lines: set[str] = set()
-        self._losses: set[LiveLoss] = set()
-        self._objections: list[str] = []
-        self._stakes: dict[str, tuple[Stake, str]] = {}
-        """The harm and its subject, for each objection that is worse than an outage."""
         self._isolated: set[str] = set()
         self._joined: set[str] = set()
-        self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
-        self._reactions: list[ClusterAction] = []  # those of them that follow an edit of the CIB
-        self._pending: tuple[ClusterAction, ...] = ()  # what it does without the change
+        self._reactions: list[ClusterAction] = []  # the actions that follow an edit of the CIB
         self._stopped_outside: set[str] = set()  # the resources that stop in another partition
         self._side_effects: list[LiveLoss] = []  # lasting losses that the scheduler cannot see
-
-    @property
-    def has_asked_scheduler(self) -> bool:
-        return self._latest is not None
-
-    @property
-    def cluster(self) -> ClusterState | None:
-        """Returns the status after the steps so far; None if that was not simulated."""
-        return self._latest.cluster if self._latest else None
-
-    @property
-    def starts(self) -> set[Instance] | None:
-        """Returns the instances that the change starts; None if that was not simulated."""
-        if not self.has_asked_scheduler:
-            return None
-        starts = (action for action in self._actions if action.task in ("start", "move"))
-        return {(without_instance_number(action.resource), action.node) for action in starts}
 
     def result(self) -> Prediction:
         old = self.membership.before
@@ -290,7 +253,7 @@ class Simulation:
         self._reactions += actions
         self._check_takeover(state)
         fenced = self._show_fencings("", actions)
-        self._leave_to_a_person(earlier, but=Stake.FENCING if fenced else None)
+        self._leave_to_a_person(earlier, but=Harm.FENCING if fenced else None)
 
     def join_all(self) -> None:
         """Simulates that the network no longer keeps out any node on which Pacemaker runs."""
@@ -318,7 +281,7 @@ class Simulation:
                     f"{node} may have promoted {listed(promoted)} too; the join would then demote one"
                     " of the two, perhaps the one with the right data"
                 )
-                self._add_risk(text, Stake.WRITES, *promoted)
+                self._add_risk(text, Harm.WRITES, *promoted)
         self._join({node: unseen[node] for node in unseen if node not in self._joined})
 
     def _join_by_configuration(self, starting: Collection[str]) -> None:
@@ -349,10 +312,6 @@ class Simulation:
         except SchedulerError as error:
             self._further = self._further.plus(not_predicted(f"cannot read the CIB: {error}"))
             return None
-
-    def _add_risk(self, text: str, stake: Stake, *subjects: str) -> None:
-        risk = Risk(text, is_failover=True, needs_person=True, stake=stake, subjects=subjects)
-        self._further = self._further.with_risks([risk])
 
     def _check_takeover(self, before: ResourceHealth) -> None:
         assert self._latest is not None
@@ -417,14 +376,6 @@ class Simulation:
                     self._lines.append(f"{line}; to avoid this, first stop it there")
         return self._show_fencings(when, actions)
 
-    def _leave_to_a_person(self, earlier: int, but: Stake | None = None) -> None:
-        """Turns the objections after the `earlier` ones into risks."""
-        for objection in dict.fromkeys(self._objections[earlier:]):
-            stake, *subjects = self._stakes.get(objection, (Stake.OUTAGE,))
-            if stake is not but:
-                self._add_risk(objection, stake, *subjects)
-        del self._objections[earlier:]
-
     def _show_fencings(self, when: str, actions: Iterable[ClusterAction]) -> list[str]:
         fenced = [action.node for action in actions if action.task == "fence"]
         self._show(
@@ -458,84 +409,6 @@ class Simulation:
                 self._actions += (action for action in self._pending if action.task != "restart")
             else:
                 self._record_actions(when, self._pending, self._live_state, state)
-
-    @cached_property
-    def _live_state(self) -> ResourceHealth | None:
-        state = resource_health(self._access, self._status)
-        if isinstance(state, Unknown):
-            raise SchedulerError(state.why)
-        if state is None or state.cluster.dc:
-            return state
-        # Before the first election, the status has no node. The scheduler takes them all for lost, but
-        # only shows that outside maintenance mode.
-        if self._scheduler.run(cib_xml.without_maintenance(state.cib)).fenced:
-            self._add_risk(_NO_COORDINATOR, Stake.OUTAGE)
-            return None
-        return state
-
-    def _state(self, *, managed: bool = True) -> ResourceHealth | None:
-        """Returns the latest simulated state. The first one is the state that the cluster would reach without
-        any change. With `managed`, maintenance mode counts as ended, since it only postpones the damage."""
-        if self._latest is None and self._live_state:
-            cib = self._live_state.cib
-            cib = cib_xml.without_maintenance(cib) if managed else cib
-            self._baseline, self._pending = self._settle(self._live_state._replace(cib=cib))
-            self._latest = self._baseline
-        return self._latest
-
-    def _settle(self, state: ResourceHealth) -> tuple[ResourceHealth, tuple[ClusterAction, ...]]:
-        transition = settle(self._scheduler, state.cib)
-        for name in sorted(transition.fenced):
-            self._object(f"the scheduler would fence '{name}'", Stake.FENCING, name)
-        if not transition.finished:
-            self._objections.append("the cluster would not settle, according to the scheduler")
-        # The scheduler's output does not have the cluster's options.
-        cluster = transition.state._replace(maintenance=cib_xml.in_maintenance(state.cib))
-        return state._replace(cluster=cluster, cib=transition.cib), transition.actions
-
-    def _advance(
-        self, when: str, changed: ResourceHealth, strays: Collection[Instance] = ()
-    ) -> tuple[ClusterAction, ...]:
-        """Lets the cluster react to a changed state, and returns its actions."""
-        before = self._state()
-        assert before is not None
-        self._latest, actions = self._settle(changed)
-        self._record_losses(when, before, self._latest)
-        self._record_actions(when, actions, before, self._latest, strays)
-        # Any change may promote a replica, even if no node stops.
-        harm = handover_objections(before, self._latest, (), StopKind.RECOVERY, None)
-        for objection in harm:
-            self._object(objection.text, Stake.WRITES, objection.subject)
-        return actions
-
-    def _object(self, why: str, stake: Stake, subject: str) -> None:
-        self._objections.append(why)
-        self._stakes[why] = stake, subject
-
-    def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
-        new_losses = list(resource_losses(before, after))
-        is_standby = when and any(node.standby for node in after.cluster.nodes)
-        usual = [loss for loss in new_losses if is_standby and loss.kind in _LOSSES_OF_ANY_STANDBY]
-        self._show(when, [loss for loss in new_losses if loss not in usual])
-        self._lines += (f"{when}: {loss.text}" for loss in usual if loss.kind is LossKind.INSTANCE)
-
-    def _record_actions(
-        self,
-        when: str,
-        actions: Collection[ClusterAction],
-        before: ResourceHealth,
-        after: ResourceHealth,
-        strays: Collection[Instance] = (),
-    ) -> None:
-        self._actions += actions
-        stops = planned_stops(actions)
-        self._show(when, list(interruptions(stops, before.cluster, after.cluster, strays)))
-
-    def _show(self, when: str, new_losses: Collection[LiveLoss]) -> None:
-        self._losses.update(new_losses)
-        lines = [f"{when}: {text}" if when else text for text in describe_losses(new_losses)]
-        self._lines += lines
-        self._loss_lines.update(lines)
 
     def _unames(self, nodes: Iterable[str]) -> list[str]:
         """Returns Pacemaker's names for those of the nodes that take part in running the resources."""

@@ -41,7 +41,7 @@ def cause_in_view(resource: str, node: str, snapshots: Snapshots) -> str:
     return "" if facts is None else lasting_cause(facts, resource) or ""
 
 
-def is_mended(resource: str, node: str, snapshots: Snapshots) -> bool:
+def is_cause_gone(resource: str, node: str, snapshots: Snapshots) -> bool:
     """Returns whether the cause of a resource's failure on a node is seen to be gone."""
     facts = facts_by_uname(snapshots).get(node)
     return facts is not None and cause_is_gone(facts, resource)

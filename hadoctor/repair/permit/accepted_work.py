@@ -74,7 +74,7 @@ class AcceptedEffects(NamedTuple):
 
 def _risk_keys(job: Job) -> set[tuple[str, str]]:
     return {
-        (risk.stake.name.lower(), subject)
+        (risk.harm.name.lower(), subject)
         for risk in job.prediction.all_risks
         for subject in risk.subjects or ("",)
     }

@@ -25,12 +25,12 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.down_services import down_services
-from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_mended
+from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_cause_gone
 from hadoctor.repair.observe.last_primary import has_replicas
 from hadoctor.repair.permit.job_choice import can_follow
 from hadoctor.repair.permit.needs import is_for_warning
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.thing import ThingKind
 
 
@@ -123,7 +123,7 @@ class OutageOrder:
             return tuple(jobs)
 
         def turn(job: Job) -> Turn:
-            is_risky = Stake.WRITES in job.prediction.stakes
+            is_risky = Harm.WRITES in job.prediction.harms
             if job.cleanups:
                 return Turn.RISKY_RETRY if is_risky else Turn.RETRY
             if job.who and job.only_edits_cib:
@@ -142,8 +142,8 @@ def _is_due(job: Job, snapshots: Snapshots) -> bool:
     # With on-fail=standby, the failure itself keeps its node out.
     kept_out = {node.name for node in view.state.nodes if node.standby_on_fail} if view else set()
     frees_node = any(cleanup.node in kept_out for cleanup in job.cleanups)
-    are_mended = all(is_mended(*cleanup, snapshots) for cleanup in job.cleanups)
-    return bool(job.retried_nodes) or frees_node or are_mended
+    are_causes_gone = all(is_cause_gone(*cleanup, snapshots) for cleanup in job.cleanups)
+    return bool(job.retried_nodes) or frees_node or are_causes_gone
 
 
 def _needs_select(job: Job, down: Collection[str], snapshots: Snapshots) -> bool:

@@ -17,7 +17,7 @@ class Scope(Enum):
 
     NODE = auto()
     """`--fix`."""
-    OWN_SHARE = auto()
+    WITHOUT_SSH = auto()
     """`--fix` on a terminal, without ssh."""
     FILES = auto()
     """`--all --fix` in a script."""
@@ -27,12 +27,12 @@ class Scope(Enum):
     @property
     def is_local(self) -> bool:
         """Returns whether only this node is diagnosed and changed."""
-        return self in (Scope.NODE, Scope.OWN_SHARE)
+        return self in (Scope.NODE, Scope.WITHOUT_SSH)
 
 
 class WorkKind(Flag):
     NODE_REPAIR = auto()
-    SHARE = auto()
+    LOCAL_ROLLOUT = auto()
     COPY = auto()
     CLUSTER_CHANGE = auto()
 
@@ -49,8 +49,8 @@ class Permission(NamedTuple):
     def may_finish(self, interrupted: Rollout) -> bool:
         if WorkKind.CLUSTER_CHANGE in self.kinds:
             return True
-        is_share = bool(interrupted.peers)
-        return is_share and WorkKind.SHARE in self.kinds
+        is_local_rollout = bool(interrupted.peers)
+        return is_local_rollout and WorkKind.LOCAL_ROLLOUT in self.kinds
 
     def jobs(self, plan: RepairPlan) -> RepairPlan:
         """Returns the plan without the jobs of other kinds."""
@@ -59,9 +59,9 @@ class Permission(NamedTuple):
 
 PERMISSIONS = {
     Scope.NODE: Permission(WorkKind.NODE_REPAIR, goes_on_after_failure=True),
-    Scope.OWN_SHARE: Permission(WorkKind.NODE_REPAIR | WorkKind.SHARE),
+    Scope.WITHOUT_SSH: Permission(WorkKind.NODE_REPAIR | WorkKind.LOCAL_ROLLOUT),
     Scope.FILES: Permission(WorkKind.COPY),
-    Scope.CLUSTER: Permission(~WorkKind.SHARE, needs_every_node=False),
+    Scope.CLUSTER: Permission(~WorkKind.LOCAL_ROLLOUT, needs_every_node=False),
 }
 
 
@@ -100,4 +100,4 @@ def _kind(job: Job, plan: RepairPlan) -> WorkKind:
         return WorkKind.COPY
     if any(job.work in node.repairs for node in plan.by_node.values()):
         return WorkKind.NODE_REPAIR
-    return WorkKind.SHARE if job.is_share else WorkKind.CLUSTER_CHANGE
+    return WorkKind.LOCAL_ROLLOUT if job.is_local_rollout else WorkKind.CLUSTER_CHANGE

@@ -1,5 +1,5 @@
-"""The consent of a person at a terminal: one answer for each grave change, and one for the harmless ones
-that follow each other. Each is asked when it is due."""
+"""The consent of a person at a terminal. A change with a risk or an outage has its own prompt, and harmless
+changes in a row share one. Each prompt appears when its changes are due."""
 
 from __future__ import annotations
 
@@ -58,8 +58,8 @@ class PlanConsent:
         Only the person may know that a retry must fail. So it shares no question with other work."""
         is_retry = bool(jobs[0].retried_nodes)
         alike = takewhile(lambda job: bool(job.retried_nodes) == is_retry, jobs)
-        due = list(takewhile(lambda job: not self._is_grave(job), alike))
-        is_grave = not due
+        due = list(takewhile(lambda job: not self._needs_own_prompt(job), alike))
+        has_own_prompt = not due
         due = due or [jobs[0]]
         self._times_asked.update(job.key for job in due)
         for job in due:
@@ -68,7 +68,7 @@ class PlanConsent:
         asked = [job for job in due if not self.refusal(job)]
         if asked and not self._operator.confirm_changes(asked):
             # Whoever knows that a retry would fail may still want another way out of the outage.
-            self.is_declined = not (is_grave or is_retry)
+            self.is_declined = not (has_own_prompt or is_retry)
             self._refused += ((job, SKIPPED) for job in (jobs if self.is_declined else asked))
             return due
         for job in asked:
@@ -104,7 +104,7 @@ class PlanConsent:
         advance."""
         return job.stops_cluster or self._consent.allowed >= Disruption.FAILOVER
 
-    def _is_grave(self, job: Job) -> bool:
+    def _needs_own_prompt(self, job: Job) -> bool:
         """Returns whether a job has a risk or an outage that no earlier answer covers."""
         earlier = map(AcceptedEffects.of, self._earlier(job))
         has_risk = job.who or job.prediction.all_risks

@@ -21,8 +21,8 @@ from hadoctor.phrase import SAME_FILE
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.dependent_units import running_dependents
 from hadoctor.repair.plan.context import Context, Planner
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.intents import intent_of_finding
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import CONF, WhileStopped, flatten
 from hadoctor.repair.work.procedure import Procedure, repair_lines
 from hadoctor.repair.work.step import Repair, Run, Step, WriteFile
@@ -44,8 +44,8 @@ class Plan(NamedTuple):
     """Planning functions that raised an exception: bugs in hadoctor."""
     intents: Mapping[tuple[str, tuple[Thing, ...]], str] = {}
     """By a finding's code and subjects: who caused it and when; empty unless it may be on purpose."""
-    trials: tuple[Repair, ...] = ()
-    """Those of the repairs that try a failed resource again: see `repair/trials.py`."""
+    retries: tuple[Repair, ...] = ()
+    """The repairs that retry a failed resource: see `repair/retry_planner.py`."""
 
 
 def all_planners() -> Iterator[Planner]:
@@ -75,7 +75,7 @@ def plan_node(
     files = shared_files(facts)
     dependents = cache(partial(running_dependents, world))
     preparations = report.upgrade.preparations if report.upgrade else ()
-    peers = facts.get(SoundPeers)
+    peers = facts.get(HealthyPeers)
     differences = () if isinstance(peers, Unknown) else peers.differences
     for planner in all_planners():
         matching = (

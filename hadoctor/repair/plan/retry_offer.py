@@ -14,7 +14,7 @@ from hadoctor.facts.node.instances import Instances
 from hadoctor.repair.observe.failures import (
     cause_in_view,
     instances_of,
-    is_mended,
+    is_cause_gone,
     nodes_with_failures,
 )
 from hadoctor.repair.plan.planners.failures import HARD_ERRORS, may_have_left_copy, was_not_executed
@@ -33,19 +33,19 @@ class RetryOffer(Enum):
 def retry_offer(resource: str, snapshots: Snapshots, *, interrupts: bool = False) -> RetryOffer:
     """Returns when the retry of a resource is offered. `interrupts` says that the gate predicts an outage
     of a service that clients can use."""
-    instances, nodes = instances_of(resource, snapshots), hopeful_nodes(resource, snapshots)
+    instances, nodes = instances_of(resource, snapshots), nodes_to_retry(resource, snapshots)
     if instances and may_have_left_copy(instances) and _has_hard_error(instances):
         return RetryOffer.BY_HAND
     if not (instances and nodes):
         return RetryOffer.AFTER_CORRECTION
     # A clone that lacks an instance has no other way to get it back.
     moves_it = interrupts and instances.nodes and not instances.first.is_clone_instance
-    if moves_it and not all(is_mended(resource, node, snapshots) for node in nodes):
+    if moves_it and not all(is_cause_gone(resource, node, snapshots) for node in nodes):
         return RetryOffer.ONLY_WITH_SELECT
     return RetryOffer.NOW
 
 
-def hopeful_nodes(resource: str, snapshots: Snapshots) -> list[str]:
+def nodes_to_retry(resource: str, snapshots: Snapshots) -> list[str]:
     """Returns the nodes where a resource has failed, and where the cause is not in view. Many corrections
     leave no trace, such as a server that answers again."""
     instances, view = instances_of(resource, snapshots), best_member_view(snapshots)

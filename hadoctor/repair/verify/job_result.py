@@ -32,7 +32,7 @@ class JobResult(NamedTuple):
     resumed: bool = False
     """Whether the job has continued an interrupted run, and has reached its end."""
     awaited: tuple[str, ...] = ()
-    """The nodes that this node waits for after its start, as their shares are not done yet."""
+    """The nodes that this node waits for after its start, because they are not repaired yet."""
     can_start_without: bool = False
     """Whether it has quorum without them, so that a person could start Pacemaker."""
     outages: tuple[Outage, ...] = ()

@@ -64,7 +64,7 @@ class Retry:
         return set(instances.nodes if instances else ()) - set(self._ran_on)
 
     def excuses(self, finding: Reported, now: Snapshots) -> bool:
-        """Returns whether a finding can only be about the failures that a trial leaves on other nodes."""
+        """Returns whether a finding can only be about the failures that a retry leaves on other nodes."""
         is_about_it = not set(thing.resources(self.resource)).isdisjoint(finding.finding.about)
         instances = instances_of(self.resource, now)
         if not (finding.within(FAILURE_CODES) and is_about_it and instances):

@@ -16,16 +16,20 @@ from hadoctor.thing import daemon
 
 
 def awaited_nodes(
-    work: Transfer | Repair | Rollout, facts: Facts, *, is_share: bool
+    work: Transfer | Repair | Rollout, facts: Facts, *, is_local_rollout: bool
 ) -> tuple[str, ...]:
-    """Returns the nodes that this one waits for, if `work` has started its daemons. `is_share` says that the
-    user will go on to those nodes."""
+    """Returns the nodes that this one waits for, if `work` has started its daemons. After a local rollout,
+    the user will go on to those nodes."""
     cluster, stack = ClusterContext.derived(facts), facts.get(Stack)
     if isinstance(work, Repair) and PACEMAKER in started_units(work):
         waits = isinstance(stack, Stack) and stack.pacemaker is None
     else:
         lacks_quorum = cluster.quorum is not None and not cluster.quorum.quorate
-        waits = is_share and starts_corosync(work) and (isinstance(work, Rollout) or lacks_quorum)
+        waits = (
+            is_local_rollout
+            and starts_corosync(work)
+            and (isinstance(work, Rollout) or lacks_quorum)
+        )
     return cluster.missing if waits else ()
 
 

@@ -146,7 +146,7 @@ class Rollout(NamedTuple):
     actions: tuple[Action, ...]
     disruption: Disruption
     peers: tuple[str, ...] = ()
-    """If this is only the share of one node, which `nodes` then names: the other nodes of the cluster."""
+    """For a local rollout, in which `nodes` has only one node: the other nodes of the cluster."""
 
     @property
     def filters_packets(self) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 
 OR_FROM_A_WORKSTATION = "    # from a workstation, add --on NODE"
 """Follows a command with --all in a way forward, as the gate does not know where its user is."""
@@ -24,7 +24,7 @@ class Unmet(NamedTuple):
     """The nodes without whose CIBs it would hold."""
     risk: str = ""
     """If only a fact is missing: the risk that a person may accept instead of being refused."""
-    stake: Stake = Stake.OTHER
+    harm: Harm = Harm.OTHER
     subjects: tuple[str, ...] = ()
     """The resources or nodes that its risk is about."""
     resources: tuple[str, ...] = ()

@@ -32,7 +32,7 @@ class Disruption(IntEnum):
         return self.name.lower().replace("_", " ")
 
 
-class Stake(IntEnum):
+class Harm(IntEnum):
     """The kind of harm behind a risk, with the worst last. --yes accepts none that is worse than an
     outage. Saved plans store these names."""
 
@@ -42,7 +42,7 @@ class Stake(IntEnum):
     OUTAGE = 3
     SWITCHOVER = 4
     FENCING = 5
-    SECOND_COPY = 6
+    SECOND_INSTANCE = 6
     CONFIGURATION = 7
     SECOND_MOUNT = 8
     WRITES = 9
@@ -185,10 +185,10 @@ class Repair(NamedTuple):
     members_before: int = 0
     """Unless it is 0, the node does not roll the repair back once corosync has more members than this."""
     later_effect: str = ""
-    """What is at stake at a later boot, monitor or failover. No gate can predict it, so a person decides."""
+    """What may go wrong at a later boot, monitor or failover. No gate can predict it, so a person decides."""
     is_temporary: bool = False
     """Whether the change is lost at the next reboot."""
-    later_stake: Stake = Stake.OTHER
+    later_harm: Harm = Harm.OTHER
     later_sentence: str = ""
     """What a person reads instead of `later_effect`, if that quotes a finding."""
     name: str = ""

@@ -448,7 +448,7 @@ def test_only_for_a_person_an_undo_passes_over_a_mere_restart(undo, options, typ
 
 
 @pytest.mark.parametrize("peers", [(), ("n2",)])
-def test_of_the_rollouts_a_plain_undo_takes_only_a_share(undo, peers):
+def test_of_the_rollouts_a_plain_undo_takes_only_a_local_rollout(undo, peers):
     job = rollout()._replace(work=rollout().work._replace(peers=peers))
     cluster = FakeCluster(runs=(stored_run(RunState.DONE, NEW, job),))
     undo(cluster, f"--yes {NEW}")

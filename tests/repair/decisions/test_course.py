@@ -14,7 +14,7 @@ from tests.repair.tables import table
 
 from .fakes import FakeCluster, Fault, repair, rollout, stored_run
 
-NODE, OWN_SHARE, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.CLUSTER
+NODE, WITHOUT_SSH, CLUSTER = Scope.NODE, Scope.WITHOUT_SSH, Scope.CLUSTER
 A, B = repair("a"), repair("b")
 ELSEWHERE = Fault(rollout("c"), after="a")
 START = A._replace(work=A.work._replace(steps=(Run(("systemctl", "start", "corosync"), JOINS),)))
@@ -41,8 +41,8 @@ def outcome_of(diagnose, monkeypatch):
 @table("state, scopes", {
     "a repair shows a fault elsewhere": ({"faults": [A, ELSEWHERE]}, [NODE, CLUSTER]),
     "but another repair has failed": ({"faults": [A, Fault(B, helps=False), ELSEWHERE]}, [NODE]),
-    "a start of corosync may have to wait": ({"faults": [START]}, [NODE, OWN_SHARE]),
-    "its share was interrupted": ({"runs": (SHARE,)}, [OWN_SHARE]),
+    "a start of corosync may have to wait": ({"faults": [START]}, [NODE, WITHOUT_SSH]),
+    "its share was interrupted": ({"runs": (SHARE,)}, [WITHOUT_SSH]),
     "its share is done": ({"runs": (SHARE._replace(state=RunState.DONE),)}, [NODE]),
 })  # fmt: skip
 def test_the_scopes_of_a_run_that_gets_each_yes(diagnose, state, scopes):
@@ -52,7 +52,7 @@ def test_the_scopes_of_a_run_that_gets_each_yes(diagnose, state, scopes):
 
 
 @table("silent, is_root, scopes", {
-    "only this node answers": ("n2", True, [CLUSTER, OWN_SHARE]),
+    "only this node answers": ("n2", True, [CLUSTER, WITHOUT_SSH]),
     "only the other node answers": ("n1", True, [CLUSTER]),
     "the user could not change this node": ("n2", False, [CLUSTER]),
 })  # fmt: skip

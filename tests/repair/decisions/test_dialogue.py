@@ -50,7 +50,7 @@ from .fakes import (
     transfer,
 )
 
-NODE, OWN_SHARE, FILES, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.FILES, Scope.CLUSTER
+NODE, WITHOUT_SSH, FILES, CLUSTER = Scope.NODE, Scope.WITHOUT_SSH, Scope.FILES, Scope.CLUSTER
 FAILOVER = Disruption.FAILOVER
 A, B = repair("a"), repair("b")
 RESTART = rollout("c", FAILOVER)
@@ -93,8 +93,8 @@ def answers(text):
         "own repairs": ([A, B], "y", "plan", ["a", "b"], [NODE]),
         "they are declined": ([A, B], "n", "plan", [], [NODE]),
         "other nodes": ([A, RESTART], "y y", "ssh plan", ["a", "c"], [NODE, CLUSTER]),
-        "no ssh": ([A, RESTART], "n y", "ssh plan", ["a"], [NODE, OWN_SHARE]),
-        "no answer": ([A, RESTART], "", "ssh plan", [], [NODE, OWN_SHARE]),
+        "no ssh": ([A, RESTART], "n y", "ssh plan", ["a"], [NODE, WITHOUT_SSH]),
+        "no answer": ([A, RESTART], "", "ssh plan", [], [NODE, WITHOUT_SSH]),
         "ssh is no consent": ([A, RESTART], "y n", "ssh plan", [], [NODE, CLUSTER]),
         "an outage": ([A, MOVES], "y y y", "ssh plan outage", ["a", "c"], [NODE, CLUSTER]),
         "no outage": ([A, MOVES], "y y n", "ssh plan outage", ["a"], [NODE, CLUSTER]),
@@ -147,7 +147,7 @@ def test_a_script_is_told_of_a_denied_login(diagnose):
 def test_if_ssh_reaches_nobody_this_node_does_its_share(diagnose):
     cluster = FakeCluster([A, RESTART], silent=("n2",))
     done = diagnose(cluster, "--fix", "y\ny\n")
-    assert (cluster.scopes, applied(cluster)) == ([NODE, CLUSTER, OWN_SHARE], ["a"])
+    assert (cluster.scopes, applied(cluster)) == ([NODE, CLUSTER, WITHOUT_SSH], ["a"])
     assert "no ssh to n2: no answer" in done.stdout
 
 
@@ -175,7 +175,7 @@ def test_an_interrupted_rollout_needs_the_other_nodes(diagnose):
     assert cluster.orders == ["resume old"]
 
 
-@table("typed, scope", {"with ssh": ("y\ny\n", CLUSTER), "without": ("n\ny\n", OWN_SHARE)})
+@table("typed, scope", {"with ssh": ("y\ny\n", CLUSTER), "without": ("n\ny\n", WITHOUT_SSH)})
 def test_a_dry_run_asks_only_about_ssh(diagnose, typed, scope):
     cluster = FakeCluster([A, RESTART])
     done = diagnose(cluster, "--fix --dry-run", typed)

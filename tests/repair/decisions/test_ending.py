@@ -12,7 +12,7 @@ from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Unchecked
-from hadoctor.repair.next_steps import Invocation, way_on
+from hadoctor.repair.next_steps import Invocation, choose_next_steps
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
@@ -62,7 +62,7 @@ from .fakes import (
     transfer,
 )
 
-NODE, OWN_SHARE, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.CLUSTER
+NODE, WITHOUT_SSH, CLUSTER = Scope.NODE, Scope.WITHOUT_SSH, Scope.CLUSTER
 ABSENT = ("n2",)
 
 
@@ -144,7 +144,7 @@ def test_an_undo_that_is_always_refused_is_not_offered():
 def left(diagnosis, *, results=(), jobs=(), procedures=(), silent=()):
     plan = RepairPlan((), jobs, {"n1": Plan((), procedures)}, ABSENT)
     outcome = RepairOutcome(plan, plan, results=results, silent_nodes=silent)
-    return remainder_of(outcome, diagnosis, OWN_SHARE, has_selection=False)
+    return remainder_of(outcome, diagnosis, WITHOUT_SSH, has_selection=False)
 
 
 def disagreement():
@@ -222,7 +222,7 @@ def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
 def test_a_run_that_changes_nothing_gives_a_way_out(diagnose, monkeypatch, cause, ending):
     diagnosis = diagnosed(NODE, cause)
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
-    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(absent_nodes=ABSENT))
     assert ending in diagnose(FakeCluster(), "--fix", "n\n").stdout
 
 
@@ -232,7 +232,7 @@ def test_nobody_is_sent_to_a_node_that_is_off(diagnose, monkeypatch, typed, is_s
     monkeypatch.setattr(
         FakeCluster, "diagnosis", lambda *both: plain(*both)._replace(report=report)
     )
-    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(absent_nodes=ABSENT))
     said = diagnose(FakeCluster(silent=ABSENT), "--fix", typed).stdout
     assert ("next, on n2" in said) == is_sent
 
@@ -386,7 +386,7 @@ def test_a_failed_fencing_ends_with_its_way_out(diagnose, monkeypatch, fails):
     unclean = unclean._replace(finding=unclean.finding._replace(about=(node("n2"),)))
     diagnosis = diagnosed(NODE, Cause(finding("FEN008" if fails else "RUN029"), (unclean,)))
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
-    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(absent_nodes=ABSENT))
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
     assert said.endswith("only then:\n  stonith_admin --confirm n2\n") == fails
     assert ("next, on n2" in said) != fails
@@ -470,7 +470,9 @@ def test_a_start_comes_after_what_it_may_need_and_before_what_only_acts_at_boot(
 def test_the_next_step_under_sudo(ssh_denied, options):
     diagnosis = diagnosed(NODE, "RUN029")._replace(sudo_user="admin")
     run = Invocation(Consent(), True, str, lambda *_: "")
-    way = way_on(RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT)), run)
+    way = choose_next_steps(
+        RepairOutcome(ssh_denied=ssh_denied), diagnosis, Remainder(Referral(ABSENT)), run
+    )
     assert way.command.command == f"hadoctor diagnose --fix{options}"
 
 

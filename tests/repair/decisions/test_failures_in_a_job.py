@@ -37,8 +37,8 @@ def job_with(step, **fields):
     return job._replace(work=job.work._replace(steps=(step,)))
 
 
-def cleanup(resource="app", node="n1", *, is_trial=True, title="a"):
-    return job_with(Run(forced_cleanup(resource, node), NO_EVENT), is_trial=is_trial, title=title)
+def cleanup(resource="app", node="n1", *, is_retry=True, title="a"):
+    return job_with(Run(forced_cleanup(resource, node), NO_EVENT), is_retry=is_retry, title=title)
 
 
 class ChangingCluster(FakeCluster):
@@ -154,9 +154,9 @@ def test_a_new_failure_ends_the_wait_for_a_cleanup(afterwards, waits, clock):
     assert (clock.elapsed >= job.work.settle_seconds) is waits
 
 
-@table("is_trial, is_verified", {"a trial": (True, True), "another cleanup": (False, False)})
-def test_only_a_trial_outlasts_a_slow_start(is_trial, is_verified, clock):
-    job = cleanup(is_trial=is_trial)
+@table("is_retry, is_verified", {"a trial": (True, True), "another cleanup": (False, False)})
+def test_only_a_retry_outlasts_a_slow_start(is_retry, is_verified, clock):
+    job = cleanup(is_retry=is_retry)
     cluster = ChangingCluster(
         [Fault(job, helps=False)], state(DOWN, START), lambda _: state(DOWN), is_reacting=True
     )
@@ -169,7 +169,7 @@ def test_only_a_trial_outlasts_a_slow_start(is_trial, is_verified, clock):
     assert first_result(cluster).verified is is_verified
 
 
-@table("is_trial, failures, loss, is_worse", {
+@table("is_retry, failures, loss, is_worse", {
     "the start that it tries": (True, [START], failure_of("app"), False),
     "the start of an instance of it": (True, [START], failure_of("app:0"), False),
     "its stop fails too": (True, [START, START._replace(task="stop")], failure_of("app"), True),
@@ -178,8 +178,8 @@ def test_only_a_trial_outlasts_a_slow_start(is_trial, is_verified, clock):
     "it is an outage": (True, [START], OUTAGE._replace(subject="app"), True),
     "the cleanup is no trial": (False, [START], failure_of("app"), True),
 })  # fmt: skip
-def test_only_the_failed_start_of_a_trial_is_no_harm(is_trial, failures, loss, is_worse):
-    fault = Fault(cleanup(is_trial=is_trial), helps=False, scars=(loss,))
+def test_only_the_failed_start_of_a_retry_is_no_harm(is_retry, failures, loss, is_worse):
+    fault = Fault(cleanup(is_retry=is_retry), helps=False, scars=(loss,))
     afterwards = state(DOWN, *map(again, failures))
     result = first_result(ChangingCluster([fault], state(DOWN, MONITOR), lambda _: afterwards))
     assert bool(result.worse) is is_worse

@@ -144,9 +144,9 @@ def test_the_cluster_is_worse_if_any_job_has_left_it_so(losses):
     assert outcome.is_worse == bool(losses)
 
 
-@table("is_trial, expected", {"a trial": (True, ["a", "b"]), "another job": (False, ["a"])})
-def test_a_run_for_the_cluster_only_goes_on_after_a_failed_trial(is_trial, expected):
-    cluster = FakeCluster([Fault(A._replace(is_trial=is_trial), helps=False), B])
+@table("is_retry, expected", {"a trial": (True, ["a", "b"]), "another job": (False, ["a"])})
+def test_a_run_for_the_cluster_only_goes_on_after_a_failed_retry(is_retry, expected):
+    cluster = FakeCluster([Fault(A._replace(is_retry=is_retry), helps=False), B])
     run_loop(cluster, Scope.CLUSTER)
     assert applied(cluster) == expected
 
@@ -359,7 +359,7 @@ def test_no_file_is_copied_over_an_interrupted_rollout():
 )
 def test_without_ssh_a_node_only_resumes_its_share(peers, expected):
     cluster = FakeCluster(runs=(OLD._replace(rollout=OLD.rollout._replace(peers=peers)),))
-    run_loop(cluster, Scope.OWN_SHARE)
+    run_loop(cluster, Scope.WITHOUT_SSH)
     assert cluster.orders == expected
 
 

@@ -10,7 +10,7 @@ from hadoctor.phrase import LIVE_CIB
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
-from hadoctor.repair.next_steps import Invocation, way_on
+from hadoctor.repair.next_steps import Invocation, choose_next_steps
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
@@ -87,7 +87,7 @@ def last_lines(outcome, causes, consent=None):
         diagnose_command=lambda *words: " ".join(("diagnose", *words)),
     )
     left = remainder_of(outcome, diagnosis, Scope.CLUSTER, has_selection=False)
-    way = way_on(outcome, diagnosis, left, run)
+    way = choose_next_steps(outcome, diagnosis, left, run)
     lines = ending_lines(Ending(steps=way.steps))
     return " ".join(" ".join("".join(text for _, text in line) for line in lines).split()), way
 

@@ -21,7 +21,7 @@ from hadoctor.repair.verify.retries import Retry, RetryResult
 from hadoctor.repair.verify.verification import why_unresolved
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
-from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Harm, Repair, Run
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.changes import patch
@@ -96,9 +96,9 @@ RETRY = cleanup("n2", starts_on="n2")
 STANDBY = edit("standby", "PCM005", who="root set it")
 MOVE_BACK = cleanup("n2", starts_on="n2", losses=[LiveLoss(LossKind.MOVE, "app", "")])
 TO_N2 = STANDBY._replace(prediction=Prediction(reactions=(ClusterAction("start", "app", "n2"),)))
-OLD_DATA = Prediction(risks=(Risk("it may lose writes", stake=Stake.WRITES),))
+OLD_DATA = Prediction(risks=(Risk("it may lose writes", harm=Harm.WRITES),))
 RETRY_OF_OLD_REPLICA = RETRY._replace(prediction=RETRY.prediction.plus(OLD_DATA))
-UNKNOWN_DATA = Prediction(unchecked=(Unchecked("it may lose writes", stake=Stake.WRITES),))
+UNKNOWN_DATA = Prediction(unchecked=(Unchecked("it may lose writes", harm=Harm.WRITES),))
 RETRY_OF_UNKNOWN_REPLICA = RETRY._replace(prediction=RETRY.prediction.plus(UNKNOWN_DATA))
 RISKY_STANDBY = STANDBY._replace(prediction=UNKNOWN_DATA)
 START = edit("start", "RES022", ABOUT_APP, who="root set it")
@@ -201,12 +201,12 @@ def test_what_a_cleanup_has_shown(now, failed_on, is_same, untried):
     "another resource has failed": (reported("RUN006"), state("1", "2", when="old"), False),
     "another kind of error": (reported("SEC003", about=ABOUT_APP), state("1", "2", when="old"), False),
 })  # fmt: skip
-def test_a_trial_is_not_blamed_for_the_failures_that_it_keeps(finding, now, is_excused):
+def test_a_retry_is_not_blamed_for_the_failures_that_it_keeps(finding, now, is_excused):
     retry = retry_after(state(when="old"), "n1")
     assert retry.excuses(finding, diagnosis(now).snapshots) is is_excused
 
 
-def test_a_trial_is_blamed_for_a_failure_on_any_node_that_it_has_cleared():
+def test_a_retry_is_blamed_for_a_failure_on_any_node_that_it_has_cleared():
     retry = retry_after(state(when="old"), "n1", "n2")
     assert not retry.excuses(FAILED, diagnosis(state("1", "2", when="old")).snapshots)
 

@@ -192,7 +192,7 @@ def scene(monkeypatch):
 
 def test_a_script_gets_the_retries_and_the_joint_start(scene, monkeypatch):
     calls = []
-    monkeypatch.setattr(planning, "with_trials", lambda plan, *_: calls.append("retries") or plan)
+    monkeypatch.setattr(planning, "with_retries", lambda plan, *_: calls.append("retries") or plan)
     monkeypatch.setattr(planning, "start_together", lambda *_: calls.append("start") or ())
     scene.jobs(Scope.CLUSTER)
     assert calls == ["retries", "start"]

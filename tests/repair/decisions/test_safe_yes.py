@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.repair.gate.prediction import Join, Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import LiveLoss, LossKind
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from tests.repair.tables import table
 
 from .fakes import FakeCluster, repair, rollout, transfer
@@ -22,11 +22,11 @@ def is_applied(diagnose, prediction, options=EVERYTHING):
     return bool(cluster.orders)
 
 
-@pytest.mark.parametrize("stake", Stake, ids=lambda stake: stake.name)
-def test_no_option_accepts_more_than_an_outage(diagnose, stake):
-    is_mild = stake.name in ("OTHER", "PLANNED_WORK", "RESTART", "OUTAGE")
-    assert is_applied(diagnose, Prediction(risks=(Risk("it may", stake=stake),))) is is_mild
-    assert is_applied(diagnose, Prediction(unchecked=(Unchecked("", stake=stake),))) is is_mild
+@pytest.mark.parametrize("harm", Harm, ids=lambda harm: harm.name)
+def test_no_option_accepts_more_than_an_outage(diagnose, harm):
+    is_mild = harm.name in ("OTHER", "PLANNED_WORK", "RESTART", "OUTAGE")
+    assert is_applied(diagnose, Prediction(risks=(Risk("it may", harm=harm),))) is is_mild
+    assert is_applied(diagnose, Prediction(unchecked=(Unchecked("", harm=harm),))) is is_mild
 
 
 @table("prediction, expected", {
@@ -38,7 +38,7 @@ def test_no_option_accepts_more_than_an_outage(diagnose, stake):
     "a stopped one cannot": (Prediction(joins=(Join(True, (), ("app",), ("app",)),)), False),
     "a node will be fenced": (Prediction(losses=frozenset({LiveLoss(LossKind.FENCED, "n2", "")})), False),
     "a mild risk beside a severe one":
-        (Prediction(risks=(Risk("a", stake=Stake.OUTAGE), Risk("b", stake=Stake.WRITES))), False),
+        (Prediction(risks=(Risk("a", harm=Harm.OUTAGE), Risk("b", harm=Harm.WRITES))), False),
     "a mere note": (Prediction(unchecked=(Unchecked("a note"),)), True),
 })  # fmt: skip
 def test_what_a_script_may_accept(diagnose, prediction, expected):
@@ -69,7 +69,7 @@ def next_command(diagnose, cluster, options):
     "a change of all nodes":
         (rollout(), "--fix --yes --allow reload", (), "--fix-cluster --yes --allow reload"),
     "ssh would not help":
-        (repair(prediction=Prediction(risks=(Risk("", stake=Stake.WRITES),))), "--fix --yes", (), SAVE_PLAN),
+        (repair(prediction=Prediction(risks=(Risk("", harm=Harm.WRITES),))), "--fix --yes", (), SAVE_PLAN),
     "it would not make a guess certain":
         (repair(prediction=UNREAD, is_proposed=True), "--fix --yes", (), SAVE_PLAN),
     "a node has not answered": (repair(prediction=UNREAD), "--fix-cluster --yes", ("n2",), SAVE_PLAN),
@@ -94,21 +94,21 @@ def test_a_script_gets_no_guessed_file(diagnose, options):
     assert "left out, because it needs a terminal or an approved plan: copy" in said
 
 
-def with_risk(text, stake, *subjects):
-    return repair(prediction=Prediction(risks=(Risk(text, stake=stake, subjects=subjects),)))
+def with_risk(text, harm, *subjects):
+    return repair(prediction=Prediction(risks=(Risk(text, harm=harm, subjects=subjects),)))
 
 
 @table("now, expected", {
-    "the same risk": (with_risk("n2 or n3 may be fenced", Stake.FENCING, "n2", "n3"), True),
-    "in other words": (with_risk("this may fence them", Stake.FENCING, "n2", "n3"), True),
-    "for fewer nodes": (with_risk("n2 may be fenced", Stake.FENCING, "n2"), True),
+    "the same risk": (with_risk("n2 or n3 may be fenced", Harm.FENCING, "n2", "n3"), True),
+    "in other words": (with_risk("this may fence them", Harm.FENCING, "n2", "n3"), True),
+    "for fewer nodes": (with_risk("n2 may be fenced", Harm.FENCING, "n2"), True),
     "it has gone": (repair(), True),
-    "for another node": (with_risk("n2 or n3 may be fenced", Stake.FENCING, "n2", "n4"), False),
-    "another harm": (with_risk("n2 or n3 may be fenced", Stake.WRITES, "n2", "n3"), False),
+    "for another node": (with_risk("n2 or n3 may be fenced", Harm.FENCING, "n2", "n4"), False),
+    "another harm": (with_risk("n2 or n3 may be fenced", Harm.WRITES, "n2", "n3"), False),
     "an unread node": (repair(prediction=UNREAD), False),
 })  # fmt: skip
 def test_a_saved_plan_accepts_the_risks_that_it_lists(diagnose, tmp_path, now, expected):
-    saved = with_risk("n2 or n3 may be fenced", Stake.FENCING, "n2", "n3")
+    saved = with_risk("n2 or n3 may be fenced", Harm.FENCING, "n2", "n3")
     diagnose(FakeCluster([saved]), f"--fix --all --dry-run --output plan={tmp_path}/plan")
     cluster = FakeCluster([now])
     done = diagnose(cluster, f"--fix --all --approve {tmp_path}/plan")

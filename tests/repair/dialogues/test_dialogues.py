@@ -14,7 +14,7 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.work.actions import Reload, Rollout
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.scheduler import simulate
 from tests.docs.pages import shows
 from tests.docs.readme import RECORDED_DIALOGUES
@@ -81,7 +81,7 @@ def test_a_fault_of_corosync(monkeypatch, request, faults, here, options, answer
     )
 
 
-RETRY = cleanup("n1", starts("n1"), is_trial=True)
+RETRY = cleanup("n1", starts("n1"), is_retry=True)
 TAKEOVER = starts("n2").plus(moves("n1", "n2", ["nginx-ip"]))
 STANDBY = end_of_standby(TAKEOVER)
 DOWN = state(failed=["n1"], standby=True)
@@ -99,7 +99,7 @@ TRIAL_AND_STANDBY = (Stage(DOWN, (RETRY, STANDBY)), Stage(DOWN_AGAIN, (STANDBY,)
 WRITES = Risk(
     "n2 may hold newer data of nginx than n1, which a start on n1 would lose",
     needs_person=True,
-    stake=Stake.WRITES,
+    harm=Harm.WRITES,
 )
 STOPPED_ADDRESS = LiveLoss(LossKind.OUTAGE, "nginx-ip", "nginx-ip has stopped")
 

@@ -104,10 +104,10 @@ def test_a_new_pid_is_no_other_error(monkeypatch, reason, error):
     "a failed stop": (["stop"], True),
     "a failed stop after a failed start": (["start", "stop"], True),
 })  # fmt: skip
-def test_a_failed_start_is_the_answer_of_a_trial(monkeypatch, tasks, is_worse):
+def test_a_failed_start_is_the_answer_of_a_retry(monkeypatch, tasks, is_worse):
     again = state(failed=["n1"], minute=1)
     again = again._replace(failures=tuple(again.failures[0]._replace(task=task) for task in tasks))
-    trial = cleanup("n1", starts("n1"), is_trial=True)
+    trial = cleanup("n1", starts("n1"), is_retry=True)
     site = Site(Stage(after_monitor(state(failed=["n1"]), 10), (trial,)), Stage(again))
     loss = LiveLoss(LossKind.FAILURE, "nginx", f"the {tasks[-1]} of nginx on n1 has failed")
     site.faults[0] = site.faults[0]._replace(losses=(loss,), scars=(loss,))

@@ -29,7 +29,7 @@ from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from tests.diagnosis.recorded import alone
 from tests.repair.fake_cluster import Cluster, conf
-from tests.repair.share.test_plan import tutorial
+from tests.repair.local_rollout.test_plan import tutorial
 from tests.scheduler.plan.votes import running
 from tests.scheduler.verdict.available import require
 

@@ -8,7 +8,7 @@ from hadoctor.repair.gate.prediction import Prediction
 def answer_lines(prediction: Prediction) -> list[str]:
     return [
         *(f"refused: {why}" for why in prediction.objections),
-        *(f"risk of {risk.stake.name}: {risk.text}" for risk in prediction.risks),
+        *(f"risk of {risk.harm.name}: {risk.text}" for risk in prediction.risks),
         *(f"unchecked: {gap.text}" for gap in prediction.unchecked),
         *(f"not predicted: {why}" for why in prediction.unknown_effects),
         *(f"effect: {line}" for line in prediction.effect_lines),

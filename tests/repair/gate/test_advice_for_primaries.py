@@ -3,6 +3,7 @@
 from hadoctor.repair.gate.second_copies import Copy, objections_to
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.strays import examine
+from hadoctor.repair.work.step import Harm
 from tests.repair.fake_cluster import Cluster, Resource
 from tests.repair.tables import table
 
@@ -23,14 +24,18 @@ for_both = table(
     "replicas": (Cluster("12|3").running(REPLICATED._replace(on="123")), True),
 })  # fmt: skip
 def test_before_a_join(cluster, is_replicated):
-    lines = " ".join(cluster.gate.repair("n2", OPEN_FIREWALL).lines)
+    prediction = cluster.gate.repair("n2", OPEN_FIREWALL)
+    assert (Harm.WRITES in prediction.harms) is is_replicated
+    lines = " ".join(prediction.lines)
     assert ("stop it there" in lines, WARNING in lines) == (not is_replicated, is_replicated)
 
 
 @table("program, is_replicated", {"nginx": ("nginx", False), "Redis": ("redis-server", True)})
 def test_before_the_join_of_a_node_without_a_cib(program, is_replicated):
     cluster = Cluster("1", down="23").on("1", also=program)
-    lines = " ".join(cluster.gate.repair("n1", OPEN_FIREWALL).lines)
+    prediction = cluster.gate.repair("n1", OPEN_FIREWALL)
+    assert (Harm.WRITES in prediction.harms) is is_replicated
+    lines = " ".join(prediction.lines)
     assert ("stop it there" in lines, WARNING in lines) == (not is_replicated, is_replicated)
 
 

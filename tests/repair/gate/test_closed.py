@@ -19,9 +19,9 @@ from hadoctor.repair.apply.refresh import probe_again
 from hadoctor.repair.apply.run import run_rollout
 from hadoctor.repair.apply.sessions import NodeSession
 from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.preconditions import PRECONDITIONS
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import Approval, LossKind, losses, read_health
 from hadoctor.repair.on_node.agent_result import Status
@@ -55,7 +55,7 @@ from tests.repair.changes import execute, maintenance, patch, restart, rollout, 
 from tests.repair.decisions import fakes
 from tests.repair.fake_cluster import APP, POWER, Cluster, Resource, _crm_mon
 from tests.repair.fake_sessions import FakeSessions
-from tests.repair.share.nodes import serving_alone, share
+from tests.repair.local_rollout.nodes import serving_alone, share
 from tests.repair.tables import assert_objects, table
 
 from .test_joins import START, cib, serving, split, stopped

@@ -10,9 +10,9 @@ from hadoctor.repair.gate import preconditions
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.handover import predict_takeover
 from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.gate.local_rollout_gate import LocalRolloutGate
 from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.second_copies import copies_after_edit, copies_after_join
-from hadoctor.repair.gate.share_gate import ShareGate
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.permit.permissions import without_fallbacks, without_guesses
 from hadoctor.repair.plan.node_plan import Plan
@@ -20,7 +20,7 @@ from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER, Need, Reload, Require, Start
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
-from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Run, Stake
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Harm, Run
 from hadoctor.scheduler.objection import Objection
 from hadoctor.scheduler.objection import Risk as StopRisk
 from tests.repair.changes import edit, repair, restart, rollout, start, tasks
@@ -159,7 +159,7 @@ def by_repair(cluster):
 
 
 def by_share(cluster):
-    return ShareGate(cluster.access, "n2", ("n1",)).tasks(tasks(start("2")))
+    return LocalRolloutGate(cluster.access, "n2", ("n1",)).tasks(tasks(start("2")))
 
 
 @table("judge", {"a repair": by_repair, "a share": by_share})
@@ -187,9 +187,11 @@ def test_a_node_that_the_stored_cib_does_not_name_is_not_predicted(monkeypatch):
     "it has the primary": ("2", ["risk of WRITES: db is promoted here"]),
     "it has a replica": ("", ["no risk of WRITES: db is promoted here"]),
 })  # fmt: skip
-def test_a_share_restarts_a_node_that_is_alone(promoted, expected):
+def test_a_local_rollout_restarts_a_node_that_is_alone(promoted, expected):
     cluster = Cluster("1|2", quorum=TWO_NODE).running(DATABASE._replace(on="2", promoted=promoted))
-    assert_answer(ShareGate(cluster.access, "n2", ("n1",)).tasks(tasks(restart("2"))), expected)
+    assert_answer(
+        LocalRolloutGate(cluster.access, "n2", ("n1",)).tasks(tasks(restart("2"))), expected
+    )
 
 
 def test_a_repair_of_a_node_that_does_not_answer_is_refused():
@@ -216,8 +218,8 @@ def alone():
     "a restart": (alone(), [restart("1", units=(COROSYNC,))], ""),
     "DLM needs corosync": (alone().on("1", also="dlm_controld"), [restart("1", units=(COROSYNC,))], "DLM"),
 })  # fmt: skip
-def test_a_share(cluster, actions, objection):
-    gate = ShareGate(cluster.access, "n1", ("n2",))
+def test_a_local_rollout(cluster, actions, objection):
+    gate = LocalRolloutGate(cluster.access, "n1", ("n2",))
     assert_objects(gate.tasks(iter(tasks(*actions))).objections, objection)
 
 
@@ -240,15 +242,15 @@ def test_a_rollout_that_only_lacks_a_fact_is_a_guess():
     assert job.is_guess
 
 
-@table("changes, stake", {
-    "it was stopped in order": (STOPPED_IN_ORDER, Stake.OTHER),
-    "it has crashed": (Changes(), Stake.WRITES),
+@table("changes, harm", {
+    "it was stopped in order": (STOPPED_IN_ORDER, Harm.OTHER),
+    "it has crashed": (Changes(), Harm.WRITES),
 })  # fmt: skip
-def test_a_rollout_starts_a_replica(changes, stake):
+def test_a_rollout_starts_a_replica(changes, harm):
     procedure = CHANGE._replace(rollouts=(rollout(start("3"), nodes="3"),))
-    prediction = Prediction().with_risks([Risk("writes", stake=Stake.WRITES, needs_crash=True)])
+    prediction = Prediction().with_risks([Risk("writes", harm=Harm.WRITES, needs_crash=True)])
     (job,) = planned([procedure], None, prediction, {"n3": Facts({Changes: changes})}).jobs
-    assert [risk.stake for risk in job.prediction.risks] == [stake]
+    assert [risk.harm for risk in job.prediction.risks] == [harm]
 
 
 @table("cluster, is_warned", {

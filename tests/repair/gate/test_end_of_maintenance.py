@@ -9,7 +9,7 @@ from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.unwatched import strict_monitors
 from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, ClusterEvent, Harm, Repair, Run
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
 from tests.repair.changes import create, patch
@@ -53,8 +53,8 @@ def commands(prediction):
     return [line.removeprefix(refresh).replace(" --node=n", "") for line in lines]
 
 
-def stakes(prediction):
-    return prediction.stakes - {Stake.RESTART}
+def harms(prediction):
+    return prediction.harms - {Harm.RESTART}
 
 
 @table("cluster, asked, steps, named", {
@@ -63,17 +63,17 @@ def stakes(prediction):
     "it runs twice": (pair(WEB, nginx_on="12"), "n1 n2", ["kill 1    # on n2", "web2"], set()),
     "its own node was not searched":
         (pair(WEB._replace(on="2"), nginx_on="1"), "n1", ["web1", "web2"], set()),
-    "the other node was not": (pair(WEB, nginx_on="1"), "n1", [], {Stake.SECOND_COPY}),
-    "only its agent finds a copy": (pair(OWN_AGENT), "n1 n2", [], {Stake.SECOND_COPY}),
+    "the other node was not": (pair(WEB, nginx_on="1"), "n1", [], {Harm.SECOND_INSTANCE}),
+    "only its agent finds a copy": (pair(OWN_AGENT), "n1 n2", [], {Harm.SECOND_INSTANCE}),
     "a clone may run twice": (pair(OWN_AGENT._replace(clone=True)), "n1 n2", [], set()),
     "it stays stopped": (pair(WEB._replace(on=""), nginx_on="2"), "n1 n2", [], set()),
     "it was managed all along": (pair(WEB._replace(flags={}), nginx_on="2"), "n1 n2", [], set()),
     "the process is older than the last probe":
-        (pair(WEB, nginx_on="12").having(uptime=1000.0), "n1 n2", [], {Stake.SECOND_COPY}),
+        (pair(WEB, nginx_on="12").having(uptime=1000.0), "n1 n2", [], {Harm.SECOND_INSTANCE}),
 })  # fmt: skip
 def test_a_second_copy(cluster, asked, steps, named, judge):
     prediction = judge(cluster, asked=asked)
-    assert (commands(prediction), stakes(prediction)) == (steps, named)
+    assert (commands(prediction), harms(prediction)) == (steps, named)
     assert bool(prediction.objections) is bool(steps)
 
 
@@ -97,17 +97,17 @@ def test_a_resource_that_stays_unmanaged_is_no_obstacle(judge):
 })  # fmt: skip
 def test_a_stop_by_hand(on_fail, nginx_on, steps, judge):
     prediction = judge(pair(WEB._replace(on_fail=on_fail), nginx_on=nginx_on))
-    assert (commands(prediction), stakes(prediction)) == (steps, set())
+    assert (commands(prediction), harms(prediction)) == (steps, set())
 
 
 @table("resources, named", {
-    "its node would be fenced": ((OWN_AGENT._replace(on_fail="fence"), POWER), Stake.FENCING),
-    "fencing is off": ((OWN_AGENT._replace(on_fail="fence"),), Stake.OUTAGE),
-    "it would stay down": ((OWN_AGENT._replace(on_fail="stop"), POWER), Stake.OUTAGE),
+    "its node would be fenced": ((OWN_AGENT._replace(on_fail="fence"), POWER), Harm.FENCING),
+    "fencing is off": ((OWN_AGENT._replace(on_fail="fence"),), Harm.OUTAGE),
+    "it would stay down": ((OWN_AGENT._replace(on_fail="stop"), POWER), Harm.OUTAGE),
 })  # fmt: skip
 def test_a_stop_that_cannot_be_looked_for(resources, named, judge):
     prediction = judge(pair(*resources))
-    assert (prediction.objections, stakes(prediction)) == ((), {named, Stake.SECOND_COPY})
+    assert (prediction.objections, harms(prediction)) == ((), {named, Harm.SECOND_INSTANCE})
 
 
 def test_a_stop_that_the_monitor_of_an_unmanaged_resource_has_seen(judge):
@@ -138,18 +138,18 @@ def test_the_default_and_the_worst_monitor_count():
 @table("primaries, asked, steps, named", {
     "the roles are as recorded": ({1: True, 2: False}, "n1 n2", [], set()),
     "they were swapped": ({1: False, 2: True}, "n1 n2", ["db2", "db1"], set()),
-    "the replica was promoted": ({1: True, 2: True}, "n1 n2", [], {Stake.WRITES}),
-    "and the old primary does not answer": ({2: True}, "n1 n2", [], {Stake.WRITES}),
+    "the replica was promoted": ({1: True, 2: True}, "n1 n2", [], {Harm.WRITES}),
+    "and the old primary does not answer": ({2: True}, "n1 n2", [], {Harm.WRITES}),
     "only the old primary was asked": ({1: False}, "n1", ["db2", "db1"], set()),
     "it is still the primary": ({1: True}, "n1", [], set()),
-    "the service cannot be asked": ({}, "n1 n2", [], {Stake.SWITCHOVER}),
+    "the service cannot be asked": ({}, "n1 n2", [], {Harm.SWITCHOVER}),
 })  # fmt: skip
 def test_swapped_roles(primaries, asked, steps, named, judge, monkeypatch):
     monkeypatch.setattr(
         end_of_maintenance, "runs_as_primary", lambda _, node: primaries.get(node.nodeid)
     )
     prediction = judge(pair(REPLICAS), asked=asked)
-    assert (commands(prediction), stakes(prediction)) == (steps, named)
+    assert (commands(prediction), harms(prediction)) == (steps, named)
 
 
 @table("resources, ending, name", {
@@ -178,7 +178,7 @@ def test_a_person_is_offered_ssh_for_the_search(cluster, need, judge):
 
 def test_the_restart_of_what_was_not_seen_in_maintenance_mode(judge):
     cluster = pair(OWN_AGENT).having(properties={"maintenance-mode": "true"})
-    assert Stake.RESTART in judge(cluster).stakes
+    assert Harm.RESTART in judge(cluster).harms
 
 
 BLOCKED = {"managed": "false", "blocked": "true"}
@@ -202,7 +202,7 @@ def test_a_new_primary_whose_old_one_was_not_read_asks_for_ssh(judge, monkeypatc
     monkeypatch.setattr(end_of_maintenance, "runs_as_primary", lambda *_: True)
     prediction = judge(pair(REPLICAS._replace(promoted="2")), asked="n1")
     (unmet,) = prediction.unmet
-    assert (unmet.needs_ssh, unmet.stake) == (True, Stake.WRITES)
+    assert (unmet.needs_ssh, unmet.harm) == (True, Harm.WRITES)
     assert "Or run this on n2:" in unmet.way_forward
     assert not prediction.with_doubts_as_risks().objections
 
@@ -216,4 +216,4 @@ def test_a_replica_may_be_started_by_hand_where_pacemaker_would_start_it(judge):
 def test_a_program_with_another_name_is_not_taken_for_stopped(judge):
     web = WEB._replace(on_fail="stop", parameters={"httpd": "/usr/bin/openresty"})
     prediction = judge(pair(web))
-    assert (prediction.objections, Stake.OUTAGE in prediction.stakes) == ((), True)
+    assert (prediction.objections, Harm.OUTAGE in prediction.harms) == ((), True)

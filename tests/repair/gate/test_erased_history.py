@@ -16,7 +16,7 @@ from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.standby import online_command, standby_command
-from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, NO_EVENT, Harm, Repair, Run
 from hadoctor.scheduler.graph import GraphAction
 from hadoctor.scheduler.history import failed_instances
 from tests.repair.changes import maintenance, patch, restart, tasks
@@ -73,7 +73,7 @@ def test_a_cleanup_that_promotes_a_stopped_replica_needs_a_person(constraints):
     cluster.having(constraints=constraints).on("2", attributes={"master-db": "1"})
     prediction = cluster.gate.repair("n1", cleanup("db"))
     assert prediction.objections == ()
-    assert [risk.stake for risk in prediction.risks] == [Stake.WRITES] * bool(constraints)
+    assert [risk.harm for risk in prediction.risks] == [Harm.WRITES] * bool(constraints)
     assert prediction.needs_person is bool(constraints)
 
 
@@ -209,37 +209,37 @@ def test_a_mount_beside_the_running_resource_does_not_keep_its_node_out(mount_on
     assert list(mounts_before_join(cluster.access, cluster.status, pacemaker)) == []
 
 
-@table("resource, asked, stake", {
-    "a file system": (file_system(), "n1", Stake.SECOND_MOUNT),
-    "a volume": (Resource("data", "", "ocf:heartbeat:LVM-activate"), "n1", Stake.SECOND_MOUNT),
+@table("resource, asked, harm", {
+    "a file system": (file_system(), "n1", Harm.SECOND_MOUNT),
+    "a volume": (Resource("data", "", "ocf:heartbeat:LVM-activate"), "n1", Harm.SECOND_MOUNT),
     "all nodes were read": (file_system(), "n1 n2", None),
     "it only moves": (file_system(on="2"), "n1", None),
     "a clone": (file_system(clone=True), "n1", None),
-    "no storage": (APP._replace(id="data", on=""), "n1", Stake.SECOND_COPY),
-    "a promotable clone": (APP._replace(id="data", on="", promoted=""), "n1", Stake.SECOND_COPY),
+    "no storage": (APP._replace(id="data", on=""), "n1", Harm.SECOND_INSTANCE),
+    "a promotable clone": (APP._replace(id="data", on="", promoted=""), "n1", Harm.SECOND_INSTANCE),
     "its primary is running": (APP._replace(id="data", on="2", promoted="2"), "n1", None),
 })  # fmt: skip
 def test_what_must_run_only_once_does_not_start_beside_an_unread_node_without_a_person(
-    resource, asked, stake, mount_on_n2
+    resource, asked, harm, mount_on_n2
 ):
-    is_named = stake is not None
+    is_named = harm is not None
     mount_on_n2("/dev/sdc")
     cluster = Cluster("12").running(resource)
     status = Gate(cluster.access, asked.split()).status
     gaps = tuple(copies_after_edit(cluster.access, status, {("data", "n1")}))
-    assert [gap.stake for gap in gaps] == [stake] * is_named
+    assert [gap.harm for gap in gaps] == [harm] * is_named
     job = fakes.repair(prediction=Prediction(unchecked=gaps))
     diagnosis = fakes.FakeCluster().diagnosis(Scope.NODE)
     assert need_to_look(RepairPlan(jobs=(job,)), diagnosis) is (Need.START if is_named else None)
     assert bool(fakes.ALLOW_ALL.refusal(job)) is is_named
 
 
-def test_a_trial_stays_one_although_the_gate_adds_its_prediction():
+def test_a_retry_stays_one_although_the_gate_adds_its_prediction():
     cluster = Cluster("12")
     trial = Repair("retry", (), (Run(forced_cleanup("app", "n1"), EDITS_CIB),))
     predicted = Prediction(("app moves",), checked_events=frozenset(EDITS_CIB))
     gate = Gate(cluster.access, ["n1", "n2"])
     gate.repair = lambda *_, **__: predicted
-    plans = {"n1": Plan((trial,), (), trials=(trial,))}
+    plans = {"n1": Plan((trial,), (), retries=(trial,))}
     (job,) = repair_plan((), (), plans, {}, gate, gate.rollout).jobs
-    assert (job.preview, job.is_trial) == (("app moves",), True)
+    assert (job.preview, job.is_retry) == (("app moves",), True)

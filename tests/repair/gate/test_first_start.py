@@ -2,7 +2,7 @@
 
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.repair.work.actions import PACEMAKER
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from tests.repair.changes import start
 from tests.repair.fake_cluster import TWO_NODE, Cluster, Resource
 from tests.repair.tables import table
@@ -41,14 +41,14 @@ def test_an_address_that_was_added_by_hand(nodes, options, is_refused):
     assert ("  ip address del 10.0.0.2/24 dev eth0" in prediction.way_forward) is is_refused
 
 
-@table("resource, nodes, options, stakes", {
-    "a process on the other node may be a copy": (WEB, "1", {"nginx_on": "2"}, {Stake.SECOND_COPY}),
+@table("resource, nodes, options, harms", {
+    "a process on the other node may be a copy": (WEB, "1", {"nginx_on": "2"}, {Harm.SECOND_INSTANCE}),
     "this node has one too, so none starts": (WEB, "1", {"nginx_on": "12"}, set()),
-    "one replica starts without the other": (REPLICAS, "1", {}, {Stake.WRITES}),
+    "one replica starts without the other": (REPLICAS, "1", {}, {Harm.WRITES}),
     "both start": (REPLICAS, "12", {}, set()),
     "they are disabled": (REPLICAS, "1", {"meta": DISABLED}, set()),
 })  # fmt: skip
-def test_what_is_at_stake(resource, nodes, options, stakes):
+def test_what_is_at_stake(resource, nodes, options, harms):
     prediction = judged(resource, nodes, **options)
-    assert (prediction.objections, prediction.stakes) == ((), stakes)
+    assert (prediction.objections, prediction.harms) == ((), harms)
     assert not prediction.needs_person

@@ -15,9 +15,9 @@ from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.gate.handover import predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
+from hadoctor.repair.gate.local_rollout_gate import LocalRolloutGate
 from hadoctor.repair.gate.prediction import Join, Prediction
 from hadoctor.repair.gate.second_copies import copies_after_edit
-from hadoctor.repair.gate.share_gate import ShareGate
 from hadoctor.repair.observe.health import LossKind, resource_health, resource_losses
 from hadoctor.repair.work.actions import COROSYNC, OnStandby
 from hadoctor.repair.work.step import Disruption
@@ -258,7 +258,7 @@ def test_one_node_predicts_each_kind_of_join_from_its_own_cib(constraints, expec
     for prediction in (
         opening,
         Gate(cluster.access, ["n2"], None, diagnosis).repair("n2", START),
-        ShareGate(cluster.access, "n2", ("n1",), None, diagnosis).tasks(tasks(start("2"))),
+        LocalRolloutGate(cluster.access, "n2", ("n1",), None, diagnosis).tasks(tasks(start("2"))),
     ):
         assert (moved(prediction), prediction.objections) == (expected, ())
         assert ("tcp/80" in prediction.risk) is bool(expected)

@@ -13,7 +13,7 @@ from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
 from hadoctor.repair.observe.last_primary import data_ages
 from hadoctor.repair.permit.accepted_work import covers
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
 from hadoctor.scheduler.cib_xml import in_maintenance
@@ -89,22 +89,22 @@ def test_any_start_may_become_a_promotion(before, started, names_writes):
     assert covers(job, job)
 
 
-@table("resource, node, is_mended, stakes", {
-    "it runs on the other node": (APP, "n2", False, [Stake.RESTART]),
+@table("resource, node, is_cause_gone, harms", {
+    "it runs on the other node": (APP, "n2", False, [Harm.RESTART]),
     "the cause is gone": (APP, "n2", True, []),
     "a unit only stays untested": (APP._replace(agent="systemd:app"), "n2", False, [None]),
     "so does a clone": (APP._replace(clone=True), "n2", False, [None]),
     "it runs on that node": (APP, "n1", False, []),
     "it is down": (APP._replace(on=""), "n2", False, []),
 })  # fmt: skip
-def test_a_new_probe_can_fail(resource, node, is_mended, stakes, monkeypatch):
-    monkeypatch.setattr(new_probes, "is_mended", lambda *_: is_mended)
+def test_a_new_probe_can_fail(resource, node, is_cause_gone, harms, monkeypatch):
+    monkeypatch.setattr(new_probes, "is_cause_gone", lambda *_: is_cause_gone)
     cluster = Cluster("12").running(resource).having(failures=(("app", "start", node),))
     state = cluster.status.nodes["n1"].cluster
     doubts = tuple(new_probes.effects_of_probes([Cleanup("app", node)], state, (), "snapshots"))
-    assert [doubt.stake for doubt in doubts] == stakes
+    assert [doubt.harm for doubt in doubts] == harms
     job = fakes.repair(prediction=Prediction(unchecked=doubts))
-    may_restart = stakes == [Stake.RESTART]
+    may_restart = harms == [Harm.RESTART]
     assert covers(fakes.repair(), job) is not may_restart
     refusal = fakes.ALLOW_ALL._replace(allowed=Disruption.RESTART).refusal(job)
     assert refusal.startswith("not applied: needs --allow failover") is may_restart
@@ -123,7 +123,7 @@ WAITING = Join(True, unsearched_services=("app",), unchecked_starts=("app",))
 
 @table("prediction, ending", {
     "a probe": (
-        Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subjects=("app",)),)),
+        Prediction(unchecked=(Unchecked("", harm=Harm.RESTART, subjects=("app",)),)),
         "This may restart app. A?",
     ),
     "a Pacemaker waits": (Prediction(joins=(WAITING,)), "This may run a service twice. A?"),
@@ -132,18 +132,18 @@ WAITING = Join(True, unsearched_services=("app",), unchecked_starts=("app",))
         "This may run a service twice or replace the cluster's configuration. A?",
     ),
     "beside a fencing": (
-        Prediction(joins=(WAITING,), risks=(Risk("", stake=Stake.FENCING),)),
+        Prediction(joins=(WAITING,), risks=(Risk("", harm=Harm.FENCING),)),
         "This may get a node fenced or run a service twice. A?",
     ),
     "none waits": (Prediction(joins=(Join(True, (), ("app",)),)), "The nodes will rejoin. A?"),
     "a lost node's service": (RESCUE, "n1 will be fenced. web will start on n2. A?"),
     "another one moves too": (MOVES_ANOTHER, "n1 will be fenced. There will be an outage of web. A?"),
     "a fencing beside lost writes": (
-        Prediction(risks=(Risk("", stake=Stake.WRITES), Risk("", stake=Stake.FENCING, subjects=("n3",)))),
+        Prediction(risks=(Risk("", harm=Harm.WRITES), Risk("", harm=Harm.FENCING, subjects=("n3",)))),
         "This may get n3 fenced or lose writes. A?",
     ),
     "too many for two rows": (
-        Prediction(risks=tuple(Risk("", stake=stake) for stake in Stake if stake is not Stake.SWITCHOVER)),
+        Prediction(risks=tuple(Risk("", harm=harm) for harm in Harm if harm is not Harm.SWITCHOVER)),
         "This may get a node fenced, run a service twice, replace the configuration, mount a disk twice"
         " or lose writes. A?",
     ),
@@ -171,11 +171,11 @@ def test_a_no_to_an_outdated_replica_leads_to_the_last_primary():
     assert "on n2, which has the newest data" in risk.way_out
 
 
-@table("is_trial, ending", {
+@table("is_retry, ending", {
     "a person's retry": (True, "This may cause an outage of ip. A?"),
     "another job": (False, "There will be an outage of ip. A?"),
 })  # fmt: skip
-def test_a_move_that_needs_a_second_failure_is_only_possible(is_trial, ending):
-    job = fakes.repair(is_trial=is_trial)
+def test_a_move_that_needs_a_second_failure_is_only_possible(is_retry, ending):
+    job = fakes.repair(is_retry=is_retry)
     job = job._replace(work=job.work._replace(disruption=Disruption.FAILOVER, affected=("ip",)))
     assert question([change_of(job, 1, with_node=False)]).endswith(ending)

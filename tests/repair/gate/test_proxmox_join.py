@@ -9,7 +9,7 @@ from hadoctor.facts.node.proxmox_ve import MEMBERS
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.observe.status import poll
 from hadoctor.repair.work.actions import CONF
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from tests.repair.fake_cluster import QDEVICE, TWO_NODE, Cluster, corosync_only, names
 from tests.repair.tables import assert_objects, table
 
@@ -92,7 +92,7 @@ def test_only_a_doubt_can_be_accepted():
     split = proxmox("1|2", quorum=TWO_NODE)
     [certain], [doubt] = concerns(split), concerns(split, unread="2")
     assert not certain.risk
-    assert (bool(doubt.risk), doubt.stake) == (True, Stake.CONFIGURATION)
+    assert (bool(doubt.risk), doubt.harm) == (True, Harm.CONFIGURATION)
 
 
 def test_no_database_is_set_aside_while_a_node_of_its_side_still_has_it():

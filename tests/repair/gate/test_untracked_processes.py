@@ -7,7 +7,7 @@ import pytest
 
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.repair.gate import end_of_maintenance
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from tests.repair.fake_cluster import POWER, Resource
 from tests.repair.tables import table
 
@@ -97,7 +97,7 @@ def test_the_restart_of_a_process_that_the_agent_can_stop_is_named(judge):
 
 def test_a_process_that_is_older_than_the_start_of_the_resource_is_a_risk(judge):
     prediction = judge(with_processes(pair(WEB), "n1", NGINX._replace(started=BEFORE_PACEMAKER)))
-    assert (prediction.objections, Stake.SECOND_COPY in prediction.stakes) == ((), True)
+    assert (prediction.objections, Harm.SECOND_INSTANCE in prediction.harms) == ((), True)
 
 
 @table("started, steps", {

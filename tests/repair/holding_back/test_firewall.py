@@ -23,7 +23,7 @@ from tests.repair.planned import only
 from tests.repair.tables import table
 from tests.repair.test_firewall import DROP
 from tests.repair.test_firewall import table as saved_rules
-from tests.repair.test_sound_peers import written
+from tests.repair.test_healthy_peers import written
 
 from .planners import UNKNOWN, command_lines, offered, plan_with, printed, reported
 

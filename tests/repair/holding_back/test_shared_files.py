@@ -16,9 +16,9 @@ from hadoctor.repair.choose.transfer import Excluded, conf_transfer, key_transfe
 from hadoctor.repair.choose.wanted import Wanted, _free_group, _with_free_group, choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.hosts import assume_alike
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners import corosync_files
 from hadoctor.repair.plan.planners.cluster_files import restrict_key
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import CONF, Expect, Install, NewKey, PeerCopy, flatten
 from hadoctor.repair.work.step import Access, SetAccess
 from hadoctor.source import Source
@@ -319,7 +319,7 @@ def reload_plan(text=DEBUG, cluster=COMPLETE, exit_code=0, on_disk=b"", elsewher
         live,
         live.conf,
         cluster,
-        SoundPeers(cluster_findings=elsewhere),
+        HealthyPeers(cluster_findings=elsewhere),
         files={CONF: on_disk or text},
         commands={} if exit_code is None else {test: (exit_code, "", "")},
     )

@@ -7,18 +7,18 @@ from hadoctor.facts.node.time_sync import Clock, ClockOffset, ClockStep, TimeDae
 from hadoctor.model.time_services import TIME_SERVICES
 from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners import clock as planners
 from hadoctor.repair.plan.planners.clock import NO_STEP, SLEW_RISK
 from hadoctor.repair.plan.planners.systemd import UnitState
 from hadoctor.repair.plan.planners.time_sources import correct_sources, set_sources_online
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.step import FINDS_TIME, Disruption, WriteFile
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import world
 from tests.repair.planned import only
 from tests.repair.tables import table
 from tests.repair.test_clock import RUNS
-from tests.repair.test_sound_peers import (
+from tests.repair.test_healthy_peers import (
     GOOD,
     OWN_CLOCK,
     SILENT,
@@ -268,7 +268,7 @@ def sources_plan(
 ):
     """`offsets` are the measurements of this node's clock, and of the peer's."""
     other = peer(theirs, offsets[1], files={PATH: their_text})
-    peers = SoundPeers((other,), own_clock=offsets[0])
+    peers = HealthyPeers((other,), own_clock=offsets[0])
     files = {} if text is None else {TIME_SERVICES[own.daemons[0].kind].files[0]: text}
     return plan_with(
         correct_sources, [reported(code)], own, interfaces, CLUSTER, peers, files=files

@@ -47,7 +47,7 @@ def test_a_deleted_nodelist(daemons, monkeypatch):
     assert all(b"10.0.0.2" in text for text in texts_of(model).values())
 
 
-def test_a_masked_comment_does_not_block_a_share(monkeypatch):
+def test_a_masked_comment_does_not_block_a_local_rollout(monkeypatch):
     def with_comment(text):
         return text.replace("token:", "tokn:") + "# hacluster password: KeePass\n"
 

@@ -24,7 +24,7 @@ from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.observe.unwatched import unwatched
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
-from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.work import cib_patch
 from hadoctor.repair.work.cib_commands import patch_instructions, shell_commands
 from hadoctor.repair.work.procedure import PROBE_AGAIN, Procedure
@@ -32,9 +32,9 @@ from hadoctor.repair.work.step import (
     EDITS_CIB,
     ClusterEvent,
     Disruption,
+    Harm,
     Repair,
     Run,
-    Stake,
     Step,
 )
 from hadoctor.scheduler.cib_xml import without_attributes
@@ -85,7 +85,7 @@ def end_pauses(
     context: Context,
     state: ClusterState,
     cluster: ClusterContext,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Ends maintenance, standby and stops. These count as disruptive, so --yes is not enough."""
     for cure in context.with_code(*PAUSE_CODES):
@@ -160,7 +160,7 @@ def plan_fix(
         yield repair._replace(
             is_proposed=True,
             later_effect=unpredicted_restart.text,
-            later_stake=Stake.OUTAGE,
+            later_harm=Harm.OUTAGE,
             later_sentence=unpredicted_restart.sentence,
         )
     else:
@@ -191,7 +191,7 @@ def _despite_error(repair: Repair, error: Reported | None, prediction: CibPredic
     return repair._replace(
         is_proposed=True,
         later_effect=f"the start may fail, and a failed stop after it can get the node fenced: {error}",
-        later_stake=Stake.FENCING if is_likely else Stake.OTHER,
+        later_harm=Harm.FENCING if is_likely else Harm.OTHER,
         later_sentence=(
             f"{resources} may fail to start on {node}; if the stop after that fails too, {fenced} is fenced"
         ),
@@ -321,7 +321,7 @@ def _with_its_price(repair: Repair, cure: Reported) -> Repair:
         return repair
     return repair._replace(
         name="remove no-quorum-policy, so that a node that boots alone waits for the other",
-        later_stake=Stake.OUTAGE,
+        later_harm=Harm.OUTAGE,
         later_sentence="with two_node, a node that boots alone will then wait for the other; after a power"
         " cut, the services stay down until both are back, or you end the wait by hand",
     )

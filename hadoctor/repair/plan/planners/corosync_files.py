@@ -51,11 +51,11 @@ from hadoctor.repair.plan.activation import (
     needs_of,
 )
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.node_steps import diff_lines, steps_on_each_node
 from hadoctor.repair.plan.planners.quorum_device import certificate_lines
 from hadoctor.repair.plan.script import script
 from hadoctor.repair.plan.shell_writer import SET_PATH, ShellWriter
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import (
     CONF,
     Action,
@@ -81,7 +81,11 @@ _NEW_CONF = f"{CONF}.new"
 
 @repairs(*CONF_CODES, _DRIFT)
 def reload_conf(
-    context: Context, host: LiveHost, corosync: Corosync, cluster: ClusterContext, peers: SoundPeers
+    context: Context,
+    host: LiveHost,
+    corosync: Corosync,
+    cluster: ClusterContext,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Makes the running corosync and its file agree. A reload needs all nodes, as each reads its own file."""
     cures = tuple(

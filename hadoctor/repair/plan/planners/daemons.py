@@ -25,13 +25,13 @@ from hadoctor.repair.observe.cib_choice import listed_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners.cluster_files import chmod_exec
 from hadoctor.repair.plan.planners.corosync_files import copy_and_start
 from hadoctor.repair.plan.planners.start_overrides import StartOverride, start_overrides
 from hadoctor.repair.plan.planners.systemd import RELOAD, UnitState, and_reload, reset_failed
 from hadoctor.repair.plan.script import make_rollout, run_local, script
 from hadoctor.repair.plan.shell_writer import ShellWriter
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
@@ -88,7 +88,7 @@ def start_daemons(
     services: Services,
     cluster: ClusterContext,
     log: Log | Unknown,
-    peers: SoundPeers,
+    peers: HealthyPeers,
     conf: Corosync | Unknown,
 ) -> Repairs:
     """Starts stopped daemons; never stops or restarts one. A node that starts alone and believes that it

@@ -15,8 +15,8 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.planners.cib import LIVE_SOURCE, NO_EFFECT
-from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.history import without_failures
@@ -30,7 +30,7 @@ def remove_missing_interface(
     state: ClusterState,
     interfaces: Interfaces,
     cluster: ClusterContext,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Removes `nic`, if the agent then finds the network on every node. Pacemaker forgets the failed starts
     by itself, because the parameters have changed."""

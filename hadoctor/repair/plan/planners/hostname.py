@@ -15,7 +15,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import either
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
-from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.work.step import (
     NO_EVENT,
     Run,
@@ -70,7 +70,7 @@ def restore_hostname(
     interfaces: Interfaces,
     resolver: Names | Unknown,
     cluster: ClusterContext,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Gives the host the name of the node whose addresses it has. Pacemaker takes that name from the
     nodelist, so it need not stop."""

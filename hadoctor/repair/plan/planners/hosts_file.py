@@ -25,7 +25,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.step import Repair, WriteFile
 from hadoctor.source import Source
@@ -45,7 +45,7 @@ def correct_hosts_file(
     running: RunningMap | Unknown,
     cluster: ClusterContext,
     cib: Pacemaker | Unknown,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Corrects the nodes' addresses in /etc/hosts, from the nodelist, corosync and the interfaces."""
     data = context.world.read(HOSTS)
@@ -129,7 +129,7 @@ def _names_in_use(
 
 
 def _strange_names(
-    corosync: Corosync, hosts: Hosts, names: Names, in_use: Collection[str], peers: SoundPeers
+    corosync: Corosync, hosts: Hosts, names: Names, in_use: Collection[str], peers: HealthyPeers
 ) -> set[str]:
     """Returns the ring addresses that nothing but this corosync.conf knows, such as a placeholder or a typo.
     They must not get into /etc/hosts."""
@@ -156,7 +156,7 @@ def use_addresses_of_peers(
     interfaces: Interfaces,
     names: Names,
     cluster: ClusterContext,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     """Gives each name of a node the address that it has on the other nodes, if that node has the address."""
     state, data = context.world.stat(HOSTS), hosts.source.data
@@ -192,7 +192,7 @@ def use_addresses_of_peers(
         )
 
 
-def _interfaces_of(node: NodelistNode, peers: SoundPeers) -> Interfaces | None:
+def _interfaces_of(node: NodelistNode, peers: HealthyPeers) -> Interfaces | None:
     known = (peer.facts.get(Interfaces) for peer in peers.peers if peer.name == node.label)
     return next((interfaces for interfaces in known if isinstance(interfaces, Interfaces)), None)
 

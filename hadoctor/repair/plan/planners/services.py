@@ -27,6 +27,7 @@ from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, listed, masked_r
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import unmask_action
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.plan.planners.systemd import (
     RELOAD,
     also_units,
@@ -36,7 +37,6 @@ from hadoctor.repair.plan.planners.systemd import (
     states,
 )
 from hadoctor.repair.plan.script import script
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.actions import UNITS, Execute
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
@@ -83,7 +83,7 @@ def enable_cluster(context: Context, services: Services, cluster: ClusterContext
 
 
 @repairs("CLU020")
-def start_at_boot_like_peers(context: Context, services: Services, peers: SoundPeers) -> Repairs:
+def start_at_boot_like_peers(context: Context, services: Services, peers: HealthyPeers) -> Repairs:
     for reported in context.findings:
         names = [name for name in UNITS if daemon(name) in reported.finding.about]
         disabled = tuple(
@@ -232,10 +232,8 @@ def _names_its_unit(resource: Resource) -> bool:
     return resource.agent is not None and resource.agent.class_ in UNIT_CLASSES
 
 
-def _other_instance(unit: str, occasion: str) -> str:
-    return (
-        f"if {unit} runs another instance than the cluster does, that stays down after {occasion}"
-    )
+def _other_instance(unit: str, event: str) -> str:
+    return f"if {unit} runs another instance than the cluster does, that stays down after {event}"
 
 
 def _may_be_other_server(unit: str, pacemaker: Pacemaker) -> bool:

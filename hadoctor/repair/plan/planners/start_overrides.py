@@ -13,7 +13,7 @@ from hadoctor.facts.node.services import Service, Services, unit_of
 from hadoctor.model.distributions import settings_files
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.failed_before import unchanged_since_failed_start
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.work.step import WriteFile
 
 _OPTIONS_LINE = re.compile(r"(?m)^[ \t]*COROSYNC_OPTIONS=.*")
@@ -33,7 +33,7 @@ class StartOverride(NamedTuple):
     """Whether the complaint in the unit's log is about this setting, and so ends with it."""
 
 
-def start_overrides(world: World, unit: Service, peers: SoundPeers) -> Iterator[StartOverride]:
+def start_overrides(world: World, unit: Service, peers: HealthyPeers) -> Iterator[StartOverride]:
     if unit.name == "corosync":
         yield from _missing_conf(world)
     for path in unit.drop_ins:

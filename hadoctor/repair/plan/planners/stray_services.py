@@ -10,13 +10,13 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import service_units
 from hadoctor.phrase import listed
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.plan.planners.systemd import disable, states, stop
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.allowlist import is_unit_name
 
 
 @repairs("RUN017", "RUN018")
-def stop_strays(context: Context, stack: Stack, peers: SoundPeers) -> Repairs:
+def stop_strays(context: Context, stack: Stack, peers: HealthyPeers) -> Repairs:
     agreed = peers.agreed(_units_in_use) if stack.pacemaker is None else None
     if agreed is None:
         return

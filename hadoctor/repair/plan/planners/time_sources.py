@@ -36,9 +36,9 @@ from hadoctor.model.time_services import (
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.plan.planners.clock import NO_STEP, SLEW_RISK
 from hadoctor.repair.plan.planners.systemd import and_reload
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.step import FINDS_TIME, NO_EVENT, NO_OP, Run, WriteFile
 
 _PLAIN_SOURCE = re.compile(r"\w[\w.:%-]*(?: [\w.-]+)*", re.ASCII)
@@ -77,7 +77,7 @@ def correct_sources(
     clock: Clock,
     interfaces: Interfaces | Unknown,
     cluster: ClusterContext,
-    peers: SoundPeers,
+    peers: HealthyPeers,
 ) -> Repairs:
     state = clock.state
     if len(clock.running) != 1 or state is None or state.offline:

@@ -64,7 +64,7 @@ STRAY = {**undone_by("systemctl start nginx"), "cures": ()}
 
 
 @pytest.mark.parametrize("who", sorted(ANYBODY))
-@table("repair, state, allowed, stake", {
+@table("repair, state, allowed, harm", {
     "the agent of a resource that runs there": (AGENT, running(ON_N2), PERSON, "fenced.*first move"),
     "as Pacemaker 2.0 names it":
         (AGENT, running(ON_N2._replace(agent="ocf::heartbeat:Dummy")), PERSON, "fenced"),
@@ -86,16 +86,16 @@ STRAY = {**undone_by("systemctl start nginx"), "cures": ()}
     "the port of DLM": (opened(21064), running(DLM), PERSON, "block dlm"),
     "the port of pcsd": (opened(2224), running(DLM), ANYBODY, ""),
 })  # fmt: skip
-def test_who_may_undo(repair, state, allowed, stake, who):
+def test_who_may_undo(repair, state, allowed, harm, who):
     cluster = repaired_on_n2(repair, state)
     how = {"script": {}, "id": {"identity": OLD}, "person": {"answers": [True]}}[who]
     if who in allowed:
         assert undo(cluster, **how).succeeded
         ((planned, _),) = cluster.operator.notes
         shown = planned.prediction
-        assert shown.lines == ((shown.risk,) if stake else ())
+        assert shown.lines == ((shown.risk,) if harm else ())
     else:
-        with pytest.raises(RefusedError, match=stake):
+        with pytest.raises(RefusedError, match=harm):
             undo(cluster, **how)
         assert cluster.orders == []
 

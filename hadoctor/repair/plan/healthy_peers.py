@@ -26,7 +26,7 @@ class Peer(NamedTuple):
     """Raises RefusedError if the node no longer answers."""
 
 
-class SoundPeers(NamedTuple):
+class HealthyPeers(NamedTuple):
     """The other examined nodes of the same cluster. Without ssh, there are none."""
 
     peers: tuple[Peer, ...] = ()
@@ -63,13 +63,13 @@ class SoundPeers(NamedTuple):
         )
 
     @staticmethod
-    def derived(_facts: Facts) -> SoundPeers:  # called for a planner that asks for this type
-        return SoundPeers()
+    def derived(_facts: Facts) -> HealthyPeers:  # called for a planner that asks for this type
+        return HealthyPeers()
 
 
 def peers_of(
     node: str, nodes: Mapping[str, Facts], world: Callable[[str], World], report: Report
-) -> SoundPeers:
+) -> HealthyPeers:
     """Returns the peers of one of the `nodes`. `report` is that of the whole cluster."""
     cluster, clock = _cluster_name(nodes[node]), nodes[node].get(ClockOffset)
     peers = (
@@ -77,7 +77,7 @@ def peers_of(
         for name, facts in nodes.items()
         if name != node and cluster is not None and _cluster_name(facts) == cluster
     )
-    return SoundPeers(
+    return HealthyPeers(
         tuple(peers),
         _differences(report),
         None if isinstance(clock, Unknown) else clock,

@@ -21,7 +21,7 @@ from hadoctor.repair.plan.planners.failures import agent_path
 from hadoctor.repair.plan.planners.storage import FOLDERS, STATE_DIR
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.standby import standby_command
-from hadoctor.repair.work.step import Argv, CuredSymptom, Stake
+from hadoctor.repair.work.step import Argv, CuredSymptom, Harm
 from hadoctor.thing import port
 
 _EXECUTE_BITS = 0o111
@@ -53,45 +53,45 @@ class _Node(NamedTuple):
         return self.cluster is None or self.cluster.fencing_enabled
 
 
-def undo_stakes(
+def undo_risks(
     status: ClusterStatus,
     name: str,
     records: Sequence[Record],
     commands: Sequence[Argv],
     cures: Collection[CuredSymptom],
 ) -> tuple[Risk, ...]:
-    """Returns what is at stake if the repair with these records and undo commands is undone on a node."""
+    """Returns the risks if the repair with these records and undo commands is undone on a node."""
     if name not in status.running(PACEMAKER):
         return ()
     node = _Node(status.uname(name), status.nodes[name].cluster)
-    stakes = list(_port_stakes(node, cures))
+    risks = list(_port_risks(node, cures))
     for record in records:
         if isinstance(record, AccessRecord):
-            stakes += _access_stakes(node, record)
+            risks += _access_risks(node, record)
         elif isinstance(record, FolderRecord) and _is_pacemakers(record.folder):
-            stakes.append(_folder_stake(node, record.folder))
+            risks.append(_folder_risk(node, record.folder))
     for command in commands:
-        stakes += _command_stakes(node, command, cures)
-    return tuple(dict.fromkeys(stakes))
+        risks += _command_risks(node, command, cures)
+    return tuple(dict.fromkeys(risks))
 
 
-def _access_stakes(node: _Node, record: AccessRecord) -> Iterator[Risk]:
+def _access_risks(node: _Node, record: AccessRecord) -> Iterator[Risk]:
     old_mode, *old_owners = record.before
     mode, *owners = record.after
     lost_bits = mode & ~old_mode
     if _is_pacemakers(record.path):
         if lost_bits or owners != old_owners:
-            yield _folder_stake(node, record.path)
+            yield _folder_risk(node, record.path)
     elif lost_bits & _EXECUTE_BITS and not old_mode & _EXECUTE_BITS:
         users = [resource for resource in node.resources if agent_path(resource) == record.path]
-        yield from _user_stakes(node, f"{record.path} would no longer be executable", users)
+        yield from _user_risks(node, f"{record.path} would no longer be executable", users)
 
 
 def _is_pacemakers(path: str) -> bool:
     return path in FOLDERS or f"{path}/".startswith(STATE_DIR)
 
 
-def _folder_stake(node: _Node, path: str) -> Risk:
+def _folder_risk(node: _Node, path: str) -> Risk:
     # Without shared memory, its daemons accept no connection, and so count as hung.
     may_fence = path == SHARED_MEMORY and node.may_be_fenced
     effect = "the node may be fenced" if may_fence else "it or its resources may fail"
@@ -99,20 +99,20 @@ def _folder_stake(node: _Node, path: str) -> Risk:
         f"Pacemaker runs on {node.name} and could no longer write to {path}, so {effect};"
         " to avoid that, first move the resources away and stop the cluster there",
         needs_person=may_fence,
-        stake=Stake.FENCING if may_fence else Stake.OUTAGE,
+        harm=Harm.FENCING if may_fence else Harm.OUTAGE,
     )
 
 
-def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
+def _port_risks(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
     opened = {thing for cure in cures if cure.code == "FW007" for thing in cure.about}
     for traffic, agent in _AGENT_BY_TRAFFIC.items():
         ports = {port(traffic.protocol, traffic.port, out=out) for out in (False, True)}
         if ports & opened:
             users = [item for item in node.resources if item.first.agent.endswith(f":{agent}")]
-            yield from _user_stakes(node, f"the firewall would block {traffic.name} again", users)
+            yield from _user_risks(node, f"the firewall would block {traffic.name} again", users)
 
 
-def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Risk]:
+def _user_risks(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Risk]:
     """Yields what a change means for the resources that cannot work with it."""
     standby = sh("{}", standby_command(node.name))
     advice = f"to avoid that, first move the resources away ({standby})"
@@ -120,27 +120,27 @@ def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterat
     running = [user.id for user in users if node.name in user.nodes]
     if node.cluster is None:
         effect = f"it is not known what needs that on {node.name}, so a node may be fenced"
-        yield Risk(f"{change}: {effect}; {advice}", needs_person=True, stake=Stake.FENCING)
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=True, harm=Harm.FENCING)
     elif any(user.is_fencing for user in users):
         yield Risk(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
     elif running:
         end = "a node may be fenced" if node.may_be_fenced else "may stay down"
         effect = f"{quoted(running)} would fail on {node.name}, and {end}"
-        stake = Stake.FENCING if node.may_be_fenced else Stake.OUTAGE
-        yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced, stake=stake)
+        harm = Harm.FENCING if node.may_be_fenced else Harm.OUTAGE
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced, harm=harm)
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
         effect = f"{node.name} cannot take over {quoted(names)}{end}"
         yield Risk(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
 
 
-def _command_stakes(node: _Node, command: Argv, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
+def _command_risks(node: _Node, command: Argv, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
     # Of all stops of a unit, only that of a second copy cures no finding.
     if command[:2] == ("systemctl", "start") and not cures:
         yield Risk(
             f"{command[-1]} would start on {node.name} outside the cluster's control, so it may run twice;"
             " to avoid that, first stop its resource",
-            stake=Stake.SECOND_COPY,
+            harm=Harm.SECOND_INSTANCE,
         )
     elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:
         effect = _WITHOUT_SYSCTL[command[-1]]

@@ -12,12 +12,14 @@ from tests.repair.tables import table
 
 
 @table("scope, missing, is_kept", {
-    "the node waits": (Scope.OWN_SHARE, ("n2",), True),
-    "all nodes are there": (Scope.OWN_SHARE, (), False),
+    "the node waits": (Scope.WITHOUT_SSH, ("n2",), True),
+    "all nodes are there": (Scope.WITHOUT_SSH, (), False),
     "it is no share": (Scope.CLUSTER, ("n2",), False),
 })  # fmt: skip
 def test_services_may_be_down_while_the_node_waits(scope, missing, is_kept, monkeypatch):
-    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts, is_share: missing)
+    monkeypatch.setattr(
+        job_module, "awaited_nodes", lambda _work, _facts, is_local_rollout: missing
+    )
     fault = Fault(rollout(), losses=(OUTAGE,))
     cluster = FakeCluster([fault])
     monkeypatch.setattr(cluster, "_poll", lambda _access, _names: ClusterStatus({}, {}))
@@ -27,7 +29,9 @@ def test_services_may_be_down_while_the_node_waits(scope, missing, is_kept, monk
 
 
 def test_a_repair_may_leave_its_own_node_waiting(monkeypatch, clock):
-    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts, is_share: ("n2",))
+    monkeypatch.setattr(
+        job_module, "awaited_nodes", lambda _work, _facts, is_local_rollout: ("n2",)
+    )
     fault = Fault(repair(), losses=(OUTAGE,))
     result = job_run(FakeCluster([fault], is_reacting=True), fault.job).carry_out(ask=False)
     assert (result.verified, result.awaited) == (True, ("n2",))
@@ -42,7 +46,9 @@ def test_a_repair_may_leave_its_own_node_waiting(monkeypatch, clock):
 def test_only_a_node_with_quorum_can_start_without_the_others(
     missing, is_quorate, expected, monkeypatch
 ):
-    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts, is_share: missing)
+    monkeypatch.setattr(
+        job_module, "awaited_nodes", lambda _work, _facts, is_local_rollout: missing
+    )
     monkeypatch.setattr(job_module, "has_quorum", lambda _: is_quorate)
     result = job_run(FakeCluster([repair()]), repair()).carry_out(ask=False)
     assert result.can_start_without is expected

@@ -1,6 +1,6 @@
-"""Plans the share of one node in a change of the cluster, for when the others cannot be reached.
+"""Plans a local rollout: one node's part of a change of the cluster, if the others cannot be reached.
 
-It is a rollout of this node alone. The same command on the other nodes does their shares.
+The user then runs the same command on each of the other nodes.
 
 A node that is alone takes the multicast address or port of the others only if it has no quorum and runs
 nothing.
@@ -49,20 +49,20 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
-from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run, Stake
+from hadoctor.repair.work.step import CuredSymptom, Disruption, Harm, Repair, Run
 from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import Condition, When
 from hadoctor.util.masks import Masks
 
 
-def with_own_share(
+def with_local_rollouts(
     plan: Plan,
     host: LiveHost,
     context: Context,
     selected: Collection[str] = (),
     down: Collection[str] = (),
 ) -> Plan:
-    """Adds the share of a node to its plan, in place of what is planned for the same findings. The
+    """Adds a node's local rollouts to its plan, in place of other work for the same findings. The
     `findings` of the context are those that may be repaired, and `related` are all. `down` has the
     services that no client can use now."""
     observed = observe_alone(host, intended_cluster(host.facts))
@@ -72,21 +72,23 @@ def with_own_share(
     findings = tuple(item for item in context.findings if item.code not in cured_on_host)
     context = context._replace(findings=findings)
     codes = {*selected, *(item.code for item in findings)} - cured_on_host
-    shares = list(_conf_share(observed, context, codes, down))
-    if any(starts_corosync(rollout) for share in shares for rollout in share.rollouts):
+    procedures = list(_local_conf_change(observed, context, codes, down))
+    if any(starts_corosync(rollout) for procedure in procedures for rollout in procedure.rollouts):
         # The restart also starts Pacemaker.
         others = (repair for repair in plan.repairs if PACEMAKER not in started_units(repair))
         plan = plan._replace(repairs=tuple(others))
     if not host.uses_sbd:
-        shares += _start_shares(observed, plan)
-    cured = {symptom.key for share in shares if share.rollouts for symptom in share.cures}
+        procedures += _local_starts(observed, plan)
+    cured = {
+        symptom.key for procedure in procedures if procedure.rollouts for symptom in procedure.cures
+    }
 
     def stays(item: Repair | Procedure) -> bool:
         return not (item.cures and all(symptom.key in cured for symptom in item.cures))
 
     return plan._replace(
         repairs=tuple(filter(stays, plan.repairs)),
-        procedures=(*shares, *filter(stays, plan.procedures)),
+        procedures=(*procedures, *filter(stays, plan.procedures)),
     )
 
 
@@ -100,10 +102,10 @@ def absent_nodes(facts: Facts) -> tuple[str, ...]:
     )
 
 
-def _conf_share(
+def _local_conf_change(
     observed: Observed, context: Context, selected: Collection[str], down: Collection[str]
 ) -> Iterator[Procedure]:
-    """Yields the share that corrects corosync.conf, makes the running corosync use it, or both."""
+    """Yields the rollout that corrects corosync.conf, makes the running corosync use it, or both."""
     (host,) = observed.hosts
     if not (is_editable(host, context.world) and (host.is_down or host.running.keys)):
         return
@@ -132,7 +134,7 @@ def _conf_share(
     )
     # A node that gains members may start or move resources.
     moves = is_restart or (need and (has_new_key or not host.quorate))
-    share = _share(
+    procedure = _local_procedure(
         observed,
         title,
         symptoms_of(cures),
@@ -140,12 +142,14 @@ def _conf_share(
         *actions,
     )
     if is_restart and host.running.is_package_sample:
-        share = share._replace(title=share.title + RUNS_SAMPLE)
+        procedure = procedure._replace(title=procedure.title + RUNS_SAMPLE)
     if is_restart and host.uses_sbd:
-        share = _refused_for_sbd(share, observed, actions)
+        procedure = _refused_for_sbd(procedure, observed, actions)
     elif is_restart:
-        share = share._replace(doubts=tuple(_doubts_about_restart(observed, context.related, down)))
-    yield share._replace(evidence=wanted.evidence)
+        procedure = procedure._replace(
+            doubts=tuple(_doubts_about_restart(observed, context.related, down))
+        )
+    yield procedure._replace(evidence=wanted.evidence)
 
 
 def _masked(wanted: Wanted) -> Wanted:
@@ -187,14 +191,16 @@ def _need(
     return Requires.RELOAD if two_node or (drift and wanted.edits) else Requires.NOTHING, cures
 
 
-def _refused_for_sbd(share: Procedure, observed: Observed, actions: Sequence[Action]) -> Procedure:
+def _refused_for_sbd(
+    procedure: Procedure, observed: Observed, actions: Sequence[Action]
+) -> Procedure:
     others = listed(observed.unreached)
     why = f"SBD could reset {observed.hosts[0].name} while it waits for {others}"
     condition = (
         f"By hand, only if the cluster runs on {others} with the settings that this file will have:"
     )
     lines = (*WITH_SSH, condition, *steps_on_each_node(actions))
-    return share._replace(
+    return procedure._replace(
         why=why, lines=lines, rollouts=(), unmet=(Unmet(why, lines, needs_ssh=True),)
     )
 
@@ -215,23 +221,23 @@ def _doubts_about_restart(
         f"{services} would be down until {others} is back, and it is not known whether {others} runs",
         (f"First run this on {others}:", f"  {FIX_COMMAND}"),
         risk=f"{host.name} stops {services} until {others} is back, and {others} may not be running",
-        stake=Stake.OUTAGE,
+        harm=Harm.OUTAGE,
     )
 
 
-def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:
-    """Yields the planned starts as shares, in which Pacemaker waits for the other nodes. With more than two
+def _local_starts(observed: Observed, plan: Plan) -> Iterator[Procedure]:
+    """Yields the planned starts as rollouts, in which Pacemaker waits for the other nodes. With more than two
     nodes, a repair stays one: it need not wait for a stopped node if Pacemaker already runs on the others."""
     here, cluster = names_of(observed.hosts), observed.cluster
     for repair in plan.repairs:
         units = started_units(repair)
-        # A share would lose the edits without which the start fails.
+        # A rollout would lose the edits without which the start fails.
         if (
             COROSYNC in units
             and all(isinstance(step, Run) for step in repair.steps)
             and not cluster.peers[1:]
         ):
-            yield _share(
+            yield _local_procedure(
                 observed,
                 f"start {listed(units)}",
                 repair.cures,
@@ -249,7 +255,7 @@ def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:
             if not (own and len(own) == len(steps) and isinstance(last := own[-1], Start)):
                 continue
             if COROSYNC in last.units or cluster.all_are_members:
-                yield _share(
+                yield _local_procedure(
                     observed,
                     f"start {listed(last.units)}",
                     procedure.cures,
@@ -258,7 +264,7 @@ def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:
                 )
 
 
-def _share(
+def _local_procedure(
     observed: Observed,
     title: str,
     cures: tuple[CuredSymptom, ...],

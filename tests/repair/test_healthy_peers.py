@@ -16,8 +16,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer, peers_of, with_differences
 from hadoctor.repair.plan.planners.systemd import disable, enable, stop
-from hadoctor.repair.plan.sound_peers import Peer, SoundPeers, peers_of, with_differences
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import WriteFile
 from hadoctor.source import Source
@@ -71,7 +71,7 @@ def test_the_sound_peers_must_agree(values, expected):
             raise RefusedError("lost")
         return None if value == "-" else value
 
-    peers = SoundPeers(tuple(peer(name=str(number)) for number in range(len(values))))
+    peers = HealthyPeers(tuple(peer(name=str(number)) for number in range(len(values))))
     assert peers.agreed(read) == expected
 
 
@@ -96,7 +96,7 @@ def chrony(state) -> Clock:
 
 def time_plan(own, theirs=GOOD, state=SILENT, their_state=SYNCHRONISED, ahead=0.0):
     other = peer(chrony(their_state), ClockOffset(0.0, 0.01), files={CHRONY: theirs})
-    peers = SoundPeers((other,), own_clock=ClockOffset(ahead, 0.01))
+    peers = HealthyPeers((other,), own_clock=ClockOffset(ahead, 0.01))
     return planned(world({CHRONY: own}), chrony(state), addresses=ADDRESSES, conf=CONF, peers=peers)
 
 
@@ -179,7 +179,7 @@ def test_the_address_of_a_name(own, theirs, held, expected):
         conf=BY_NAME,
         hosts=text.encode(),
         addresses=ADDRESSES,
-        peers=SoundPeers((other,), differences),
+        peers=HealthyPeers((other,), differences),
     )
     lines = [line for repair in found.repairs for line in written(repair)[0].splitlines()]
     addresses = [line.split()[0] for line in lines if "beta" in line and line[0] != "#"]
@@ -201,7 +201,7 @@ def test_the_hostname(current, stored, theirs, expected):
         Names(()),
         conf=CONF,
         addresses=ADDRESSES,
-        peers=SoundPeers((peer(Identity(theirs)),)),
+        peers=HealthyPeers((peer(Identity(theirs)),)),
     )
     assert all(repair.is_proposed for repair in found.repairs)
     assert [
@@ -220,7 +220,7 @@ def corosync(state) -> Services:
 })  # fmt: skip
 def test_the_start_at_boot(own, theirs, expected):
     differs = difference("CLU020", about=(daemon("corosync"),))
-    peers = SoundPeers((peer(corosync(theirs)),), (differs,))
+    peers = HealthyPeers((peer(corosync(theirs)),), (differs,))
     assert [item.steps for item in planned(world(), corosync(own), peers=peers).repairs] == expected
 
 
@@ -239,5 +239,5 @@ def test_a_service_outside_the_cluster(resource, state, expected):
     other = Peer("n2", Facts({ClusterState: health.cluster, Pacemaker: health.pacemaker}), world)
     show = "systemctl show --no-pager --property=LoadState,UnitFileState,ActiveState,Result,Id shop.service"
     unit = f"LoadState=loaded\nUnitFileState=enabled\nActiveState={state}\nId=shop.service\n"
-    found = planned(world({}, {show: unit}, stats=SYSTEMD), Stack(), peers=SoundPeers((other,)))
+    found = planned(world({}, {show: unit}, stats=SYSTEMD), Stack(), peers=HealthyPeers((other,)))
     assert [repair.steps for repair in found.repairs] == expected

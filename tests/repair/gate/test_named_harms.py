@@ -14,7 +14,7 @@ from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.plan_consent import PlanConsent
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.cib import CibPrediction, _despite_error
-from hadoctor.repair.work.step import Disruption, Stake
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import question
 from hadoctor.report.job_change import change_of
 from hadoctor.thing import Thing, ThingKind, resources
@@ -81,12 +81,12 @@ def test_a_start_despite_an_error(data, about, starts_on, names_fencing):
     assert job.is_proposed
 
 
-@table("stake, covered", {
-    "a possible second mount": (Stake.SECOND_MOUNT, ["a"]),
+@table("harm, covered", {
+    "a possible second mount": (Harm.SECOND_MOUNT, ["a"]),
     "a gap without a stake": (None, ["a", "b"]),
 })  # fmt: skip
-def test_what_the_yes_to_a_plain_job_covers(stake, covered):
-    gap = Prediction(unchecked=(Unchecked("n2 was not searched", stake=stake),))
+def test_what_the_yes_to_a_plain_job_covers(harm, covered):
+    gap = Prediction(unchecked=(Unchecked("n2 was not searched", harm=harm),))
     jobs = [fakes.repair("a"), fakes.repair("b", prediction=gap)]
     consent = PlanConsent(Consent(), None, SimpleNamespace(confirm_changes=lambda _: True))
     consent.ask(jobs)

@@ -26,8 +26,8 @@ from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.plan.context import Context, symptoms_of
+from hadoctor.repair.plan.local_rollout import absent_nodes, with_local_rollouts
 from hadoctor.repair.plan.node_plan import Plan, plan_node
-from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import (
     CONF,
@@ -108,7 +108,7 @@ def planned(cluster, *more, plan=NO_PLAN, diagnosis=None, down=()):
     diagnosis = diagnosis or diagnosed(cluster)
     findings = (*diagnosis.report.findings, *more)
     context = Context(findings, findings, cluster.nodes["n1"], DEFAULT_TARGETS)
-    return with_own_share(
+    return with_local_rollouts(
         plan, LiveHost("n1", diagnosis.facts, DEFAULT_TARGETS.corosync), context, down=down
     )
 
@@ -153,7 +153,7 @@ def waiting():
     "a member's reload would read a new key": (with_new_key(members("")), (), "Install"),
     "the other node has the old key": (serving_alone(), (REJECTED_PACKETS,), ""),
 })  # fmt: skip
-def test_the_share_of_a_node(cluster, more, expected):
+def test_the_local_rollout_of_a_node(cluster, more, expected):
     plan = planned(cluster, *more)
     assert steps_of(plan) == expected.split()
     assert not any(procedure.doubts for procedure in plan.procedures)
@@ -286,7 +286,7 @@ def start_procedure(*actions):
     return Procedure("start", symptoms_of((finding("RUN017"),)), "", (), rollouts=(change,))
 
 
-@table("cluster, plan, is_share", {
+@table("cluster, plan, is_local_rollout", {
     "a repair": (stopped(), Plan((START,), ()), True),
     "one that first removes a drop-in": (stopped(), Plan((START_WITHOUT_DROP_IN,), ()), False),
     "a repair among three nodes": (Cluster("23", down="1"), Plan((START,), ()), False),
@@ -294,9 +294,9 @@ def start_procedure(*actions):
     "one for all nodes": (stopped(), Plan((), (start_procedure(start("12")),)), False),
     "one with SBD": (stopped().on("1", also="sbd"), Plan((), (start_procedure(start("1")),)), False),
 })  # fmt: skip
-def test_a_start_becomes_a_share(cluster, plan, is_share):
+def test_a_start_becomes_a_local_rollout(cluster, plan, is_local_rollout):
     result = planned(cluster, plan=plan)
-    if is_share:
+    if is_local_rollout:
         assert not result.repairs
         assert [item.rollouts[0].actions for item in result.procedures] == [(start("1"),)]
     else:
@@ -342,7 +342,7 @@ def test_the_quorum_device_starts_with_corosync(quorum, unit, stack, starts):
 })  # fmt: skip
 def test_the_nodes_that_are_missing_afterwards(cluster, work, awaited, absent):
     facts = diagnosed(cluster).facts
-    assert awaited_nodes(work, facts, is_share=True) == tuple(awaited.split())
+    assert awaited_nodes(work, facts, is_local_rollout=True) == tuple(awaited.split())
     assert absent_nodes(facts) == tuple(absent.split())
 
 
@@ -351,15 +351,18 @@ WITH_QUORUM = Cluster("12", down="3", daemons="corosync")
 WITHOUT_QUORUM = Cluster("1", down="23", daemons="corosync")
 
 
-@table("cluster, work, is_share, waits", {
+@table("cluster, work, is_local_rollout, waits", {
     "corosync has started, and lacks quorum": (WITHOUT_QUORUM, START_COROSYNC, True, True),
     "it has quorum": (WITH_QUORUM, START_COROSYNC, True, False),
     "nobody will go on to the other nodes": (WITHOUT_QUORUM, START_COROSYNC, False, False),
     "a restart of the whole cluster": (WITHOUT_QUORUM, rollout(restart("1")), False, False),
     "the repair starts no daemon": (WITHOUT_QUORUM, repair(("true",)), True, False),
 })  # fmt: skip
-def test_only_a_start_excuses_a_node_for_waiting(cluster, work, is_share, waits):
-    assert bool(awaited_nodes(work, diagnosed(cluster).facts, is_share=is_share)) is waits
+def test_only_a_start_excuses_a_node_for_waiting(cluster, work, is_local_rollout, waits):
+    assert (
+        bool(awaited_nodes(work, diagnosed(cluster).facts, is_local_rollout=is_local_rollout))
+        is waits
+    )
 
 
 @table("code, subject, is_new, expected", {

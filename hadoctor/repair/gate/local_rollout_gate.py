@@ -1,4 +1,4 @@
-"""The gate for a share: the part of a change that one node carries out without access to the others.
+"""The gate for a local rollout: the part of a change that one node makes without access to the others.
 
 It judges the state in which only this node has changed. A member only stores settings that may differ
 between the nodes, and only a node that is alone reloads or restarts. Pacemaker starts when all nodes are
@@ -40,7 +40,7 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.work.step import Stake
+from hadoctor.repair.work.step import Harm
 from hadoctor.repair.work.tasks import Task, all_tasks
 
 
@@ -52,12 +52,12 @@ def gate_for(
     already_down: frozenset[str] = frozenset(),
 ) -> Gate:
     if rollout.peers:
-        return ShareGate(access, rollout.nodes[0], rollout.peers, status, diagnosis)
+        return LocalRolloutGate(access, rollout.nodes[0], rollout.peers, status, diagnosis)
     return Gate(access, rollout.nodes, status, diagnosis, already_down)
 
 
-class ShareGate(Gate):
-    """Judges the share of `node`. `peers` are the other nodes, which cannot be asked."""
+class LocalRolloutGate(Gate):
+    """Judges the local rollout of `node`. `peers` are the other nodes, which cannot be asked."""
 
     def __init__(
         self,
@@ -155,7 +155,7 @@ class ShareGate(Gate):
                     text,
                     is_failover=True,
                     needs_person=True,
-                    stake=Stake.WRITES,
+                    harm=Harm.WRITES,
                     subjects=tuple(promoted),
                     needs_ssh=True,
                 )

@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.repair.apply.run import predict_undo, read_runs, run_rollout, undo_run
 from hadoctor.repair.gate.jobs import stops_cluster
-from hadoctor.repair.gate.share_gate import gate_for
+from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.observe.run_record import RunState

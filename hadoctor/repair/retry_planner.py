@@ -1,7 +1,7 @@
-"""Plans a cleanup for a person as what it is: an experiment. `docs/decisions.md` compares it with the plain
-command.
+"""Plans the retry of a failed resource: a cleanup, after which Pacemaker starts the resource again.
 
-One trial clears each node on which the cause is not in view. Only replicas are tried one after the other."""
+A retry clears the failures on each node where hadoctor no longer sees their cause. Replicas are retried one
+after the other, the one with the newest data first. `docs/decisions.md` has the reasons."""
 
 from __future__ import annotations
 
@@ -27,29 +27,29 @@ from hadoctor.repair.plan.planners.failures import (
     cleanup_title,
     predict_cleanup,
 )
-from hadoctor.repair.plan.retry_offer import RetryOffer, hopeful_nodes, retry_offer
+from hadoctor.repair.plan.retry_offer import RetryOffer, nodes_to_retry, retry_offer
 from hadoctor.repair.work.cleanups import cleanup_commands
 from hadoctor.repair.work.step import Disruption, Repair, Run
 
 
-def with_trials(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
-    """Returns the plan with trials in place of its cleanups, also of those that were deferred."""
+def with_retries(plan: Plan, snapshots: Snapshots, access: NodeAccess) -> Plan:
+    """Returns the plan with retries in place of its cleanups, including those that only a procedure has."""
     held_back = (procedure.cleanup for procedure in plan.procedures if procedure.cleanup)
     view = best_member_view(snapshots)
     repairs: list[Repair] = []
-    trials: list[Repair] = []
+    retries: list[Repair] = []
     for repair in dict.fromkeys((*plan.repairs, *held_back)):
         cleanups = cleanups_of(repair)
         resource = instances_of(cleanups[0].resource, snapshots) if cleanups else None
         if resource and view:
-            trials += _TrialPlanner(repair, resource, snapshots, view, access).trials()
+            retries += _RetryPlanner(repair, resource, snapshots, view, access).retries()
         else:
             repairs.append(repair)
-    return plan._replace(repairs=(*repairs, *trials), trials=tuple(trials))
+    return plan._replace(repairs=(*repairs, *retries), retries=tuple(retries))
 
 
-class _TrialPlanner:
-    """Plans the trials that replace the cleanup of one resource on all nodes where it has failed."""
+class _RetryPlanner:
+    """Plans the retries that replace the cleanup of one resource on all nodes where it has failed."""
 
     def __init__(
         self,
@@ -66,37 +66,37 @@ class _TrialPlanner:
         self._access = access
         self._failed = [item.node for item in cleanups_of(cleanup)]
 
-    def trials(self) -> list[Repair]:
+    def retries(self) -> list[Repair]:
         """Returns them in the order in which to try them."""
         name = self._resource.id
-        hopeful = [node for node in self._failed if node in hopeful_nodes(name, self._snapshots)]
+        retryable = [node for node in self._failed if node in nodes_to_retry(name, self._snapshots)]
         is_down = not self._resource.nodes or self._resource.unpromoted
         turns: Sequence[Sequence[str]] = ()
-        if hopeful and retry_offer(name, self._snapshots) is RetryOffer.NOW:
-            turns = self._turns_in_outage(hopeful) if is_down else [hopeful]
-        elif is_down and not hopeful and self._would_start_elsewhere():
+        if retryable and retry_offer(name, self._snapshots) is RetryOffer.NOW:
+            turns = self._turns_in_outage(retryable) if is_down else [retryable]
+        elif is_down and not retryable and self._would_start_elsewhere():
             turns = [self._failed]
-        return [self._trial(nodes) for nodes in turns]
+        return [self._retry(nodes) for nodes in turns]
 
-    def _turns_in_outage(self, hopeful: list[str]) -> list[list[str]]:
-        """Returns the nodes that each trial clears."""
+    def _turns_in_outage(self, retryable: list[str]) -> list[list[str]]:
+        """Returns the nodes that each retry clears."""
         name, view = self._resource.id, self._view
         if len(self._failed) == 1:
-            return [hopeful]
+            return [retryable]
         state = partition_health(self._access, view.member.name, view.state)
         if not isinstance(state, ResourceHealth) or name not in state.pacemaker.resources:
             return [self._failed]
         if has_single_primary(state.pacemaker.resources[name]):
             # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
             newest = data_ages(state, name).newest
-            in_order = sorted(hopeful, key=lambda node: node not in newest)
+            in_order = sorted(retryable, key=lambda node: node not in newest)
             return [[node] for node in in_order] if newest else [self._failed]
-        if hopeful == self._failed:
-            return [hopeful]
+        if retryable == self._failed:
+            return [retryable]
         # A cleanup lets Pacemaker find a copy that was started by hand, but only on the nodes that it clears.
         # After a command for one node, the start may also come before the probe on the next.
-        unprobed = set(self._failed) - set(hopeful) if len(hopeful) == 1 else set(self._failed)
-        return [hopeful if unprobed <= self._nodes_without_copy(state) else self._failed]
+        unprobed = set(self._failed) - set(retryable) if len(retryable) == 1 else set(self._failed)
+        return [retryable if unprobed <= self._nodes_without_copy(state) else self._failed]
 
     def _nodes_without_copy(self, state: ResourceHealth) -> set[str]:
         return {
@@ -124,23 +124,23 @@ class _TrialPlanner:
         prediction = predict_cleanup(world, cib, self._resource, nodes)
         return None if isinstance(prediction, str) else prediction
 
-    def _trial(self, nodes: Sequence[str]) -> Repair:
+    def _retry(self, nodes: Sequence[str]) -> Repair:
         """Returns the cleanup of these nodes, without a step that waits. The verification diagnoses
         meanwhile, and so sees what a hanging agent waits for."""
-        trial, step, is_whole = self._cleanup, self._cleanup.steps[0], nodes == self._failed
+        retry, step, is_whole = self._cleanup, self._cleanup.steps[0], nodes == self._failed
         assert isinstance(step, Run)
         if not is_whole:
             # The gate predicts the first start. Only the planner knows what follows if that fails again.
             prediction = self._predict(nodes) if len(nodes) > 1 else None
             prediction = prediction or CibPrediction((), Disruption.NONE)
             nodes = sorted(nodes, key=lambda node: node not in prediction.start_nodes)
-            trial = trial._replace(
+            retry = retry._replace(
                 preview=prediction.lines,
                 affected=tuple(sorted(prediction.affected)),
                 disruption=max(prediction.disruption, Disruption.RESTART),
             )
         commands = cleanup_commands(self._resource, nodes, self._view.state, at_once=is_whole)
-        return trial._replace(
+        return retry._replace(
             title=cleanup_title(self._resource.id, nodes),
             steps=tuple(step._replace(do=command) for command in commands),
             cleared_nodes=tuple(nodes),

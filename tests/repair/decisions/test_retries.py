@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 from hadoctor import thing
-from hadoctor.repair import trials
+from hadoctor.repair import retry_planner
 from hadoctor.repair.gate.cib_effects import cleanups_of
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
@@ -17,7 +17,7 @@ from hadoctor.repair.typed_cleanups import with_typed_cleanups
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Disruption, Repair, Run, Stake
+from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Disruption, Harm, Repair, Run
 from tests.repair.fake_cluster import Resource
 from tests.repair.tables import table
 
@@ -39,9 +39,9 @@ def cleanup(nodes="12"):
 def planned(resource, causes, *, nodes="12", copy_on="", plan=None, **fields):
     cluster = failed_everywhere(resource, nodes).on(copy_on, also="nginx")
     plan = plan or Plan((cleanup(nodes),), ())
-    plan = trials.with_trials(plan, examined(cluster, causes, **fields), cluster.access)
-    assert plan.trials == plan.repairs
-    return plan.trials
+    plan = retry_planner.with_retries(plan, examined(cluster, causes, **fields), cluster.access)
+    assert plan.retries == plan.repairs
+    return plan.retries
 
 
 def cleared(*arguments, **options):
@@ -88,10 +88,10 @@ def test_which_nodes_a_cleanup_tries(resource, causes, copy_on, expected):
     "the node that starts it comes first": ("", ["n3 n2"], ("disk",)),
     "that start could come before the probe of a copy": ("2", ["n1 n2 n3"], ("ip",)),
 })  # fmt: skip
-def test_two_of_three_nodes_get_one_trial(copy_on, expected, affected, monkeypatch):
+def test_two_of_three_nodes_get_one_retry(copy_on, expected, affected, monkeypatch):
     nodes, moved = frozenset({"n3"}), frozenset({"disk"})
     after = CibPrediction((), Disruption.FAILOVER, affected=moved, start_nodes=nodes)
-    monkeypatch.setattr(trials, "predict_cleanup", lambda *_: after)
+    monkeypatch.setattr(retry_planner, "predict_cleanup", lambda *_: after)
     assert cleared(SERVER, "there ? ?", nodes="123", copy_on=copy_on) == expected
     assert planned(SERVER, "there ? ?", nodes="123", copy_on=copy_on)[0].affected == affected
 
@@ -100,7 +100,7 @@ def test_two_of_three_nodes_get_one_trial(copy_on, expected, affected, monkeypat
     "all nodes": ("? ?", ["--resource=app"], ("ip",)),
     "one of them": ("there ?", ["--resource=app", "--node=n2"], ()),
 })  # fmt: skip
-def test_a_trial_is_one_command_with_a_prediction_for_its_own_nodes(causes, options, affected):
+def test_a_retry_is_one_command_with_a_prediction_for_its_own_nodes(causes, options, affected):
     (trial,) = planned(SERVER, causes)
     assert [list(step.do[3:]) for step in trial.steps] == [options]
     assert trial.affected == affected
@@ -115,7 +115,7 @@ def test_a_trial_is_one_command_with_a_prediction_for_its_own_nodes(causes, opti
 })  # fmt: skip
 def test_a_failure_whose_cause_is_in_view(resource, code, start, expected, monkeypatch):
     after = CibPrediction((), Disruption.RESTART, starts=frozenset({start}))
-    monkeypatch.setattr(trials, "predict_cleanup", lambda *_: after)
+    monkeypatch.setattr(retry_planner, "predict_cleanup", lambda *_: after)
     assert cleared(resource, "there there", code=code) == expected
 
 
@@ -128,7 +128,7 @@ def test_a_failure_whose_cause_is_in_view(resource, code, start, expected, monke
     "there is a primary": (REPLICA._replace(on="1", promoted="1"), {"n2"}, "? ?", BOTH),
 })  # fmt: skip
 def test_the_last_primary_is_tried_first(resource, newest, causes, expected, monkeypatch):
-    monkeypatch.setattr(trials, "data_ages", lambda *_: DataAges(frozenset(newest)))
+    monkeypatch.setattr(retry_planner, "data_ages", lambda *_: DataAges(frozenset(newest)))
     assert cleared(resource, causes) == expected
 
 
@@ -145,7 +145,7 @@ def test_a_cleanup_that_a_script_does_not_get_is_offered(resource, causes, field
 
 MOVES = Prediction(losses=frozenset({LiveLoss(LossKind.MOVE, "ip", "")}))
 RESTARTS = Prediction(losses=frozenset({LiveLoss(LossKind.INTERRUPTION, "site", "")}))
-PROBES = Prediction(unchecked=(Unchecked("", stake=Stake.RESTART, subjects=("app",)),))
+PROBES = Prediction(unchecked=(Unchecked("", harm=Harm.RESTART, subjects=("app",)),))
 
 
 def typed(causes, prediction, procedures=(), **fields):
@@ -161,10 +161,10 @@ def typed(causes, prediction, procedures=(), **fields):
         (MOVES.plus(RESTARTS), "it moves ip, with a short outage; it interrupts site", True),
     "a probe may fail": (PROBES, "it may restart app", True),
     "that adds nothing to a move": (PROBES.plus(MOVES), "it moves ip, with a short outage", True),
-    "the start may fail": (Prediction(risks=(Risk("an outage", stake=Stake.OUTAGE),)), "", True),
-    "writes may be lost": (Prediction(risks=(Risk("old data", stake=Stake.WRITES),)), "old data", False),
+    "the start may fail": (Prediction(risks=(Risk("an outage", harm=Harm.OUTAGE),)), "", True),
+    "writes may be lost": (Prediction(risks=(Risk("old data", harm=Harm.WRITES),)), "old data", False),
     "or that is unknown":
-        (Prediction(unchecked=(Unchecked("its age", stake=Stake.WRITES),)), "its age", False),
+        (Prediction(unchecked=(Unchecked("its age", harm=Harm.WRITES),)), "its age", False),
     "a remark has no stake": (Prediction(unchecked=(Unchecked("a remark"),)), "", True),
     "the gate objects": (Prediction(objections=("a second copy",)), "a second copy", False),
 })  # fmt: skip
