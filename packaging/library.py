@@ -15,11 +15,11 @@ from hadoctor.util.toml import tomllib
 ROOT = Path(__file__).resolve().parent.parent
 OLDEST = "3.10"
 COMPILED = ("psutil",)
-PARTLY_COMPILED = ("PyYAML",)
-"""These have no portable wheel, but work without their compiled part."""
+PARTLY_COMPILED = ("PyYAML", "Jinja2")
+"""PyYAML and Jinja2's MarkupSafe have no portable wheel, but work without their compiled part."""
 UNUSED = re.compile(
     r"(^|/)\.|__pycache__|^bin/|\.dist-info/RECORD|^netaddr/(tests/|eui/.*\.(txt|idx)$)"
-    r"|^pygments/lexers/(?!__init__|_mapping|special)|^_yaml/|^psutil/tests/"
+    r"|^pygments/lexers/(?!__init__|_mapping|special)|^_yaml/|^psutil/tests/|^markupsafe/.*\.c$"
 )
 
 

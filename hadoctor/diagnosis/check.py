@@ -12,13 +12,13 @@ from hadoctor.collect.inputs.git_index import untouched_by_commit
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.dropped_input import notable_gaps
 from hadoctor.engine.failed_actions import failed_actions
-from hadoctor.engine.hook import divided
+from hadoctor.engine.hook import divided, is_mistake
 from hadoctor.engine.host_inputs import host_check, host_subjects
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import HOST, Subject
+from hadoctor.facts.subject import HOST, SYNTAX, Subject
 from hadoctor.facts.subject_streams import split_optional, with_parts
 from hadoctor.target import Targets
 
@@ -108,6 +108,7 @@ def check_inputs(
         findings = (*new.findings, *new.uncounted_findings)
         report = report._replace(findings=findings, baseline=new.baseline)
     report = divided(report, inputs.kind_by_path, inputs.counted_kinds)
+    report = _without_explained_unread(report)
     if steps.is_hook:
         untouched = untouched_by_commit(_paths_in(report))
         report = report._replace(
@@ -128,6 +129,17 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
     recognise renamed files. An upgrade check and a hook add findings afterwards."""
     return not (steps.baseline or steps.is_hook or targets.distribution)
+
+
+def _without_explained_unread(report: Report) -> Report:
+    """Returns the report without listing a file as not read if a syntax error already says why."""
+    syntax_only = {item.path for item in report.inputs if item.kind == SYNTAX}
+    explained = syntax_only & {
+        reported.finding.at.source.name for reported in report.findings if is_mistake(reported)
+    }
+    return report._replace(
+        unread=tuple(file for file in report.unread if file.path not in explained)
+    )
 
 
 def _paths_in(report: Report) -> Iterator[str]:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.file_content import too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
+from hadoctor.collect.inputs.folder_search import SearchOptions
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.engine.config import Config, find_config
@@ -17,6 +18,7 @@ from hadoctor.engine.inputs import Inputs, without_other_text
 from hadoctor.engine.registry import RuleSelection, select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input
+from hadoctor.source import Source
 from hadoctor.target import Targets
 
 
@@ -60,4 +62,5 @@ def read(name: str, data: bytes, setup: Setup) -> Inputs:
         return Inputs((Input(name, "unknown", too_large_message(data)),), (name,))
     read_subjects = subjects_at_path if setup.has_path else subjects_in_text
     items = read_subjects(name, data, setup.targets)
-    return Inputs(tuple(without_other_text(item, setup.targets, data) for item in items), (name,))
+    inputs = Inputs(tuple(without_other_text(item, setup.targets, data) for item in items), (name,))
+    return inputs.with_syntax(SearchOptions(), Source(name, data))

@@ -14,13 +14,13 @@ from hadoctor.engine.results import Report, empty_report, location_key
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.subject import COROSYNC, HOST, Subject
+from hadoctor.facts.subject import COROSYNC, HOST, SYNTAX, Subject
 from hadoctor.finding import Anchor, FindingKind, Reported, Severity, guided
 from hadoctor.model.corosync import Corosync
 
 
 def add_host_results(total: Results, hosts: Sequence[Subject], runner: RuleRunner) -> None:
-    """Adds the results for subjects of the scopes HOST, SETUP and KEY to those of the configurations."""
+    """Adds the results for subjects of the scopes HOST, SETUP, KEY and SYNTAX to the others."""
     for host in hosts:
         group = Group(host.scope, host.input.path, (host,), host.facts)
         results = runner.run(group)
@@ -96,7 +96,8 @@ def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     for host in hosts:
         inputs, path = uncounted if host.optional_notations else counted, host.input.path
         is_listed = are_only_inputs or host.search_root is None or path in faulty
-        if host.scope != HOST and is_listed and all(item.path != path for item in inputs):
+        known = (*counted, *uncounted) if host.scope == SYNTAX else inputs
+        if host.scope != HOST and is_listed and all(item.path != path for item in known):
             inputs.append(host.input)
     if uncounted or any(reported.finding.is_in_optional_input for reported in report.findings):
         report = report._replace(uncounted=optional._replace(inputs=tuple(uncounted)))

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.classify import Unread, unread_additions
 from hadoctor.collect.inputs.counting import CONFIGURATIONS
+from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.file_content import read_stdin, too_large_message
 from hadoctor.collect.inputs.files import (
     is_companion,
@@ -25,6 +26,7 @@ from hadoctor.collect.inputs.unsupported import NOTHING_TO_READ
 from hadoctor.engine.config import Config
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
+from hadoctor.facts.templates import Template
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
@@ -43,7 +45,7 @@ class Inputs(NamedTuple):
     counted_kinds: frozenset[str] = frozenset()
     """The kinds of found files whose advice affects the exit code."""
     setups: tuple[Subject, ...] = ()
-    """The files that open corosync's ports or set the mode of its key."""
+    """The subjects of the scopes SETUP, KEY and SYNTAX, which are checked besides the configurations."""
     counts_keys: bool = False
     """Whether a key beside a configuration affects the exit code in any folder."""
     unread_additions: tuple[Source, ...] = ()
@@ -58,6 +60,10 @@ class Inputs(NamedTuple):
     def with_unread_additions(self, search: SearchOptions) -> Inputs:
         additions = unread_additions(self.unread, search.root_by_path)
         return self._replace(unread_additions=tuple(additions))
+
+    def with_other_subjects(self, search: SearchOptions, *texts: Source) -> Inputs:
+        """Adds what the files and texts have besides configurations."""
+        return self.with_setups(search, *texts).with_syntax(search, *texts)
 
     def with_setups(self, search: SearchOptions, *texts: Source) -> Inputs:
         """Adds the files and texts that set up a host. They are valid inputs without a configuration."""
@@ -84,12 +90,48 @@ class Inputs(NamedTuple):
             counted_kinds=self.counted_kinds | search.counted_kinds,
         )
 
+    def with_syntax(self, search: SearchOptions, *texts: Source) -> Inputs:
+        """Adds the syntax of the scripts, playbooks and templates. If that is why a file was not read, the
+        file gets a finding, and no longer fails the run as an unreadable input."""
+        read = [item for item in self.items if isinstance(item, Subject)]
+        plain = {item.input.path for item in read if _is_plain_text(item)}
+        roots = {path: root for path, root in search.root_by_path.items() if path not in plain}
+        if not (roots or texts):
+            return self
+        from hadoctor.collect.inputs.file_syntax import found_sources, syntax_subjects
+        from hadoctor.facts.file_syntax import FileSyntax
+
+        sources, read_paths = (*found_sources(roots), *texts), {item.input.path for item in read}
+        subjects = tuple(syntax_subjects(sources, read_paths, roots, search.searched_files))
+        rejected = {
+            subject.input.path
+            for subject in subjects
+            if isinstance(syntax := subject.facts.get(FileSyntax), FileSyntax)
+            and syntax.is_rejected
+        }
+        items, unread = [], list(self.unread)
+        for item in self.items:
+            if isinstance(item, Input) and item.path in rejected and not item.is_failure:
+                unread.append(Unread(item.path, item.error))
+            elif not _has_turned_out_readable(item, rejected):
+                items.append(item)
+        return self._replace(
+            items=tuple(items), unread=tuple(unread), setups=(*self.setups, *subjects)
+        )
+
     def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
         items = subjects_in_text(name, data, targets)
         return self._replace(
             items=(*self.items, *(without_other_text(item, targets, data) for item in items)),
             given_names=(*self.given_names, name),
-        ).with_setups(SearchOptions(), Source(name, data))
+        ).with_other_subjects(SearchOptions(), Source(name, data))
+
+
+def _is_plain_text(subject: Subject) -> bool:
+    """Returns whether a file is a configuration and nothing else, or has saved facts."""
+    source = subject.source
+    is_whole_file = source is None or (source.file is source and not is_script(source))
+    return is_whole_file and not isinstance(subject.facts.get(Template), Template)
 
 
 def _has_turned_out_readable(item: Subject | Input, read_paths: Collection[str]) -> bool:
@@ -127,7 +169,7 @@ def read_paths(paths: list[str], targets: Targets, config: Config) -> Inputs:
             for item in subjects_at_paths(paths, targets, unread, search)
         )
     inputs = Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
-    return inputs.with_unread_additions(search).with_setups(search)
+    return inputs.with_unread_additions(search).with_other_subjects(search)
 
 
 def read_arguments(
@@ -177,4 +219,4 @@ def read_arguments(
                 items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
     names = tuple(stdin_name if path == "-" else path for path in paths)
     inputs = Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)))
-    return inputs.with_unread_additions(search).with_setups(search, *texts)
+    return inputs.with_unread_additions(search).with_other_subjects(search, *texts)

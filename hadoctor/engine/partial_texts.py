@@ -41,7 +41,7 @@ def _is_local(reported: Reported, certainty: Certainty, *, spans_commands: bool)
     if len(paths_of(finding)) > 1:
         return False
     if certainty is Certainty.FRAGMENT:
-        return finding.reach is Reach.WORD or not spans_commands
+        return finding.reach in (Reach.WORD, Reach.STATEMENT) or not spans_commands
     # An example may be abridged and have values to replace. That explains neither a wrong word with a known
     # correction, nor statements in one block that contradict each other.
     if finding.reach is Reach.WORD:

@@ -56,7 +56,7 @@ def run(
     several nodes share is reported once for each of them. `optional` are the inputs that are checked
     apart. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
     `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
-    `hosts` are the subjects of the scopes HOST, SETUP and KEY. `Inputs` explains `unread_additions`.
+    `hosts` are the subjects of the scopes HOST, SETUP, KEY and SYNTAX. `Inputs` explains `unread_additions`.
     For `routes` and `why_arguments`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))

@@ -49,10 +49,13 @@ def about_repeated_variable(finding: Finding, reading: Reading) -> Finding | Non
 
 def about_repeated_line(finding: Finding) -> Finding:
     """Returns the finding for a line that has the same value in each round of a loop."""
+    at = original_span(finding.at)
+    is_jinja_nodeid = b"nodeid" in at.source.line_bytes(at.line) and b"{%" in at.source.data
+    variable = "loop.index" if is_jinja_nodeid else "the loop's variable"
     return finding._replace(
         message="the loop gives every node this same value",
         notes=(finding.notes[0]._replace(text="in each round"),),
-        fix=guided("use the loop's variable in the value"),
+        fix=guided(f"use {variable} in the value"),
     )
 
 

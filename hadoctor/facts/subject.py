@@ -34,7 +34,9 @@ CLOUD = "cloud"
 """A corosync.conf, a Pacemaker configuration or both, on a known cloud platform."""
 VERDICT = "verdict"
 """A Pacemaker configuration for which a simulation was requested."""
-SCOPES = (COROSYNC, PACEMAKER, SAP, CLOUD, VERDICT, PAIR, NODE, PEERS, FLEET)
+SYNTAX = "syntax"
+"""The shell, YAML or Jinja of a script, playbook or template."""
+SCOPES = (COROSYNC, PACEMAKER, SAP, CLOUD, VERDICT, PAIR, NODE, PEERS, FLEET, SYNTAX)
 # These scopes have no folder. They borrow some rules of the others: see `RuleSelection.of`.
 HOST = "host"
 """This node's own corosync.conf, with the few facts that `check` reads from the node."""

@@ -6,7 +6,7 @@
   its output, and `pcs_rule` its rule expressions.
 * `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
   `xml_errors` explains what is not well-formed, and `xml_output` prints elements.
-* `shell` parses a script or a pasted session, and `yaml` a playbook.
+* `shell` parses a script or a pasted session, `yaml` a playbook, and `jinja` a template.
 * `derived` maps a generated text back to the user's file.
 * `suppression_comments` has the comments for hadoctor, and `size_budget` limits what is read.
 * `tables` saves and loads the tables of the parsers.

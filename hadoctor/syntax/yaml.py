@@ -131,6 +131,13 @@ def items_at(node: Node | None, path: str = "") -> tuple[Node, ...]:
     return value.items if isinstance(value, YamlSequence) else () if value is None else (value,)
 
 
+def children_of(node: Node) -> tuple[Node, ...]:
+    """Returns the values of a mapping, or the items of a list."""
+    if isinstance(node, YamlMapping):
+        return tuple(value for _, value in node.entries.values())
+    return node.items if isinstance(node, YamlSequence) else ()
+
+
 def text_at(node: Node | None, path: str = "") -> str:
     value = node_at(node, path)
     return value.text if isinstance(value, Scalar) else ""
@@ -144,8 +151,12 @@ def parse_documents(source: Source, opaque: Iterable[tuple[int, int]] = ()) -> l
         data[start:end] = re.sub(rb"('')|\S", lambda part: part[1] or b"x", source.data[start:end])
     # The byte order mark becomes three line ends, so that the offsets stay valid.
     text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", data).translate(_TO_ASCII).decode()
+    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
+    if loader is yaml.BaseLoader:
+        # Ansible uses libyaml, which accepts a tab between words. PyYAML's own parser does not.
+        text = re.sub(r"(?<=\S)[ \t]+", lambda blanks: " " * len(blanks[0]), text)
     try:
-        return _build_tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
+        return _build_tree(source, yaml.parse(text, loader))
     except yaml.MarkedYAMLError as error:
         at = min(error.problem_mark.index if error.problem_mark else 0, len(text))
         raise YamlError(f"not valid YAML: {error.problem}", source.span(at, at)) from None

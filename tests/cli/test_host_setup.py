@@ -194,14 +194,16 @@ def test_the_unchecked_host_is_named(cli, write):
             "('balancer' is defined in no",
         ),
         ("a.yml", "- command: pcs stonith update a fence_apc ip={{ a }}", "1 (not understood)"),
-        ("corosync.conf.j2", "\n{% for a in b %}\n" + CONF, "'for' in line 2 is not closed"),
-        ("corosync.conf.j2", "{% for a in b %}\n{% endif %}\n" + CONF, "line 2 belongs to no open"),
+        ("corosync.conf.erb", "\n<% @a.each do |b| %>\n" + CONF, "'for' in line 2 is not closed"),
+        ("corosync.conf.erb", "<% end %>\n" + CONF, "line 1 belongs to no open block"),
+        ("corosync.conf.j2", "\n{% for a in b %}\n" + CONF, "needs to be closed is 'for'"),
+        ("corosync.conf.j2", "{% for a in b %}\n{% endif %}\n" + CONF, "j2:2:1: error PCM286"),
         (
             "corosync.conf.j2",
             CONF.replace("nodeid: 1", "nodeid: {{ a }\nx: {{ b }}"),
-            "is not closed",
+            "not valid Jinja: unexpected '}'",
         ),
-        ("corosync.conf.j2", "{% endif %}\n" + CONF, "line 1 belongs to no open block"),
+        ("corosync.conf.j2", "{% endif %}\n" + CONF, "j2:1:1: error PCM286"),
     ],
 )
 def test_a_gap_is_shown(cli, write, name, text, words):

@@ -66,8 +66,8 @@ def test_it_is_corosync_that_rejects_what_pcs_writes(cli):
 def test_a_template_that_cannot_be_read_does_not_pass(cli):
     Path("corosync.conf.j2").write_text("totem {\n{% if a %}\nversion: 2\n}\n")
     done = cli("check corosync.conf.j2")
-    assert done.code == 3
-    assert "line 2 is not closed" in done.out + done.err
+    assert done.code == 1
+    assert "j2:2:1: error PCM286" in done.out
 
 
 def test_translations_share_their_findings(cli):

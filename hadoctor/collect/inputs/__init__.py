@@ -16,6 +16,7 @@
   task files of a role share what they read of each other. `generated_script` recognises the pcs script
   of `generate`.
 * `host_setup/` reads the steps that open corosync's ports or set the mode of its key.
+* `file_syntax/` finds merge conflicts, and asks PyYAML and Jinja2 about Ansible's files.
 * `quotations` chooses what a report shows of such a file, from its `passages`.
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,

@@ -54,6 +54,8 @@ class SearchOptions:
     root_by_path: dict[str, str | None] = field(default_factory=dict)
     """Collects the files that were named, and the found ones that may set up a cluster or a host. Each
     has its `Subject.search_root`."""
+    searched_files: list[str] = field(default_factory=list)
+    """Collects all files in the searched directories."""
 
     @property
     def counted_kinds(self) -> frozenset[str]:
@@ -130,7 +132,8 @@ def search_path(
             yield subject._replace(may_lack_conf=True) if isinstance(subject, Subject) else subject
         return
     has_configuration, before = False, len(unread)
-    files = tracked_files(path) if search.is_pre_commit_hook else walk(path)
+    files = list(tracked_files(path) if search.is_pre_commit_hook else walk(path))
+    search.searched_files.extend(file for file in files if isinstance(file, str))
     for subject in _read_selected(files, read, path, unread, search):
         has_configuration = has_configuration or _is_configuration(subject)
         yield subject

@@ -5,6 +5,7 @@ An example is a fenced block under *Bad* or *Good*:
 
 * ```` ```corosync ```` is a corosync.conf, ```` ```crm ```` crm text, ```` ```cib ```` CIB XML. After it,
   `corosync=2.4`, `pacemaker=3.0` or `crmsh=5` name the target.
+* ```` ```sh ```` is a shell script, and ```` ```yaml ```` a list of Ansible tasks.
 * ```` ```corosync two-nodes ```` has only the sections that matter; `bases/two-nodes.conf` has the others.
   The same works for a further corosync.conf: ```` ```file NAME two-nodes ````.
 * ```` ```diff Bad ```` is the page's *Bad* example with changes. ` line` finds a line, `-line` removes one,
@@ -42,6 +43,8 @@ FILE_NAMES = {
     "crm": "example.crm",
     "cib": "cib.xml",
     "pcs": "example.pcs",
+    "sh": "setup.sh",
+    "yaml": "site.yml",
 }
 """The languages of examples, and the names of their files."""
 FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from hadoctor.collect.inputs.file_syntax import syntax_subjects
 from hadoctor.collect.inputs.files import from_bytes, subjects_in_text
 from hadoctor.collect.inputs.saved_facts import saved_kinds
 from hadoctor.engine.examples import Example
@@ -19,6 +20,7 @@ from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.simulation import Simulation
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.model.corosync import Corosync
+from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.formats import FACTS
 
@@ -47,7 +49,9 @@ def run_example(example: Example, rules: RuleSelection, folder: Path | None) -> 
             subjects.append(from_bytes(name, text.encode(), targets))
     if example.facts:
         subjects = _with_facts(subjects, example.facts)
-    return run(subjects, rules, targets)
+    paths = [str(folder / name) for name in example.files] if folder else []
+    syntax = syntax_subjects([Source(example.name, data)], searched_files=paths)
+    return run(subjects, rules, targets, hosts=tuple(syntax))
 
 
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:

@@ -257,7 +257,7 @@ def test_a_search_finds_the_task(text, tmp_path):
     assert "RES001" in [found.code for found in hadoctor.check(str(tmp_path)).findings]
 
 
-def test_a_module_in_invalid_yaml_is_listed_as_not_read(tmp_path):
+def test_a_module_in_invalid_yaml_is_a_finding(tmp_path):
     (tmp_path / "site.yml").write_text(MISSPELT.replace("}", ""))
-    (unread,) = hadoctor.check(str(tmp_path)).unread
-    assert "not valid YAML" in unread.why
+    (reported,) = hadoctor.check(str(tmp_path)).findings
+    assert "not valid YAML" in reported.finding.message

@@ -43,8 +43,8 @@ from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX, Suppression
 from hadoctor.syntax.yaml import (
     Node,
     Scalar,
-    YamlMapping,
     YamlSequence,
+    children_of,
     items_at,
     node_at,
     text_at,
@@ -230,7 +230,7 @@ def comments_above_tasks(source: Source, roots: list[Node]) -> Iterator[Suppress
         return
     last_line_by_first: dict[int, int] = {}
     lines_inside_values: set[int] = set()
-    todo = [child for root in roots for child in _children(root)]
+    todo = [child for root in roots for child in children_of(root)]
     while todo:
         node = todo.pop()
         place = in_state_file(node.at)
@@ -241,7 +241,7 @@ def comments_above_tasks(source: Source, roots: list[Node]) -> Iterator[Suppress
             # A mapping or a list may end in the indentation of the next line, which does not belong to it.
             last -= not source.data[source.line_starts[last - 1] : place.end].strip()
         last_line_by_first[place.line] = max(last, last_line_by_first.get(place.line, 0))
-        todo += _children(node)
+        todo += children_of(node)
     first_lines = sorted(last_line_by_first)
     for comment in re.finditer(rb"(?m)^[ \t]*(# *hadoctor:[^\r\n]*)", source.data):
         at = source.span(*comment.span(1))
@@ -253,9 +253,3 @@ def comments_above_tasks(source: Source, roots: list[Node]) -> Iterator[Suppress
             yield SuppressionComment(
                 at.text[1:].strip(), at, below, last_line_by_first.get(below, below)
             )
-
-
-def _children(node: Node) -> tuple[Node, ...]:
-    if isinstance(node, YamlMapping):
-        return tuple(value for _, value in node.entries.values())
-    return node.items if isinstance(node, YamlSequence) else ()

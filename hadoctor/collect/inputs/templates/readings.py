@@ -19,6 +19,7 @@ from hadoctor.collect.inputs.templates.branches import (
     unmatched_tag,
 )
 from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about, is_loss_limited
+from hadoctor.collect.inputs.templates.jinja_files import is_jinja_template
 from hadoctor.collect.inputs.templates.loops import ranges_of_every_round
 from hadoctor.collect.inputs.templates.placeholders import (
     CONTROL_MARK,
@@ -27,7 +28,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
     Role,
 )
 from hadoctor.collect.inputs.templates.stand_ins import StandIns
-from hadoctor.collect.inputs.templates.tags import Tag, bare_ansible_managed, unclosed_tag
+from hadoctor.collect.inputs.templates.tags import Tag, bare_ansible_managed
 from hadoctor.collect.inputs.templates.template_text import TemplateText, is_secret_word
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.input_facts import AlteredConf
@@ -37,6 +38,7 @@ from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
 from hadoctor.source import Source, Span, TooLargeError, decode_for_display
 from hadoctor.syntax.derived import DerivedSource, changes_only_words, original_span
+from hadoctor.syntax.jinja import JinjaError, parse_jinja
 from hadoctor.target import Targets
 
 Read = Callable[[Source], Subject | Input]
@@ -67,7 +69,7 @@ def subject_of_template(
     text = TemplateText(source, kind, unknown, pasted=pasted)
     if not text.placeholder_words and (text.is_ready_to_load or not text.control_tags):
         return None
-    is_readable = len(source.data) <= MAX_TEMPLATE_SIZE and not _is_rejected_by_jinja(text)
+    is_readable = len(source.data) <= MAX_TEMPLATE_SIZE and not _jinja_error(text)
     blocks = parse_blocks(text.tags, len(source.data)) if is_readable else None
     if not blocks and text.only_blanked:
         return None
@@ -97,15 +99,11 @@ def subject_of_template(
     return _template_subject(text, targets, readings, read, blocks or [])
 
 
-def _is_rejected_by_jinja(text: TemplateText) -> bool:
+def _jinja_error(text: TemplateText) -> JinjaError | None:
     source = text.source
-    if source.file is not source or not text.is_declared_template:
-        return False
-    is_jinja = source.name.endswith((".j2", ".jinja", ".jinja2")) or "{%" in source.text
-    # In a raw block, or with other delimiters, what looks like a tag is plain text.
-    if not is_jinja or re.search(r"endraw|#jinja2:.*_string|<%", source.text):
-        return False
-    return bool(unclosed_tag(text.tags, source.text) or unmatched_tag(text.tags, source.text))
+    if source.file is not source or not is_jinja_template(source):
+        return None
+    return parse_jinja(source).error
 
 
 def _without_limited_losses(subject: Subject, filled: DerivedSource, text: TemplateText) -> Subject:
@@ -314,19 +312,18 @@ def _exceeded_limit(text: TemplateText) -> str:
     """Returns the limit that a template without blocks exceeds; empty if its tags are the reason."""
     if len(text.source.data) > MAX_TEMPLATE_SIZE:
         return f"the template is larger than {MAX_TEMPLATE_SIZE // 1024} KiB"
-    if _is_rejected_by_jinja(text) or unmatched_tag(text.tags, text.source.text):
+    if _jinja_error(text) or unmatched_tag(text.tags, text.source.text):
         return ""
     return f"the template is nested too deeply; the limit is {MAX_NESTING} blocks and conditions"
 
 
 def _why_unreadable(text: TemplateText) -> str:
-    unclosed = unclosed_tag(text.tags, text.source.text)
-    tag = unclosed or unmatched_tag(text.tags, text.source.text)
-    if tag is None or len(text.source.data) > MAX_TEMPLATE_SIZE:
-        return _exceeded_limit(text)
+    if limit := _exceeded_limit(text):
+        return limit
+    tag = unmatched_tag(text.tags, text.source.text)
+    if tag is None or _jinja_error(text):
+        return "the template is not valid Jinja"
     line = original_span(text.source.span(tag.start, tag.end)).line
-    if unclosed:
-        return f"the tag in line {line} is not closed"
     if tag.kind in ("elif", "else", "end"):
         return f"the tag in line {line} belongs to no open block"
     block = f"'{tag.kind}'" if tag.kind in ("if", "for") else "block"

@@ -9,7 +9,6 @@ from typing import NamedTuple
 _TAG_START = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
 _TAG_ENDS = {"{{": "}}", "{%": "%}", "{#": "#}", "<%": "%>"}
 _MAX_TAG_LENGTH = 2000
-_STRING = r"""(?s)"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?"""
 _GO_CONTROL = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
 """The `{{ … }}` tags of Go templates that print nothing."""
 _TAG_KINDS = (
@@ -71,16 +70,6 @@ def bare_ansible_managed(all_tags: list[Tag], text: str) -> Tag | None:
     lines = re.finditer(r"(?m)^[ \t]*(\{\{ *ansible_managed *-?\}\})", text)
     starts = {line.start(1) for line in lines}
     return next((tag for tag in all_tags if tag.start in starts), None)
-
-
-def unclosed_tag(all_tags: list[Tag], text: str) -> Tag | None:
-    """Returns a tag of Jinja that lacks its end, as in `{{ name }`, and so extends to that of another."""
-    for tag in all_tags:
-        if text.startswith(("{{", "{%"), tag.start):
-            code = re.sub(_STRING, "", text[tag.start + 2 : tag.end - 2])
-            if re.search(r"\{[{%]", code) or code.count("}") > code.count("{"):
-                return tag
-    return None
 
 
 def _is_section_brace(text: str, start: int, body: str) -> bool:

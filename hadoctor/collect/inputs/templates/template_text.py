@@ -248,7 +248,7 @@ class TemplateText:
         made_up = stand_ins.word(
             _normalise_placeholder(text),
             iterations,
-            name=word.role in (Role.ID, Role.WORD, Role.NODES),
+            name=word.role in (Role.ID, Role.WORD, Role.NODES) or self._identifies_node(word),
         )
         return f"{made_up}=1" if word.role is Role.PAIRS else made_up
 
