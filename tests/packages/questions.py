@@ -13,6 +13,7 @@ INPUTS = {
     "logs": "incidents/power-loss",
     "why": "why",
     "demo": "demo",
+    "role": "broken-files/jinja-in-tasks",
 }
 """Folders of fixtures/, by the names of their copies."""
 CLUSTER = (
@@ -33,6 +34,7 @@ QUESTIONS = (
     Question("undo --help", 0, "--list"),
     Question("drill --help", 0, "--allow-down"),
     Question("check --format brief tutorial", 1, " TOT001 "),
+    Question("check --format brief role", 1, " PCM286 not valid Jinja"),
     Question("diagnose paste/paste.txt", 1, "probable cause:\nerror RUN294 "),
     Question("diagnose demo/facts", 1, "probable cause:\nerror FW001 "),
     Question("convert --to pcs demo/cluster.crm", 0, "resource create nginx-ip "),
