@@ -40,9 +40,10 @@ from hadoctor.cli.output import (
 )
 from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.report_options import parse_outputs
-from hadoctor.cli.settings import describe_origin, load_config_and_rules
+from hadoctor.cli.settings import describe_origin, load_config_and_rules, say_setting
 from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.git_index import repository_root
+from hadoctor.command import sh
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine import Report
 from hadoctor.engine.baseline import BaselineError
@@ -272,6 +273,8 @@ def run_check(options: Options) -> NoReturn:
         say(f"the default path is {DEFAULT_PATHS[0]}; to check this repository: hadoctor check .")
     print_side_notes(report, options)
     _say_how_to_exclude(report, options, config)
+    if baseline and baseline.written_findings is not None:
+        _say_how_to_use(baseline.path, options, config)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
 
@@ -326,6 +329,16 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
     say(f"{baseline.path}: recorded {plural(len(findings), 'finding')}{note}")
 
 
+def _say_how_to_use(baseline_path: str, options: Options, config: Config) -> None:
+    """Prints what makes later runs read a new baseline, unless the settings already name it."""
+    if options.no_config:
+        say(sh("to use the baseline, add this option: --baseline {}", baseline_path))
+    elif not config.baseline or os.path.realpath(config.baseline) != os.path.realpath(
+        baseline_path
+    ):
+        say_setting("to use the baseline", "baseline", config.relative(baseline_path), config)
+
+
 def _say_how_to_exclude(report: Report, options: Options, config: Config) -> None:
     """Prints the setting that lets the run pass without the files that it could not read."""
     # A file that the user names is always read, but the hook's arguments come from pre-commit.
@@ -340,23 +353,10 @@ def _say_how_to_exclude(report: Report, options: Options, config: Config) -> Non
 
         patterns = list(dict.fromkeys((*config.exclude, *map(escape, paths))))
         files = "this file" if len(paths) == 1 else "these files"
-        _say_setting(f"to pass without checking {files}", "exclude", patterns, options, config)
-
-
-def _say_setting(purpose: str, key: str, value: object, options: Options, config: Config) -> None:
-    """Prints a line for the settings file. It is not wrapped, so that the user can copy it."""
-    import json
-
-    sys.stdout.flush()
-    path = printable(os.path.relpath(config.path)) if config.path else "hadoctor.toml"
-    place = (
-        f"below [tool.hadoctor] in {path}"
-        if path.endswith("pyproject.toml")
-        else f"at the top of {path}"
-    )
-    step = f"change {key} in {path} to" if key in config.raw_table else f"add this line {place}"
-    say(f"{purpose}, {'leave out --no-config and ' if options.no_config else ''}{step}:")
-    print(f"  {key} = {printable(json.dumps(value, ensure_ascii=False))}", file=sys.stderr)
+        purpose = f"to pass without checking {files}"
+        if options.no_config:
+            purpose = f"{purpose} (without --no-config)"
+        say_setting(purpose, "exclude", patterns, config)
 
 
 def _refuse_overwriting(options: Options, destinations: list[Destination]) -> None:

@@ -138,6 +138,8 @@ def _root_sees_more(report: Report, options: Options) -> bool:
 
 def _hook_call(options: Options) -> HookCall:
     """Returns the arguments that another run must repeat to get the same findings."""
+    from hadoctor.cli.settings import describe_place
+    from hadoctor.engine.config import find
     from hadoctor.report.baseline_steps import HookCall
 
     values = {
@@ -158,8 +160,9 @@ def _hook_call(options: Options) -> HookCall:
     for name, given in values.items():
         arguments += (word for value in given if value for word in (name, value))
     paths = () if options.paths == (".",) else options.paths
-    settings_file = "" if options.no_config else options.config or "hadoctor.toml"
-    return HookCall(tuple(arguments), paths, settings_file)
+    if options.no_config:
+        return HookCall(tuple(arguments), paths)
+    return HookCall(tuple(arguments), paths, describe_place(options.config or find(os.getcwd())))
 
 
 def _write_json(document: object, stream: TextIO) -> None:

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import os
+import sys
+
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import DEFAULT_PATHS, Options
 from hadoctor.engine.config import (
@@ -14,6 +17,7 @@ from hadoctor.engine.config import (
     parse_profile,
 )
 from hadoctor.engine.registry import RuleSelection, UnknownCodeError, select_rules, split_codes
+from hadoctor.report.text import printable
 
 ConfigAndRules = tuple[Config, RuleSelection]
 
@@ -62,3 +66,22 @@ def _load_config(options: Options) -> Config:
 
 def describe_origin(config: Config) -> str:
     return f"settings: {config.path} ({config.origin})" if config.path else "no settings file"
+
+
+def describe_place(path: str | None) -> str:
+    """Returns where a new setting belongs, given the settings file in use."""
+    name = os.path.relpath(path) if path else "hadoctor.toml"
+    is_shared = os.path.basename(name) == "pyproject.toml"
+    return f"below [tool.hadoctor] in {name}" if is_shared else f"at the top of {name}"
+
+
+def say_setting(purpose: str, key: str, value: object, config: Config) -> None:
+    """Prints a line for the settings file. It is not wrapped, so that the user can copy it."""
+    import json
+
+    sys.stdout.flush()
+    if key in config.raw_table:
+        say(f"{purpose}, change {key} in {os.path.relpath(config.path)} to:")
+    else:
+        say(f"{purpose}, add this line {describe_place(config.path)}:")
+    print(f"  {key} = {printable(json.dumps(value, ensure_ascii=False))}", file=sys.stderr)

@@ -5,10 +5,11 @@ It is here and not in `engine/`, because one step finds the causes among the fin
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.counting import COUNTED_BY_CHECK
-from hadoctor.collect.inputs.git_index import untouched_by_commit
+from hadoctor.collect.inputs.git_index import committed_lines, untouched_by_commit
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.dropped_input import notable_gaps
 from hadoctor.engine.failed_actions import failed_actions
@@ -20,6 +21,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import HOST, SYNTAX, Subject
 from hadoctor.facts.subject_streams import split_optional, with_parts
+from hadoctor.finding import Severity
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -114,6 +116,8 @@ def check_inputs(
         report = report._replace(
             untouched_paths=untouched or frozenset(), is_nothing_staged=untouched is None
         )
+        if untouched is not None and not steps.baseline:
+            report = report._replace(has_inherited_findings=_has_inherited_findings(report))
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
         from hadoctor.diagnosis.saved_nodes import with_causes
 
@@ -129,6 +133,19 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
     recognise renamed files. An upgrade check and a hook add findings afterwards."""
     return not (steps.baseline or steps.is_hook or targets.distribution)
+
+
+def _has_inherited_findings(report: Report) -> bool:
+    """Returns whether an error or warning is on a line that the commit does not change, or in a file that it
+    adds."""
+    lines_of = cache(committed_lines)
+    for reported in report.findings:
+        at = reported.finding.at
+        if reported.severity > Severity.INFO:
+            lines = lines_of(at.source.name)
+            if lines is None or at.source.line_bytes(at.line) in lines:
+                return True
+    return False
 
 
 def _without_explained_unread(report: Report) -> Report:

@@ -93,7 +93,7 @@ class Config(NamedTuple):
         return bool(self.rules or self.services or self.unused_requests)
 
     def relative(self, path: str) -> str:
-        """Returns a path as the setting `exclude` sees it: relative to the settings file."""
+        """Returns a path relative to the settings file, as the settings `exclude` and `baseline` need it."""
         return os.path.relpath(path, os.path.dirname(self.path) or ".")
 
     def excludes(self, path: str) -> bool:

@@ -207,6 +207,8 @@ class Report(NamedTuple):
     """The gaps that the report for people shows with `dropped`. Other formats have them in `skipped`."""
     is_nothing_staged: bool = False
     """In a hook: whether it runs without a commit, as with `pre-commit run --all-files`."""
+    has_inherited_findings: bool = False
+    """In a hook without a baseline: whether a finding may be older than the commit."""
     unfixed_kinds: tuple[tuple[str, str], ...] = ()
     """The found files that `--fix` leaves alone, each with the value of `--count` that would include it."""
 

@@ -1,4 +1,4 @@
-"""Shows the way out if the hook only stops a commit for findings in other files."""
+"""Shows the way out if the hook stops a commit for findings that the repository may have had before."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from hadoctor.report.text import HANG, Piece, printable
 
 _NEW_BASELINE = "hadoctor-baseline.json"
 _OUTSIDE_COMMIT = "only files outside this commit stop it"
+_INHERITED = "a baseline can accept findings that were there before"
 _WITHOUT_COMMIT = "these findings would stop every commit"
 
 
@@ -24,23 +25,25 @@ class HookCall(NamedTuple):
     """The further options that decide which findings it has."""
     paths: tuple[str, ...] = ()
     """The files and folders to check; empty for the whole repository."""
-    settings_file: str = ""
-    """The file in which a baseline can be named; empty if it reads no settings."""
+    settings_place: str = ""
+    """Where a baseline can be named, such as `at the top of hadoctor.toml`; empty if it reads no
+    settings."""
 
 
 def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> Iterator[list[Piece]]:
-    """Yields the steps that record the findings, if none that stops the commit is in its files."""
+    """Yields the steps that record the findings, unless the commit has clearly brought them."""
     stopping = (item.finding for item in report.findings if item.severity >= stops_commit)
     are_old = all(paths_of(finding) <= report.untouched_paths for finding in stopping)
     # `pre-commit run --all-files` is the usual way to try a new hook.
     is_first_run = report.is_nothing_staged and not (report.baseline or call.paths)
-    # No baseline is written unless everything could be checked.
-    if not (are_old or is_first_run) or report.unreadable or report.broken:
+    # No baseline is written after a rule has crashed. For an unreadable file, `check` prints a further step.
+    if not (are_old or is_first_run or report.has_inherited_findings) or report.broken:
         return
     path = report.baseline.path if report.baseline else _NEW_BASELINE
     arguments = (*call.arguments, *call.paths)
     command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, arguments)
-    yield [HANG, ("plain", _WITHOUT_COMMIT if is_first_run else _OUTSIDE_COMMIT)]
+    situation = _OUTSIDE_COMMIT if are_old else _INHERITED
+    yield [HANG, ("plain", _WITHOUT_COMMIT if is_first_run else situation)]
     yield [HANG, ("plain", "to fix them later, run this in the repository's top folder:")]
     yield command_row(command.rstrip(), has_condition=True)
     yield [HANG, ("plain", printable(_last_step(report, call)))]
@@ -49,7 +52,7 @@ def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> It
 def _last_step(report: Report, call: HookCall) -> str:
     if report.baseline:
         return "then add that file to the commit"
-    if not call.settings_file:
+    if not call.settings_place:
         return f"then commit that file, and add --baseline {_NEW_BASELINE} to the hook's arguments"
     setting = f'baseline = "{_NEW_BASELINE}"'
-    return f"then put {setting} at the top of {call.settings_file}, and commit both files"
+    return f"then put {setting} {call.settings_place}, and commit both files"

@@ -1,4 +1,4 @@
-"""A hook that only stops for findings outside the commit shows how to record them in a baseline."""
+"""A hook that stops for findings that may be older than the commit shows how to record them."""
 
 import re
 import subprocess
@@ -21,6 +21,9 @@ def _new_files_are_staged(monkeypatch):
 
     monkeypatch.setattr(folder_search, "tracked_files", folder_search.walk)
     monkeypatch.setattr(check, "untouched_by_commit", untouched)
+    # The commit adds lines to new.sh, and all of newly-added.sh.
+    committed = {"./new.sh": frozenset({b"#!/bin/sh"})}
+    monkeypatch.setattr(check, "committed_lines", committed.get)
 
 
 def printed_command(out):
@@ -55,8 +58,41 @@ class TestWithoutGit:
         assert printed_command(cli("check --pre-commit").out) == WRITE
 
     @pytest.mark.parametrize(
-        "files", [{"new.sh": MISTAKE}, {"new.sh": MISTAKE, "old.sh": MISTAKE}, {"old.sh": ADVICE}]
+        "files", [{"newly-added.sh": MISTAKE}, {"new.sh": MISTAKE, "old.sh": MISTAKE}]
     )
+    def test_inherited_findings_get_the_steps_until_there_is_a_baseline(self, cli, write, files):
+        write(files)
+        assert printed_command(cli("check --pre-commit").out) == WRITE
+        cli(WRITE.removeprefix("hadoctor "))
+        write({"hadoctor.toml": f"{SETTING}\n", "newer.sh": MISTAKE.replace(" a ", " b ")})
+        done = cli("check --pre-commit")
+        assert (done.code, "--write-baseline" in done.out) == (1, False)
+
+    def test_an_unreadable_file_does_not_hide_the_steps(self, cli, write):
+        write({"old.sh": MISTAKE, "cib.xml": ""})
+        done = cli("check --pre-commit")
+        assert (printed_command(done.out), 'exclude = ["cib.xml"]' in done.err) == (WRITE, True)
+        refused = cli(WRITE.removeprefix("hadoctor ")).err
+        assert ("not written" in refused, "exclude = " in refused) == (True, True)
+
+    def test_the_steps_name_the_settings_file_in_use(self, cli, write):
+        write({"old.sh": MISTAKE, "pyproject.toml": "[tool.hadoctor]\n"})
+        assert "below [tool.hadoctor] in pyproject.toml" in cli("check --pre-commit").out
+
+    def test_a_new_baseline_comes_with_the_line_for_the_settings(self, cli, write, monkeypatch):
+        root = write({"site/old.sh": MISTAKE, "hadoctor.toml": ""})
+        monkeypatch.chdir(root / "site")
+        line = 'baseline = "site/known.json"\n'
+        assert cli("check . --write-baseline known.json").err.endswith(
+            f"../hadoctor.toml:\n  {line}"
+        )
+        write({"hadoctor.toml": line})
+        assert cli("check .").code == 0
+        assert "to use" not in cli("check . --write-baseline known.json").err
+        assert "change baseline in" in cli("check . --write-baseline other.json").err
+        assert "--baseline b.json" in cli("check . --write-baseline b.json --no-config").err
+
+    @pytest.mark.parametrize("files", [{"new.sh": MISTAKE}, {"old.sh": ADVICE}])
     def test_a_new_mistake_or_a_commit_that_passes_gets_no_steps(self, cli, write, files):
         write(files)
         assert "baseline" not in cli("check --pre-commit").out
@@ -88,12 +124,29 @@ class TestWithoutGit:
         assert "--baseline hadoctor-baseline.json" in out
 
 
+def git(arguments):
+    identity = "-c user.name=x -c user.email=x@example.org"
+    subprocess.run(f"git {identity} {arguments}".split(), check=True, capture_output=True)
+
+
+@pytest.mark.real
+def test_only_a_mistake_on_a_changed_line_gets_no_steps(cli, write):
+    write({"site/setup.sh": MISTAKE})
+    git("init")
+    git("add .")
+    assert printed_command(cli("check --pre-commit").out) == WRITE
+    git("commit -m inherited")
+    write({"site/setup.sh": f"{MISTAKE}# a comment\n"})
+    git("add .")
+    assert printed_command(cli("check --pre-commit").out) == WRITE
+    write({"site/setup.sh": MISTAKE.replace("creat", "craete")})
+    git("add .")
+    done = cli("check --pre-commit")
+    assert (done.code, "baseline" in done.out) == (1, False)
+
+
 @pytest.mark.real
 def test_the_commit_that_adds_the_hook(cli, write):
-    def git(arguments):
-        identity = "-c user.name=x -c user.email=x@example.org"
-        subprocess.run(f"git {identity} {arguments}".split(), check=True, capture_output=True)
-
     write({"old.sh": MISTAKE})
     for arguments in ("init", "add .", "commit -m old"):
         git(arguments)

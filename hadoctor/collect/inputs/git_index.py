@@ -104,3 +104,15 @@ def untouched_by_commit(paths: Iterable[str]) -> frozenset[str] | None:
         for path in candidates
         if os.path.lexists(path) and os.path.realpath(path) not in staged
     )
+
+
+def committed_lines(path: str) -> frozenset[bytes] | None:
+    """Returns the lines that a file has in the last commit; None if that does not have the file."""
+    if (root := repository_root()) is None:
+        return None
+    with suppress(OSError):
+        name = f"HEAD:{os.path.relpath(os.path.realpath(path), root)}"
+        # Unlike `git show`, this runs no filter.
+        if not (process := run_git("cat-file", "blob", name, root=root)).returncode:
+            return frozenset(process.stdout.splitlines())
+    return None
