@@ -386,6 +386,20 @@ def test_the_advice_fits_the_process(observed, holder, advice):
     assert advice in observed(NGINX, IN_USE, **held_by(holder))[0].advice
 
 
+@pytest.mark.parametrize(
+    ("holder", "is_kept"),
+    [(COPY, True), (COPY._replace(unit="nginx.service"), True), (HOLDER, False)],
+    ids=["an instance", "an instance in a unit", "another program"],
+)
+def test_a_process_that_may_be_a_primary_is_left_running(observed, holder, is_kept):
+    clone = {"crm": "clone replicas app meta promotable=true"}
+    advice = observed(NGINX, IN_USE, **held_by(holder), **clone)[0].advice
+    assert ("leave it running" in advice, "stop" in advice or "kill" in advice) == (
+        is_kept,
+        not is_kept,
+    )
+
+
 @pytest.mark.parametrize(("node", "may_kill"), [("n1", False), ("n2", True)])
 def test_the_process_of_another_resource_is_never_killed(observed, node, may_kill):
     other = {"crm": "primitive admin nginx", "active": [ResourceState("admin", "", "", (node,))]}

@@ -567,11 +567,14 @@ class _Inspector:
         managed = {resource_unit(other) for other in self.local.pacemaker.primitives} - {""}
         if holder.pid == "1":
             return "stop and disable the socket unit that has this port: systemctl list-sockets"
+        is_own = self._is_copy(holder) or self._is_in_own_unit(holder)
+        if is_own and self.resource.promotable is not False:
+            return _keep_running(process)
         if holder.unit and holder.unit not in managed:
             return f"stop and disable {holder.unit}, or use another port"
         if (owner := self._possible_owner(holder)) and not self._is_in_own_unit(holder):
             return f"use another port, as {process} may belong to the resource {owner}"
-        if self._is_copy(holder) or self._is_in_own_unit(holder):
+        if is_own:
             command = sh("kill {}", [item.pid for item in holders])
             return f"end {process}, which may be left over from this resource: {command}"
         if holder.unit or holder.is_from_agent:
@@ -604,9 +607,12 @@ class _Inspector:
             remedy = "check that its agent looks for the right pid file"
             if timed_out(failure):
                 remedy = "raise the start timeout if the service only needs more time"
+            action = "stop what it has left"
+            if self.resource.promotable is not False:
+                action = _keep_running(listed(left, NAMED_MAX))
             yield Observation(
                 f"Pacemaker counts it as stopped, but it has left {listed(left, NAMED_MAX)} running",
-                f"{self.here} stop what it has left, and {remedy}",
+                f"{self.here} {action}, and {remedy}",
             )
 
     def _mount_users(self) -> Iterator[Observation]:
@@ -635,6 +641,14 @@ def _by_program(processes: Sequence[MainProcess]) -> list[list[MainProcess]]:
         groups.setdefault(process.name, []).append(process)
     # The first process of a unit stands for the others.
     return [sorted(group, key=lambda item: not item.unit) for group in groups.values()]
+
+
+def _keep_running(process: str) -> str:
+    """Returns the advice for a process of a replicated service that is in the way."""
+    return (
+        f"{process} may be a primary with the only copy of recent writes, so leave it running until you have"
+        " backed up its data, and only then make room for the cluster's instance"
+    )
 
 
 def _processes(group: Sequence[MainProcess]) -> str:
