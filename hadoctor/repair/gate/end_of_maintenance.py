@@ -162,10 +162,10 @@ class EndOfMaintenance:
     def _unrelated_before(self, place: Instance, *, is_home: bool) -> float:
         """Returns the time before which a process may be another instance of the same program.
 
-        That is the agent's last action. But a probe misses an untracked process, so it must not excuse
-        one on the node where the resource is about to start."""
+        That is the agent's last action. But a probe misses an untracked process, and a promotion follows
+        the start, so neither excuses a process on the resource's own node."""
         last = self._history.get(place)
-        if is_home and (last is None or last.task == "monitor"):
+        if is_home and (last is None or last.task not in ("start", "stop")):
             daemons = running_programs(self._access.world(self._hosts[place[1]]), ["pacemakerd"])
             if not isinstance(daemons, Unknown) and daemons:
                 return daemons["pacemakerd"].started or math.inf

@@ -8,6 +8,7 @@ import pytest
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.repair.gate import end_of_maintenance
 from hadoctor.repair.work.step import Harm
+from hadoctor.scheduler.history import RecordedOperation
 from tests.repair.fake_cluster import POWER, Resource
 from tests.repair.tables import table
 
@@ -107,6 +108,16 @@ def test_a_process_that_is_older_than_the_start_of_the_resource_is_a_risk(judge)
 def test_a_probe_that_has_missed_the_process_does_not_excuse_it(started, steps, judge):
     cluster = with_processes(pair(WEB._replace(on="")), "n1", NGINX._replace(started=started))
     assert commands(judge(cluster, WEB)) == steps
+
+
+@table("task, is_refused", {"a start": ("start", False), "a promotion": ("promote", True)})
+def test_only_a_later_start_shows_that_a_process_is_another_instance(
+    task, is_refused, judge, monkeypatch
+):
+    history = {("web", "n1"): RecordedOperation(task, "0", "", time=700.0)}
+    monkeypatch.setattr(end_of_maintenance, "last_operations", lambda _: history)
+    prediction = judge(with_processes(pair(WEB), "n1", NGINX._replace(started=600.0)))
+    assert bool(prediction.objections) is is_refused
 
 
 @pytest.mark.parametrize("process", [NGINX, LIKE_THE_AGENT])
