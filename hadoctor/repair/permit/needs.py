@@ -72,14 +72,14 @@ def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
     """Returns why hadoctor should check the other nodes, although this node's plan needs none."""
     if may_join(plan, diagnosis.report):
         return Need.JOIN
-    for job in plan.jobs:
-        if job.needs_other_nodes:
-            ends_maintenance = ClusterEvent.END_OF_MAINTENANCE in job.events
-            return Need.MAINTENANCE if ends_maintenance else Need.START
     failed_on = {cleanup.node for job in plan.jobs for cleanup in job.cleanups}
     if failed_on - facts_by_uname(diagnosis.snapshots).keys():
         # Only that node has the reason, and the cleanup erases what leads to it.
         return Need.CAUSE
+    for job in plan.jobs:
+        if job.needs_other_nodes:
+            ends_maintenance = ClusterEvent.END_OF_MAINTENANCE in job.events
+            return Need.MAINTENANCE if ends_maintenance else Need.START
     return None
 
 

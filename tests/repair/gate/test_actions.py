@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.gate import simulation
+from hadoctor.repair.gate import simulated_resources
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.observe import dependent_units
 from hadoctor.repair.observe.health import LossKind
@@ -181,7 +181,7 @@ def test_a_cluster_that_does_not_settle(monkeypatch):
     def restless(scheduler, cib):
         return settle(scheduler, cib)._replace(finished=False)
 
-    monkeypatch.setattr(simulation, "settle", restless)
+    monkeypatch.setattr(simulated_resources, "settle", restless)
     gate = Cluster().running(APP).gate
     assert_objects(gate.rollout(rollout(standby("1"))).objections, "would not settle")
 
