@@ -38,10 +38,9 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fencing import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices, only_fenceable_nodes
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import node
@@ -57,16 +56,9 @@ from hadoctor.thing import node
 def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     devices = fence_devices(pacemaker)
-    if not nodes.knows_all_nodes or pacemaker.is_fencing_enabled is not True or not devices:
+    covered = only_fenceable_nodes(pacemaker)
+    if covered is None or not nodes.knows_all_nodes:
         return
-    if watchdog_timeout(pacemaker) is not None:
-        return
-    covered: set[str] = set()
-    for device in devices:
-        # A device without a fixed list of nodes may be able to fence any node.
-        if device.targets is None:
-            return
-        covered |= device.targets
     # FEN010 reports the nodes that a device lists under a wrong name.
     misnamed = {nodes.similar_name(name) for name in covered if not nodes.has(name)}
     # The only node of a cluster needs no fence device.

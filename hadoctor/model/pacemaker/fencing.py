@@ -20,6 +20,7 @@ from hadoctor.model.pacemaker.fence_parameters import (
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting, setting_text
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.target import Target
 
 SBD_AGENTS = ("external/sbd", "fence_sbd")
@@ -276,3 +277,20 @@ def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
         None if setting is None else values.interval(setting.value or "", pacemaker.target)
     )
     return (milliseconds, setting) if milliseconds else (60_000, setting)
+
+
+def only_fenceable_nodes(pacemaker: Pacemaker) -> set[str] | None:
+    """Returns the names that the fence devices list, in lower case, if no other node can be fenced. Returns
+    None if fencing is off, has no device, or may work for any node."""
+    devices = fence_devices(pacemaker)
+    if pacemaker.is_fencing_enabled is not True or not devices:
+        return None
+    if watchdog_timeout(pacemaker) is not None:
+        return None
+    covered: set[str] = set()
+    for device in devices:
+        # A device without a fixed list of nodes may be able to fence any node.
+        if device.targets is None:
+            return None
+        covered |= device.targets
+    return covered

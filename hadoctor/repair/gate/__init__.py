@@ -4,7 +4,7 @@
   `jobs` orders the work that has passed.
 * `undo_risks` says what an undo takes from the resources.
 * `checklist` collects the `preconditions` of each event, which use `objections`, `second_copies`,
-  `replication_ports`, `cib_meeting` and `proxmox_join`.
+  `addresses_in_use`, `new_nodes`, `replication_ports`, `cib_meeting` and `proxmox_join`.
 * `simulation` follows the steps, with `simulated_resources`, `quorum_model`, `handover`, `connections`,
   `restored_attributes`, `joining_attributes` and `named_links`.
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a

@@ -23,8 +23,10 @@ from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import holds_data
 from hadoctor.phrase import either, listed
+from hadoctor.repair.gate.addresses_in_use import addresses_before_first_start
 from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.handover import starts_without_others
+from hadoctor.repair.gate.new_nodes import new_nodes, without_fence_device
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
     proxmox_objections,
@@ -239,6 +241,7 @@ def _join(context: EventContext) -> Iterator[Concern]:
     if pacemaker:
         yield from mounts_before_join(context.access, status, pacemaker)
     if right and pacemaker:
+        yield from _new_nodes(context, right, pacemaker)
         yield from _first_start(
             context, joining, ResourceHealth(ClusterState(""), right.xml, pacemaker)
         )
@@ -252,12 +255,35 @@ def _first_start(
     context: EventContext, joining: set[str], stored: ResourceHealth
 ) -> Iterator[Concern]:
     """Yields what speaks against starting Pacemaker on only some nodes, while it runs on none."""
-    status = context.status
+    status, unread = context.status, context.unread_nodes()
     is_first = context.starts_pacemaker and not status.running(PACEMAKER)
-    if not is_first or joining.issuperset(status.nodes) or in_maintenance(stored.cib):
+    if not is_first or in_maintenance(stored.cib):
         return
-    yield from copies_outside(context.access, status, joining, stored)
-    yield from starts_without_others(stored.pacemaker, sorted(joining))
+    # Otherwise Pacemaker waits for the missing nodes, whose own Pacemaker may be running the addresses.
+    are_all_members = len(status.nodes[context.nodes[0]].members) >= len(status.nodes) + len(unread)
+    if unread and are_all_members:
+        yield from addresses_before_first_start(context.access, status, stored.pacemaker, unread)
+    if not joining.issuperset(status.nodes):
+        yield from copies_outside(context.access, status, joining, stored)
+        yield from starts_without_others(stored.pacemaker, sorted(joining))
+
+
+def _new_nodes(context: EventContext, cib: PartitionCib, pacemaker: Pacemaker) -> Iterator[Concern]:
+    """Judges the nodes that the step adds to the CIB: by letting them join, or by making a complete
+    cluster use a longer nodelist. A waiting edit must not keep an old member from rejoining."""
+    status, node = context.status, context.nodes[0]
+    text = context.model.file(node, CONF)
+    conf = parse_conf(text, context.access.targets[node]) if isinstance(text, bytes) else None
+    if conf is None:
+        return
+    new = new_nodes(conf, pacemaker)
+    is_complete = cib.serving_members >= len(pacemaker.members)
+    if not (is_complete and isinstance(context.step, (Reload, WhileStopped))):
+        # A node that opens its firewall may be the one that has kept a new node out.
+        arriving = {short_name(name) for name in (*context.nodes, *status.running(PACEMAKER))}
+        ids = {status.nodes[name].nodeid for name in status.running(PACEMAKER)}
+        new = {name: id_ for name, id_ in new.items() if short_name(name) in arriving or id_ in ids}
+    yield from without_fence_device(new, pacemaker, in_maintenance=in_maintenance(cib.xml))
 
 
 def _configuration(context: EventContext, cib: PartitionCib | None) -> Pacemaker | None:

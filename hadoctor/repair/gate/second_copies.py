@@ -14,6 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import provides_storage
 from hadoctor.phrase import either, listed
+from hadoctor.repair.gate.addresses_in_use import addresses_before_edit
 from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
@@ -137,7 +138,10 @@ def _search_before_edit(
         yield from _judge_node(access, status, name, state, starting)
     if starts:
         unread = unread_nodes(access, status, answer[0])
-        yield from _starts_beside_unread_nodes(state, {id_ for id_, _ in starts}, unread)
+        stopped = {id_ for id_, _ in starts} - {id_ for id_, _ in active_instances(state.cluster)}
+        if unread:
+            yield from addresses_before_edit(access, status, state.pacemaker, stopped)
+            yield from _starts_beside_unread_nodes(state, stopped, unread)
 
 
 def _starts_beside_unread_nodes(
@@ -145,8 +149,7 @@ def _starts_beside_unread_nodes(
 ) -> Iterator[Unchecked]:
     """Yields the risk of starting what must run only once. While the cluster does not run it, somebody may
     have started it on an unread node, or have mounted its disk there to look at it."""
-    stopped = set(starting) - {id_ for id_, _ in active_instances(state.cluster)}
-    exposed = stopped & single_services(state.pacemaker) if unread else set()
+    exposed = single_services(state.pacemaker).intersection(starting)
     services = [service for service in state.pacemaker.services if service.id in exposed]
     disks = tuple(item.id for item in services if provides_storage(item) and not item.clone)
     others = tuple(item.id for item in services if item.id not in disks)

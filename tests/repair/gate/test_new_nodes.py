@@ -1,0 +1,44 @@
+"""No repair adds a node to the cluster that no fence device can fence."""
+
+from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
+from hadoctor.repair.work.step import Harm
+from tests.repair.changes import start
+from tests.repair.fake_cluster import POWER, Cluster
+from tests.repair.tables import table
+
+FENCING = {"stonith-enabled": "true"}
+PAIR = {"pcmk_host_list": "n1 n2"}
+
+
+def start_of_n3(device, *, is_new=True, **properties):
+    cluster = Cluster("12", down="3").running(POWER._replace(parameters=device))
+    cluster.having(properties=FENCING | properties)
+    if is_new:
+        pair = Cluster("12").running(*cluster.resources).having(properties=cluster.properties)
+        cib = pair.nodes["n1"].run("cibadmin", "--query").out
+        cluster.on("12", answers={"cibadmin --query": cib})
+    return cluster.gate.preconditions(start("3", (COROSYNC, PACEMAKER)))
+
+
+@table("device, options, is_refused", {
+    "the device lists only the old nodes": (PAIR, {}, True),
+    "it maps only the old nodes": ({"pcmk_host_map": "n1:1;n2:2"}, {}, True),
+    "it lists the new node": ({"pcmk_host_list": "n1 n2 N3"}, {}, False),
+    "it is asked which nodes it can fence": ({}, {}, False),
+    "fencing is off": (PAIR, {"stonith-enabled": "false"}, False),
+    "a watchdog fences every node": (PAIR, {"stonith-watchdog-timeout": "10"}, False),
+    "the node has been a member before": (PAIR, {"is_new": False}, False),
+})  # fmt: skip
+def test_the_start_of_a_node(device, options, is_refused):
+    prediction = start_of_n3(device, **options)
+    assert bool(prediction.objections) is is_refused
+    assert (
+        any("add n3 to the pcmk_host_list" in line for line in prediction.way_forward) is is_refused
+    )
+
+
+def test_in_maintenance_mode_the_prompt_says_so_instead():
+    prediction = start_of_n3(PAIR, **{"maintenance-mode": "true"})
+    (risk,) = prediction.risks
+    assert (prediction.objections, risk.harm, risk.subjects) == ((), Harm.OUTAGE, ("n3",))
+    assert "no fence device can fence n3" in risk.text
