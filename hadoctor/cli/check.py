@@ -49,7 +49,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
-from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.subject import SYNTAX, Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 
@@ -398,7 +398,7 @@ def _show_files(inputs: Inputs, config: Config) -> NoReturn:
     paths = (
         subject.saved_facts_path or subject.input.path
         for subject in (*inputs.items, *inputs.setups)
-        if isinstance(subject, Subject)
+        if isinstance(subject, Subject) and subject.scope != SYNTAX
     )
     for path in dict.fromkeys(paths):
         print(printable(path), flush=True)

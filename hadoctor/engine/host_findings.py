@@ -14,7 +14,7 @@ from hadoctor.engine.results import Report, empty_report, location_key
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts.groups import Group
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.subject import COROSYNC, HOST, SYNTAX, Subject
+from hadoctor.facts.subject import COROSYNC, HOST, SYNTAX, Input, Subject
 from hadoctor.finding import Anchor, FindingKind, Reported, Severity, guided
 from hadoctor.model.corosync import Corosync
 
@@ -96,7 +96,10 @@ def with_host_inputs(report: Report, hosts: Sequence[Subject]) -> Report:
     for host in hosts:
         inputs, path = uncounted if host.optional_notations else counted, host.input.path
         is_listed = are_only_inputs or host.search_root is None or path in faulty
-        known = (*counted, *uncounted) if host.scope == SYNTAX else inputs
+        known: Sequence[Input] = inputs
+        if host.scope == SYNTAX:
+            # Valid syntax alone does not make a file checked.
+            is_listed, known = path in faulty, (*counted, *uncounted)
         if host.scope != HOST and is_listed and all(item.path != path for item in known):
             inputs.append(host.input)
     if uncounted or any(reported.finding.is_in_optional_input for reported in report.findings):

@@ -20,6 +20,7 @@ from hadoctor.collect.inputs.files import (
 )
 from hadoctor.collect.inputs.folder_search import SearchOptions
 from hadoctor.collect.inputs.host_setup import setup_subjects
+from hadoctor.collect.inputs.notations import is_template
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.unsupported import NOTHING_TO_READ
@@ -93,16 +94,24 @@ class Inputs(NamedTuple):
     def with_syntax(self, search: SearchOptions, *texts: Source) -> Inputs:
         """Adds the syntax of the scripts, playbooks and templates. If that is why a file was not read, the
         file gets a finding, and no longer fails the run as an unreadable input."""
-        read = [item for item in self.items if isinstance(item, Subject)]
-        plain = {item.input.path for item in read if _is_plain_text(item)}
+        plain = {
+            item.input.path
+            for item in self.items
+            if isinstance(item, Subject) and _is_plain_text(item)
+        }
         roots = {path: root for path, root in search.root_by_path.items() if path not in plain}
-        if not (roots or texts):
+        if not roots and all(text.name in plain for text in texts):
             return self
         from hadoctor.collect.inputs.file_syntax import found_sources, syntax_subjects
         from hadoctor.facts.file_syntax import FileSyntax
 
-        sources, read_paths = (*found_sources(roots), *texts), {item.input.path for item in read}
-        subjects = tuple(syntax_subjects(sources, read_paths, roots, search.searched_files))
+        inputs = (
+            item.input if isinstance(item, Subject) else item
+            for item in (*self.items, *self.setups)
+        )
+        known = {item.path for item in inputs} | {file.path for file in self.unread}
+        sources = (*found_sources(roots), *(text for text in texts if text.name not in plain))
+        subjects = tuple(syntax_subjects(sources, known, roots, search.searched_files))
         rejected = {
             subject.input.path
             for subject in subjects
@@ -131,7 +140,8 @@ def _is_plain_text(subject: Subject) -> bool:
     """Returns whether a file is a configuration and nothing else, or has saved facts."""
     source = subject.source
     is_whole_file = source is None or (source.file is source and not is_script(source))
-    return is_whole_file and not isinstance(subject.facts.get(Template), Template)
+    has_tags = isinstance(subject.facts.get(Template), Template) or is_template(subject.input.path)
+    return is_whole_file and not has_tags
 
 
 def _has_turned_out_readable(item: Subject | Input, read_paths: Collection[str]) -> bool:

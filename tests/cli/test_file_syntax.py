@@ -28,6 +28,8 @@ BROKEN_TASKS = {
     "no-break space": (f"- name: address\n\u00a0 {TASK[2:]}", "PCM285", 2),
     "conflict": (f"<<<<<<< HEAD\n{TASK}=======\n{TASK}>>>>>>> topic\n", "PCM284", 1),
     "tag between tasks": (f"{{% if a %}}\n{TASK}{{% endif %}}\n", "PCM285", 1),
+    "no dash": (f"name: a\n  {TASK[2:]}{TASK}", "PCM285", 2),
+    "unclosed list": ("- command:\n    argv: [pcs, property, set, a=b\n", "PCM285", 3),
     "unclosed tag": (f"- command: {CREATE}{{{{ ip }}\n", "PCM286", 1),
     "later line": (f"- shell: |\n    {CREATE}192.0.2.9\n    echo {{{{ 1 + }}}}\n", "PCM286", 3),
     "list of conditions": (f"{TASK}  when:\n  - true\n  - 1 = 1\n", "PCM286", 4),
@@ -169,6 +171,42 @@ def test_ansible_agrees(write, case):
 def test_files_that_are_not_judged_or_valid(cli, write, name):
     assert syntax_findings(write({name: VALID_FILES[name]})) == []
     assert cli(f"check --pre-commit --select {SYNTAX_CODES}").code == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "command", "is_reported"),
+    [
+        ("setup", f"{CREATE}192.0.2.9", True),
+        ("cluster.pcs", f"{CREATE}192.0.2.9", True),
+        ("setup.sh.j2", f"{CREATE}{{{{ ip }}}}", True),
+        ("variable.sh", "PCS=/sbin/pcs; $PCS property set maintenance-mode=false", True),
+        ("ports.sh", "ufw allow 5405/udp", True),
+        ("web.sh", "ufw allow 80/tcp", False),
+        ("README.md", f"```\n{CREATE}192.0.2.9\n```", False),
+        ("tool.py", f"run('{CREATE}192.0.2.9')", False),
+    ],
+)
+def test_a_merge_conflict(write, name, command, is_reported):
+    text = f"<<<<<<< HEAD\n{command}\n=======\n>>>>>>> topic\n"
+    assert syntax_findings(write({name: text})) == [("PCM284", 1)] * is_reported
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("cib.xml.j2", "<cib>{% if a %}<configuration/></cib>\n"),
+        ("cluster.crm", "{% if a %}\nprimitive a Dummy\n"),
+        ("cluster.crm.j2", "primitive a Dummy meta priority={{ a }\n"),
+        ("setup.sh.j2", f"#!/bin/sh\n{CREATE}{{{{ a b }}}}\n"),
+    ],
+)
+def test_a_broken_template_of_any_notation(write, name, text):
+    assert [code for code, _ in syntax_findings(write({name: text}))] == ["PCM286"]
+
+
+def test_a_case_without_esac(cli, write):
+    write({"setup.sh": f"#!/bin/sh\ncase $1 in\n  a) {CREATE}192.0.2.9;;\n"})
+    assert stoppers(cli) == [("PCM270", 2)]
 
 
 def test_the_variables_of_the_role_ha_cluster(write):

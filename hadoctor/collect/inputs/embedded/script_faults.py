@@ -189,10 +189,16 @@ def _early_ends(
 
 
 def _unclosed_block(file: Source) -> Fault | None:
-    """Returns a fault for an `if` or a loop whose closing keyword occurs nowhere after it."""
-    for opening, closing in (("then", "fi"), ("do", "done")):
+    """Returns a fault for an `if`, a `case` or a loop whose closing keyword occurs nowhere after it."""
+    condition = r"(?:if|for|while|until) [^\n#]{1,300}; *"
+    openings = {
+        "fi": f"{condition}(then)",
+        "done": f"{condition}(do)",
+        "esac": r"case \S{1,300} (in)",
+    }
+    for closing, opening in openings.items():
         last = max((match.end() for match in re.finditer(rf"\b{closing}\b", file.text)), default=0)
-        head = re.compile(rf"(?m)^[ \t]*(?:if|for|while|until) [^\n#]{{1,300}}; *({opening})\r?$")
+        head = re.compile(rf"(?m)^[ \t]*{opening}\r?$")
         # In a here-document, the line may be in another language.
         if (match := head.search(file.text, last)) and "<<" not in file.text[: match.start()]:
             cause = f"'{closing}' is missing, so the shell stops here"

@@ -12,8 +12,8 @@ from contextlib import suppress
 
 from hadoctor.collect.inputs.classify import COPY_NAME, searched_part, skip_reason
 from hadoctor.collect.inputs.counting import PLAYBOOKS, SCRIPTS, TEMPLATE_FILES
-from hadoctor.collect.inputs.embedded import is_script
-from hadoctor.collect.inputs.notations import is_template
+from hadoctor.collect.inputs.embedded import DOCUMENTS, is_script
+from hadoctor.collect.inputs.templates.jinja_files import is_jinja_template
 from hadoctor.facts import Facts
 from hadoctor.facts.file_syntax import FileSyntax
 from hadoctor.facts.subject import SYNTAX, Input, Subject
@@ -22,9 +22,11 @@ from hadoctor.source import Source, Span
 _MAX_SIZE = 8 * 1024 * 1024
 """The readers refuse a larger file with commands, and report that."""
 _CLUSTER_COMMAND = (
-    r"(?m)^[^#\n]*?(?:\b(?:pcs|crm|crm_[a-z]+|cibadmin)[ \t\xc2]|\b(?:pcs|pacemaker)_\w+:|\btotem *\{"
-    r"|\bha_cluster_\w+:)"
+    r"(?m)^[^#\n]*?(?:\b(?:pcs|crm|crm_[a-z]+|cibadmin)[\s,\xc2]|\b(?:pcs|pacemaker|ha_cluster)_\w+:"
+    r"|\btotem *\{)"
 )
+_SHELL_NAME = r"\.(?:sh|bash|pcs)(?:\.\w+)?$|(?:^|/)[a-z0-9_-]+$"
+"""A script, a template of one, or a file without an ending."""
 _CONFLICT = r"(?m)^<{7}(?: .*|\r?)$"
 
 
@@ -43,13 +45,19 @@ def found_sources(root_by_path: Mapping[str, str | None]) -> Iterator[Source]:
 
 def syntax_subjects(
     sources: Iterable[Source],
-    read_paths: Collection[str] = (),
+    cluster_paths: Collection[str] = (),
     root_by_path: Mapping[str, str | None] | None = None,
     searched_files: Sequence[str] = (),
 ) -> Iterator[Subject]:
-    """Yields a subject for each script, playbook and template that is in `read_paths` or has a fault.
-    `searched_files` are all files of the searched directories, which may define variables."""
-    judged = [(source, *result) for source in sources if (result := _judge(source))]
+    """Yields a subject for each script, playbook and template of a cluster.
+
+    `cluster_paths` are the files that were read or listed. `searched_files` are all files of the searched
+    directories, which may define variables."""
+    judged = [
+        (source, *result)
+        for source in sources
+        if (result := _judge(source, is_known=source.name in cluster_paths))
+    ]
     misspelt: Mapping[Span, str] = {}
     if searched_files and (uses := [use for *_, variables in judged for use in variables]):
         from hadoctor.collect.inputs.file_syntax.variables import misspelt_variables
@@ -57,45 +65,39 @@ def syntax_subjects(
         misspelt = misspelt_variables(uses, searched_files)
     for source, kind, syntax, variables in judged:
         pairs = tuple((use, misspelt[use]) for use in variables if use in misspelt)
-        syntax = syntax._replace(misspelt_variables=pairs)
-        if source.name in read_paths or syntax.is_rejected or syntax.python_calls or pairs:
-            root = (root_by_path or {}).get(source.name)
-            yield Subject(
-                Input(source.name, SYNTAX),
-                Facts({FileSyntax: syntax}),
-                scope=SYNTAX,
-                search_root=root,
-                file_kind=kind if root else "",
-            )
+        root = (root_by_path or {}).get(source.name)
+        yield Subject(
+            Input(source.name, SYNTAX),
+            Facts({FileSyntax: syntax._replace(misspelt_variables=pairs)}),
+            scope=SYNTAX,
+            search_root=root,
+            file_kind=kind if root else "",
+        )
 
 
-def _judge(source: Source) -> tuple[str, FileSyntax, tuple[Span, ...]] | None:
+def _judge(source: Source, *, is_known: bool) -> tuple[str, FileSyntax, tuple[Span, ...]] | None:
     """Returns the kind of a file, its faults, and the variables that Ansible has to provide. Returns None for
-    any other file than a script, a playbook or a template."""
-    name = source.name
-    has_tags = is_template(name) or b"{%" in source.data or b"{{" in source.data
-    is_shell = is_script(source) or name.endswith(".pcs")
-    is_yaml = name.endswith((".yml", ".yaml")) or source.data.startswith((b"---\n", b"- "))
-    if not (has_tags or is_shell or is_yaml) or len(source.data) > _MAX_SIZE:
+    any other file than a script, a playbook or a template of a cluster."""
+    name, data = source.name, source.data
+    if name.lower().endswith(DOCUMENTS) or len(data) > _MAX_SIZE:
         return None
-    has_command = re.search(_CLUSTER_COMMAND, source.text) is not None
-    conflicts = _conflict_markers(source) if has_command else ()
-    if has_tags or is_yaml:
+    if not (is_known or re.search(_CLUSTER_COMMAND, source.text)):
+        return None
+    has_yaml_name = name.endswith((".yml", ".yaml"))
+    is_shell = is_script(source) or re.search(_SHELL_NAME, name) is not None
+    conflicts = _conflict_markers(source)
+    if has_yaml_name or data.startswith((b"---\n", b"- ")) or re.search(rb"\{[{%#]", data):
         from hadoctor.collect.inputs.file_syntax import ansible
 
-        if is_yaml and has_command and ansible.is_ansible_yaml(source):
+        if not has_yaml_name and is_jinja_template(source):
+            syntax, variables = ansible.judge_template(source)
+            # In a configuration, the reader reports the markers as wrong lines.
+            syntax = syntax._replace(conflict_markers=conflicts if is_shell else ())
+            return TEMPLATE_FILES, syntax, variables
+        if (has_yaml_name or "." not in os.path.basename(name)) and ansible.is_ansible_yaml(source):
             if conflicts:
                 return PLAYBOOKS, FileSyntax(conflicts), ()
             return PLAYBOOKS, *ansible.judge_yaml(source, _CLUSTER_COMMAND)
-        if not name.endswith((".yml", ".yaml")) and ansible.is_cluster_template(
-            source, has_command=has_command
-        ):
-            syntax, variables = ansible.judge_template(source)
-            return (
-                TEMPLATE_FILES,
-                syntax._replace(conflict_markers=conflicts if is_shell else ()),
-                variables,
-            )
     return (SCRIPTS, FileSyntax(conflicts), ()) if is_shell else None
 
 

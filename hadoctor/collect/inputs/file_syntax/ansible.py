@@ -10,8 +10,6 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.inputs.notations import notation_by_name
-from hadoctor.collect.inputs.templates.jinja_files import is_jinja_template
 from hadoctor.collect.inputs.unsupported import without_comments
 from hadoctor.facts.file_syntax import FileSyntax, SyntaxFault
 from hadoctor.source import Source, Span
@@ -26,9 +24,8 @@ Judgement = tuple[FileSyntax, tuple[Span, ...]]
 
 _TASK_FOLDERS = {"tasks", "handlers"}
 _VARIABLE_FOLDERS = {"group_vars", "host_vars", "vars", "defaults"}
-_FIRST_LINE = r"(?m)^(?!---|%|<{7}|[ \t]*\{[{%#])[ \t]*(\S.*)"
+_FIRST_LINE = r"(?m)^(?!---|```|%|<{7}|[ \t]*\{[{%#])[ \t]*(\S.*)"
 """A line that is neither blank, a marker nor a tag of a template."""
-_STATEMENT = r"(?m)^[ \t]*(?:primitive \S|property \S|<primitive |nodelist *\{)"
 _CONDITIONS = ("when", "changed_when", "failed_when", "until")
 _PYTHON_FUNCTIONS = frozenset(dir(builtins)) - {"range", "dict", "super", "_"}
 """Python's built-in functions, except those that Jinja has too."""
@@ -43,6 +40,10 @@ def is_ansible_yaml(source: Source) -> bool:
             return False
         if _VARIABLE_FOLDERS.intersection(folders[-2:]) and "ha_cluster_" in code:
             return True
+    elif re.search(r"(?m)^- [\w.]+:", code):
+        return True
+    if re.search(r"(?m)^[ -]*hosts:", code) and re.search(r"(?m)^\s*tasks:", code):
+        return True
     first = re.search(_FIRST_LINE, code.removeprefix("\xef\xbb\xbf"))
     return bool(first and re.match(r"-(?:\s|\xc2\xa0)*(?:[\w.]+:|$)", first[1]))
 
@@ -141,14 +142,6 @@ def _strings(node: Node | None) -> Iterator[Scalar]:
         yield node
     for child in children_of(node):
         yield from _strings(child)
-
-
-def is_cluster_template(source: Source, *, has_command: bool) -> bool:
-    """Returns whether a file is a Jinja template of a cluster's configuration or commands."""
-    name = Path(source.name).name
-    is_named = name.startswith("corosync.conf") or notation_by_name(Path(name).stem)
-    is_for_cluster = has_command or is_named or re.search(_STATEMENT, source.text)
-    return bool(is_for_cluster) and is_jinja_template(source)
 
 
 def judge_template(source: Source) -> Judgement:

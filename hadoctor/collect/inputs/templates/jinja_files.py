@@ -9,7 +9,7 @@ from itertools import islice
 from pathlib import Path
 
 from hadoctor.collect.inputs.file_content import head_of
-from hadoctor.collect.inputs.notations import TEMPLATE_SUFFIXES, is_template
+from hadoctor.collect.inputs.notations import TEMPLATE_SUFFIXES, is_template, notation_by_name
 from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.templates.salt import is_rendered_by_salt
 from hadoctor.source import Source
@@ -29,7 +29,8 @@ def is_jinja_template(source: Source) -> bool:
         return False
     if name.endswith(_JINJA_SUFFIXES):
         return True
-    if re.search(r"(?m)^[ \t]*\{%[-+]? *(?:if|for|set)\b", text) and is_template(name):
+    is_likely = is_template(name) or notation_by_name(Path(name).name)
+    if is_likely and re.search(r"(?m)^[ \t]*\{%[-+]? *(?:if|for|set)\b", text):
         return "<%" not in text
     if name.endswith(TEMPLATE_SUFFIXES):
         return False
