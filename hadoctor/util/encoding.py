@@ -29,7 +29,8 @@ def decode_text(data: bytes, errors: str = "strict") -> str:
 
 def as_utf8(data: bytes) -> bytes:
     """Converts UTF-16 and UTF-32 to UTF-8. Other bytes, such as Latin-1 or binary data, stay as they are."""
-    if not (encoding := wide_encoding(data)):
+    encoding = wide_encoding(data)
+    if not encoding:
         return data
     try:
         # This decoder accepts the beginning of a file that ends within a character.
