@@ -76,8 +76,11 @@ def check_text(text: str | bytes, path: str | None = None) -> Report:
 
 
 def _without_internals(report: Report) -> Report:
-    """Returns the report without the facts of the inputs. They are large, and not part of this interface."""
-    return report._replace(subjects=())
+    """Returns the report without the facts of the inputs. They are large, and not part of this interface.
+    Its messages withhold the same values as a printed report."""
+    from hadoctor.engine.withholding import withheld_report
+
+    return withheld_report(report, report)._replace(subjects=())
 
 
 def _as_bytes(text: str | bytes) -> bytes:

@@ -21,7 +21,7 @@ ORDER = (
 UPPER = ["report", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by
 # all.
-MODEL = "firewall cib pacemaker crm pcs versions".split()
+MODEL = "firewall cib pacemaker crm pcs public versions".split()
 FOR_RULES = {
     "condition",
     "command",

@@ -18,6 +18,7 @@ from hadoctor.engine.diff import is_verbatim
 from hadoctor.engine.fix_files import Fixer, FixOptions, Preview
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
+from hadoctor.engine.withholding import withheld_findings
 from hadoctor.finding import Reported
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import difference, plural, printable
@@ -122,6 +123,7 @@ def _print_preview(preview: Preview) -> None:
 
 def _confirm_fix(reported: Reported, before: bytes, after: bytes) -> bool:
     """Asks whether to apply a fix. The answer `d` shows the change first; anything but yes is no."""
+    (reported,) = withheld_findings([reported])
     assert reported.finding.fix is not None
     place = f"{printable(reported.finding.at.source.name)}:{reported.finding.at.line}"
     print_text(f"{place}: {reported.code} {printable(reported.finding.message)}", sys.stderr)

@@ -46,9 +46,9 @@ from hadoctor.collect.inputs.git_index import repository_root
 from hadoctor.command import sh
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine import Report
-from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
+from hadoctor.engine.settings import BaselineError
 from hadoctor.facts.subject import SYNTAX, Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets

@@ -35,6 +35,7 @@ def convert(
     from hadoctor.cli.exit import Exit, fail, warn_ineffective
     from hadoctor.cli.targets import targets_for_files
     from hadoctor.collect.inputs.files import read_for_conversion
+    from hadoctor.engine.withholding import withheld_values
     from hadoctor.generate.conversion.convert import configurations, convert
     from hadoctor.model.redaction import NearbySecrets
     from hadoctor.report.text import printable
@@ -67,8 +68,10 @@ def convert(
     # Unlike a note, a refusal makes the exit code 1: the real program would reject that place, or it is
     # missing from the result.
     refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
-    for at, why in (*converted.notes, *refusals):
+    remarks = (*converted.notes, *refusals)
+    values = withheld_values(original_span(at) for at, _ in remarks)
+    for at, why in remarks:
         line, column = original_span(at).first
-        message = NearbySecrets((at, original_span(at))).sentence(why)
+        message = values.mask(NearbySecrets((at, original_span(at))).sentence(why))
         print_text(printable(f"{source.name}:{line}:{column}: {message}"), sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

@@ -330,7 +330,8 @@ def _write_files(
     folder, this file is left alone."""
     from hadoctor.cli.generate_folder import write_folder
     from hadoctor.generate.pacemaker_config import primitives
-    from hadoctor.generate.reading.values import is_secret
+    from hadoctor.model.public.parameters import is_public_setting
+    from hadoctor.util.secrets import value_has_secret
 
     copy_path = os.path.join(into, DESCRIPTION_FILE)
     try:
@@ -339,8 +340,10 @@ def _write_files(
         )
     except OSError:
         is_input = False
-    has_secrets = any(
-        is_secret(key) for primitive in primitives(cluster) for key in primitive.parameters
+    has_secrets = not all(
+        is_public_setting(name, str(value)) and not value_has_secret(str(value))
+        for primitive in primitives(cluster)
+        for name, value in primitive.parameters.items()
     )
     secret = frozenset((DESCRIPTION_FILE, "cluster.crm", "cluster.pcs.sh") if has_secrets else ())
     for line in write_folder(

@@ -80,15 +80,17 @@ def _read_description(path: str) -> str:
 def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
     out."""
+    from hadoctor.engine.withholding import configurations_of, withheld_values
     from hadoctor.generate.from_existing import describe_existing_cluster
     from hadoctor.target import DEFAULT_TARGETS
     from hadoctor.util.secrets import mask_line
 
     unreadable: list[str] = []
     with showing_progress("reading the existing cluster"):
-        subjects, targets = _read_existing(origin)
+        inputs, targets = _read_existing(origin)
+        subjects = list(inputs)
         existing = describe_existing_cluster(
-            _noting_unreadable(subjects, unreadable), targets.corosync
+            _noting_unreadable(iter(subjects), unreadable), targets.corosync
         )
     if isinstance(existing, str):
         # A file that could not be read may be the one that is missing.
@@ -98,7 +100,8 @@ def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         for program in ("corosync", "pacemaker", "crmsh")
         if getattr(targets, program).name != getattr(DEFAULT_TARGETS, program).name
     }
-    dropped = tuple(map(mask_line, existing.dropped_parts))
+    values = withheld_values((), configurations_of(subjects))
+    dropped = tuple(mask_line(values.mask(part)) for part in existing.dropped_parts)
     return {**existing.data, **({"versions": versions} if versions else {})}, dropped
 
 

@@ -26,6 +26,7 @@ from hadoctor.cli.options import (
 from hadoctor.cli.progress import showing_progress
 from hadoctor.collect.logs.by_node import Logs
 from hadoctor.collect.logs.period import Period
+from hadoctor.engine.withholding import withheld_values, without_values
 from hadoctor.report.history import FORMATS, render_history
 from hadoctor.report.history.report import HistoryReport
 
@@ -110,6 +111,8 @@ def run_history(
         fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
     logs = read_logs(inputs, on, period)
     history_report = _find_incidents(logs, period)._replace(chosen_number=incident)
+    values = withheld_values((), logs.configurations)
+    history_report = without_values(history_report, values)
     count = len(history_report.history.incidents)
     if history_report.chosen_number > count:
         fail(f"there is no incident {incident}: found {count}", Exit.USAGE)

@@ -9,16 +9,15 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
-from hadoctor.cli.browser import open_page, write_page
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.exit_code import failing_severity
-from hadoctor.cli.overwrite_guard import WatchedFile
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.engine import Report
 from hadoctor.report import JSON_SUMMARY
 
 if TYPE_CHECKING:
     from hadoctor.cli.options import Options
+    from hadoctor.cli.overwrite_guard import WatchedFile
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.report.baseline_steps import HookCall
     from hadoctor.report.json_lines import JsonLinesWriter
@@ -41,6 +40,7 @@ def watch_destination(format_name: str, file: str) -> Destination:
     on whether the run reads it, so this must be called before any input is opened."""
     if not os.path.isfile(file):
         return Destination(format_name, file, None)
+    from hadoctor.cli.overwrite_guard import WatchedFile
 
     return Destination(format_name, file, WatchedFile(file))
 
@@ -93,6 +93,8 @@ def write_report(
             root_sees_more=_root_sees_more(report, options),
         )
     elif options.format == "html":
+        from hadoctor.cli.browser import write_page
+
         write_page(report, diagnosis, stream)
     elif options.format in ("json", "json-lines") and diagnosis:
         from hadoctor.report import json
@@ -172,8 +174,13 @@ def _write_json(document: object, stream: TextIO) -> None:
 
 
 def _report_and_diagnosis(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
+    """Returns what may be shown of a result."""
+    from hadoctor.engine.withholding import withheld_report
 
-    return (result, None) if isinstance(result, Report) else (result.report, result)
+    if isinstance(result, Report):
+        return withheld_report(result, result), None
+    diagnosis = withheld_report(result, result.report)
+    return diagnosis.report, diagnosis
 
 
 def write_outputs(
@@ -184,11 +191,13 @@ def write_outputs(
 ) -> None:
     """Writes the files of --output, and opens the page for --open. An existing file stays if the new one
     cannot be written. `documents` has the JSON that the caller has made for some formats."""
-    report, diagnosis = _report_and_diagnosis(result)
     if options.open:
-        open_page(lambda page: write_page(report, diagnosis, page))
+        from hadoctor.cli.browser import open_page, write_page
+
+        open_page(lambda page: write_page(*_report_and_diagnosis(result), page))
     if not destinations:
         return
+    report = result if isinstance(result, Report) else result.report
     read_paths = [entry.path for entry in report.inputs] + [
         skipped.path for skipped in report.unread
     ]

@@ -30,6 +30,12 @@ from hadoctor.diagnosis.stop import StopPlan
 from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.engine.inputs import without_other_text
 from hadoctor.engine.pipeline import run
+from hadoctor.engine.withholding import (
+    configurations_of,
+    places_of,
+    withheld_values,
+    without_values,
+)
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
@@ -40,6 +46,7 @@ from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.public.saved_cib import restored_cib
 from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
@@ -75,6 +82,8 @@ class Predictor:
         names = [options.stdin_name if path == "-" else path for path in against]
         self.name = ", ".join(names or on or ()) or "the live cluster"
         """What the report calls the current configuration."""
+        self._cibs: list[Source] = []
+        """The current configuration of Pacemaker, once it has been read."""
         config, self.rules = self._loaded = load_config_and_rules(options)
         self.settings, self.targets = (
             config.settings(),
@@ -154,13 +163,16 @@ class Predictor:
                 part = PacemakerPrediction(LoadMode.COMMANDS)
             parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
         differences = [difference for _, difference in parts.values()]
-        return Forecast(
+        forecast = Forecast(
             name,
             self.name,
             {program: part for program, (part, _) in parts.items()},
             tuple(reported for added, _ in differences for reported in added),
             tuple(reported for _, removed in differences for reported in removed),
         )
+        configurations = [source, *configurations_of((*subjects, *self._old_subjects))]
+        places = places_of((*forecast.new_findings, *forecast.removed))
+        return without_values(forecast, withheld_values(places, [*configurations, *self._cibs]))
 
     def _read(self, path: str) -> tuple[bytes, list[Subject | Input]]:
         data = read_stdin() if path == "-" else read_bytes(path)
@@ -225,7 +237,8 @@ class Predictor:
     def _predict_pacemaker(
         self, change: ProposedChange, mode: LoadMode | None, new: Sequence[Subject]
     ) -> ProgramPrediction:
-        cluster = self._current_cluster()
+        cluster = self._with_saved_values(self._current_cluster(), change)
+        self._cibs.append(cluster.file.source)
         conf_facts = next(
             (subject.facts for subject in self._old_subjects if subject.scope == COROSYNC),
             cluster.facts,
@@ -254,6 +267,24 @@ class Predictor:
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         targets = cluster.file.targets
         return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
+
+    def _with_saved_values(self, cluster: ClusterInput, change: ProposedChange) -> ClusterInput:
+        """Puts the values that saved facts withhold back into their CIB, if the change has them. Otherwise
+        each of them would seem to change."""
+        source = cluster.file.source
+        elements = change.text.pacemaker.configuration.walk() if change.text else ()
+        pairs = (
+            (pair.get("name") or "", pair.get("value") or "")
+            for pair in elements
+            if pair.tag == "nvpair"
+        )
+        if (cib := restored_cib(source.data, pairs)) != source.data:
+            for subject in _readable_subjects(
+                subjects_in_text(source.name, cib, cluster.file.targets)
+            ):
+                if text := configuration_text(subject):
+                    return cluster._replace(pacemaker=text.pacemaker, file=text.file)
+        return cluster
 
     def _current_cluster(self) -> ClusterInput:
         for subject in self._old_subjects:

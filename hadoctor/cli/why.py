@@ -36,6 +36,7 @@ from hadoctor.diagnosis.next_command import NextCommand
 from hadoctor.diagnosis.recent_incidents import latest_incident
 from hadoctor.diagnosis.related_incidents import is_still_relevant
 from hadoctor.diagnosis.services import overview_of_status, service_overview
+from hadoctor.engine.withholding import configurations_of, withheld_values, without_values
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.host_name import comparable_name
@@ -140,12 +141,17 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     diagnosis = _diagnose(query, cluster) if query.inputs and not is_settled else None
     by_findings = _answer_from_findings(diagnosis, query) if diagnosis else None
     explanation = _best_explanation(explanation, by_findings, diagnosis, cluster)
+    configurations = configurations_of(diagnosis.report.subjects if diagnosis else ())
+    if isinstance(cluster, ClusterInput):
+        configurations.append(cluster.file.source)
+    values = withheld_values((), configurations)
+    explanation, by_findings = without_values((explanation, by_findings), values)
     if explanation and format_ == "human":
         _write_cause(explanation, cluster, diagnosis, color)
     is_only_file = isinstance(cluster, ClusterInput) and cluster.only_file
     history = None if is_only_file else _read_history(query)
     name = explanation.name if explanation else query.name
-    past = _latest_incident(history, name, cluster) if history else None
+    past = without_values(_latest_incident(history, name, cluster), values) if history else None
     # If the input does not show the present state, an incident says more than the findings.
     if by_findings and not explanation and not (past and past.incident):
         explanation = by_findings

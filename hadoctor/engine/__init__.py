@@ -4,6 +4,8 @@
 `registry` selects and loads the rules. `site_rules` loads a team's own, `site_trust` decides if they may run,
 and `site_pages` tests them.
 
+`withholding` removes the values that are not known to be public from a result.
+
 `config` reads hadoctor.toml, which has the `settings`.
 `inputs` reads what is to be checked, and `buffer` an editor's unsaved text.
 

@@ -18,14 +18,11 @@ from typing import Any, NamedTuple
 from hadoctor.collect.inputs.file_content import read_bytes
 from hadoctor.engine import Baselined, Report
 from hadoctor.engine.fingerprint import finding_objects, fingerprint, surroundings
+from hadoctor.engine.settings import BaselineError
 from hadoctor.finding import Occurrence, Reported
 from hadoctor.rule import FAMILIES
 from hadoctor.util.encoding import decode_text
 from hadoctor.util.formats import BASELINE
-
-
-class BaselineError(ValueError):
-    """The file cannot be used as a baseline."""
 
 
 class DamagedError(BaselineError):

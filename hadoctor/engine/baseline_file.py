@@ -6,7 +6,6 @@ import os
 from collections.abc import Iterable
 
 from hadoctor.engine.baseline import (
-    BaselineError,
     DamagedError,
     dump,
     entries_of,
@@ -14,6 +13,7 @@ from hadoctor.engine.baseline import (
     without_known,
 )
 from hadoctor.engine.results import Report
+from hadoctor.engine.settings import BaselineError
 from hadoctor.finding import Reported
 
 
@@ -43,9 +43,14 @@ class BaselineFile:
         return without_known(report, self._entries, self.path, checked_paths)
 
     def _write(self, report: Report) -> None:
+        from hadoctor.engine.withholding import withheld_report
         from hadoctor.util.safe_write import write_file
 
-        self._entries = entries_of(report, self.path)
+        shown = withheld_report(report, report).findings
+        self._entries = [
+            entry._replace(message=reported.finding.message)
+            for entry, reported in zip(entries_of(report, self.path), shown, strict=True)
+        ]
         try:
             write_file(self.path, dump(self._entries))
         except OSError as error:

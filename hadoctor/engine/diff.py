@@ -5,17 +5,20 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from difflib import Match, SequenceMatcher
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.quotations import has_commands, quote_line
+from hadoctor.collect.inputs.withheld_parts import is_withheld, withhold
 from hadoctor.model.redaction import NearbySecrets, shown_bytes
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.util.edit_distance import count_equal_at_start
 
 WINDOW_LINES = 150
 """The number of lines that are compared at once, if the text can be cut there."""
+_Opcode = tuple[str, int, int, int, int]
+"""A tag such as "equal", the start and end in the old lines, and the start and end in the new ones."""
 
 
 class _Texts(NamedTuple):
@@ -58,7 +61,7 @@ def masked_diff(
     if has_commands(Source(old_name, before)):
         hunks = list(_quoted_hunks(texts, shown, own_lines))
     else:
-        hunks = list(unified_hunks(*shown, context))
+        hunks = list(_withholding_hunks(texts, shown, own_lines, context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [_file_header("---", old_name), _file_header("+++", new_name), *lines] if lines else []
 
@@ -84,7 +87,7 @@ def _quoted_hunks(
     def quoted(source: Source, index: int, line: str, counterpart: bytes) -> str:
         changed = _changed_part(source, index + 1, counterpart)
         quotation = quote_line(source, index + 1, [changed], are_findings=False)
-        if not quotation.omitted:
+        if not (quotation.omitted or is_withheld(_line_span(source, index))):
             return line
         first, newline, note = line.partition("\n")
         ending = ("\r" if first.endswith("\r") else "") + newline + note
@@ -101,7 +104,75 @@ def _quoted_hunks(
         for n in range(j, j_end):
             counterpart = texts.old.line_bytes(n - j + i + 1) if is_paired else b""
             line = shown[1][n]
-            yield "+" + (line if n in own_lines else quoted(texts.new, n, line, counterpart))
+            if n in own_lines:
+                yield "+" + _withheld_line(texts.new, n, line, is_own=True)
+            else:
+                yield "+" + quoted(texts.new, n, line, counterpart)
+
+
+def _withholding_hunks(
+    texts: _Texts, shown: tuple[list[str], list[str]], own_lines: Collection[int], context: int
+) -> Iterator[str]:
+    """Yields the hunks for a configuration. A context line with stars would make `patch` fail, so the
+    context ends before it."""
+    old, new = (
+        [_withheld_line(source, n, line, is_own=n in own) for n, line in enumerate(lines)]
+        for source, lines, own in ((texts.old, shown[0], ()), (texts.new, shown[1], own_lines))
+    )
+
+    def is_intact(index: int) -> bool:
+        raw = decode_for_display(texts.old.line_bytes(index + 1))
+        return old[index].count("*") == raw.count("*")
+
+    for group in _WindowedMatcher(*shown).get_grouped_opcodes(context):
+        for hunk in _split_at_hidden_context(group, is_intact):
+            yield from _hunk_lines(hunk, old, new)
+
+
+def _split_at_hidden_context(
+    group: Sequence[_Opcode], is_intact: Callable[[int], bool]
+) -> Iterator[Sequence[_Opcode]]:
+    """Yields the hunks for a group of changes, without the context lines that are not intact."""
+    hidden = [
+        n
+        for tag, i, i_end, *_ in group
+        if tag == "equal"
+        for n in range(i, i_end)
+        if not is_intact(n)
+    ]
+    if not hidden:
+        yield group
+        return
+    bounds = zip((group[0][1] - 1, *hidden), (*hidden, group[-1][2]), strict=True)
+    for before, after in bounds:
+        changes = [code for code in group if code[0] != "equal" and before < code[1] <= after]
+        if changes:
+            (_, first, _, new_first, _), (_, _, last, _, new_last) = changes[0], changes[-1]
+            # To `patch`, uneven context means that the hunk is at one end of the file.
+            size = min(first - before - 1, after - last)
+            yield [
+                ("equal", first - size, first, new_first - size, new_first),
+                *group[group.index(changes[0]) : group.index(changes[-1]) + 1],
+                ("equal", last, last + size, new_last, new_last + size),
+            ]
+
+
+def _line_span(source: Source, index: int) -> Span:
+    start = source.line_starts[index]
+    return source.span(start, start + len(source.line_bytes(index + 1)))
+
+
+def _withheld_line(source: Source, index: int, line: str, *, is_own: bool) -> str:
+    """Returns a line of a diff with stars for what is withheld. A comment that hadoctor has written stays."""
+    at = _line_span(source, index)
+    if not is_withheld(at) or (is_own and line.lstrip().startswith("#")):
+        return line
+    text = decode_for_display(withhold(source, at.start, shown_bytes(*at)))
+    first, newline, note = line.partition("\n")
+    # `line` may have further stars, for a secret that was only recognised in the other text.
+    if len(text) == len(first.removesuffix("\r")):
+        text = "".join("*" if old == "*" else new for old, new in zip(first, text, strict=False))
+    return text + ("\r" if first.endswith("\r") else "") + newline + note
 
 
 def _changed_part(source: Source, number: int, other: bytes) -> Span:
@@ -165,15 +236,12 @@ def _lines_to_show(
     return lines(before, old, masked[0]), lines(after, new, masked[1])
 
 
-def unified_hunks(before: list[str], after: list[str], context: int) -> Iterator[str]:
-    """Yields the lines of all hunks of a unified diff, without the file header."""
-    for hunk in _WindowedMatcher(before, after).get_grouped_opcodes(context):
-        # An opcode is (tag, start in `before`, end in `before`, start in `after`, end in `after`).
-        yield _hunk_header(hunk[0][1], hunk[-1][2], hunk[0][3], hunk[-1][4])
-        for tag, i, i_end, j, j_end in hunk:
-            yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
-            if tag != "equal":
-                yield from ("+" + line for line in after[j:j_end])
+def _hunk_lines(hunk: Sequence[_Opcode], before: list[str], after: list[str]) -> Iterator[str]:
+    yield _hunk_header(hunk[0][1], hunk[-1][2], hunk[0][3], hunk[-1][4])
+    for tag, i, i_end, j, j_end in hunk:
+        yield from ((" " if tag == "equal" else "-") + line for line in before[i:i_end])
+        if tag != "equal":
+            yield from ("+" + line for line in after[j:j_end])
 
 
 def _hunk_header(i: int, i_end: int, j: int, j_end: int) -> str:

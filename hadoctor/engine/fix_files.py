@@ -21,6 +21,7 @@ from hadoctor.engine.fix import (
 from hadoctor.engine.registry import RuleSelection, has_trait
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
+from hadoctor.engine.withholding import withheld_findings
 from hadoctor.facts.node.proxmox_ve import PMXCFS, Proxmox
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import split_optional
@@ -188,7 +189,9 @@ class Fixer:
 
     def _why_not_fixed(self, path: str, fixed: Fixed) -> Iterator[str]:
         untried = {reported.identity for reported in fixed.held_back}
-        for dropped in (item for item in fixed.dropped if item.identity not in untried):
+        for dropped in withheld_findings(
+            [item for item in fixed.dropped if item.identity not in untried]
+        ):
             title = dropped.finding.fix and dropped.finding.fix.title
             yield f"{path}: {dropped.code}: not fixed: '{title}' would not help, or cause a new error"
         if held_back := {reported.code for reported in fixed.held_back}:
@@ -226,7 +229,7 @@ def _is_of_proxmox(subject: Subject, path: str) -> bool:
 def _describe_fixes(path: str, fixed: Fixed) -> Iterator[str]:
     """Yields a line for each fix that was applied. It has no line number, as earlier fixes move the lines."""
     names = []
-    for reported in fixed.applied:
+    for reported in withheld_findings([*fixed.applied]):
         if applied := reported.finding.fix:
             is_unsafe = applied.applicability is Applicability.UNSAFE
             is_partial = is_unsafe and has_trait(reported, Trait.FIX_EXCEEDS_FILE)

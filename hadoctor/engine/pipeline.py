@@ -20,7 +20,6 @@ from hadoctor.engine.settings import Settings
 from hadoctor.engine.suppressions import Suppressions
 from hadoctor.engine.uncertain_inputs import Weigher, release_notices
 from hadoctor.facts import Facts
-from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.node.gaps import Unseen
 from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
@@ -237,6 +236,8 @@ def _unexamined_parts(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
 def _cluster_files(groups: Iterable[Group]) -> tuple[ClusterFiles, ...]:
     for group in groups:
         if group.scope == FLEET and isinstance(group.facts, Facts):
+            from hadoctor.facts.conf_fleet import Fleet
+
             fleet = group.facts.get(Fleet)
             if isinstance(fleet, Fleet):
                 return tuple(

@@ -115,3 +115,7 @@ def profile_severity(profile: str, reported: Reported) -> Severity:
     if profile == "strict" and reported.within(CRITICAL_FAMILIES):
         return Severity.ERROR
     return reported.severity
+
+
+class BaselineError(ValueError):
+    """The file cannot be used as a baseline."""

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from hadoctor.generate.reading.values import is_secret
+from hadoctor.model.public.parameters import is_public_setting
 from hadoctor.util.formats import DESCRIPTION, Format
 from hadoctor.util.secrets import secret_places
 
@@ -25,13 +26,15 @@ def without_secrets(text: str) -> str:
     return to_toml(_empty_secrets(tomllib.loads(text)))
 
 
-def _empty_secrets(value: Any, key: str = "") -> Any:
+def _empty_secrets(value: Any, path: tuple[str, ...] = ("",)) -> Any:
     if isinstance(value, Mapping):
-        return {name: _empty_secrets(item, name) for name, item in value.items()}
+        return {name: _empty_secrets(item, (*path, name)) for name, item in value.items()}
     if isinstance(value, list):
-        return [_empty_secrets(item) for item in value]
+        return [_empty_secrets(item, (*path, "")) for item in value]
+    is_parameter = "parameters" in path[:-1] or path[1:3] == ("fencing", "nodes")
+    is_withheld = is_parameter and not is_public_setting(path[-1], str(value))
     has_secret = isinstance(value, str) and secret_places(value.encode())
-    return "" if is_secret(key) or has_secret else value
+    return "" if is_secret(path[-1]) or has_secret or is_withheld else value
 
 
 def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Iterator[str]:

@@ -6,7 +6,13 @@ import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.inputs.quotations import ELLIPSIS, Quotation, quote_line
+from hadoctor.collect.inputs.quotations import (
+    ELLIPSIS,
+    Quotation,
+    quote_line,
+    repeats_withheld_text,
+)
+from hadoctor.collect.inputs.withheld_parts import withhold
 from hadoctor.defect import MisplacedMeta
 from hadoctor.edit import apply
 from hadoctor.engine.registry import has_trait
@@ -239,7 +245,7 @@ def fix_applicability(reported: Reported, fixable: Container[str]) -> Applicabil
 
 def corrected_line(fix: Fix) -> str:
     """Returns the line that the fix writes, or an empty string unless it writes exactly one."""
-    if not fix.edits or repeats_argument(fix):
+    if not fix.edits or repeats_argument(fix) or repeats_withheld_text(fix):
         return ""
     spans = [edit.span for edit in fix.edits]
     source = spans[0].source
@@ -255,7 +261,7 @@ def corrected_line(fix: Fix) -> str:
     shortened = next((quotation for quotation in quotations if quotation.omitted), None)
     if shortened and len(lines) > 1:
         return ""
-    old = shortened or Quotation(data[start:end])
+    old = shortened or Quotation(withhold(source, start, data[start:end]))
     shifted_edits = [
         edit._replace(span=source.span(*old.place(at.start - start, at.end - start)))
         for edit, at in zip(fix.edits, spans, strict=True)

@@ -26,7 +26,6 @@ from hadoctor.report.gaps import dropped_lines, host_gap_lines, skipped_lines
 from hadoctor.report.summary import commit_line, fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.report.verdict import verdict_lines
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report, Unused
@@ -172,6 +171,8 @@ def _report_lines(
         has_commit_line=bool(mistakes or advice),
     )
     if report.verdicts is not None:
+        from hadoctor.report.verdict import verdict_lines
+
         displayed = (
             reported
             for entry in (*current_entries, *shown, *visible_uncounted)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import TYPE_CHECKING, Any, TextIO
 
-from hadoctor.collect.inputs.quotations import repeats_omitted_text
+from hadoctor.collect.inputs.quotations import repeats_omitted_text, repeats_withheld_text
 from hadoctor.engine import Account, Cause, Report
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Reported, Severity
@@ -407,7 +407,8 @@ def hint_object(hint: Hint) -> dict[str, Any]:
 def finding_object(reported: Reported) -> dict[str, Any]:
     finding = reported.finding
     fix, rule = finding.fix, rule_of(reported.code)
-    edits = fix.edits if fix and not (reveals_secret(fix) or repeats_omitted_text(fix)) else ()
+    leaks = (reveals_secret, repeats_omitted_text, repeats_withheld_text)
+    edits = fix.edits if fix and not any(would_leak(fix) for would_leak in leaks) else ()
     return {
         "code": reported.code,
         **({"group": reported.group} if reported.group else {}),

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.engine import Cause, Report
 from hadoctor.engine.duplicates import duplicate_key
+from hadoctor.engine.withholding import withheld_findings, withheld_report
 from hadoctor.finding import Reported
 from hadoctor.report.json import document, finding_objects
 
@@ -26,10 +27,12 @@ class JsonLinesWriter:
 
     def write_findings(self, findings: list[Reported]) -> None:
         """Writes findings while the run is still going on."""
+        findings = withheld_findings(findings)
         self._write_new(findings)
         self._written.update(map(duplicate_key, findings))
 
     def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
+        report, diagnosis = withheld_report((report, diagnosis), report)
         self._write_new(report.findings, report.causes)
         summary = document(report, diagnosis)
         del summary["findings"]

@@ -13,26 +13,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from graphlib import CycleError, TopologicalSorter
-from hashlib import md5
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
+from hadoctor.model.pacemaker.digests import parameter_digest
 from hadoctor.scheduler.cib_xml import mark_fenced, node_states, set_transient
 from hadoctor.scheduler.graph import GraphAction, read_graph
 
 LARGE_CLUSTER_PRIMITIVES = 20
 """From this many primitives on, it is worth recording a transition here."""
 RECORDED_OPERATIONS = ("start", "stop", "promote", "demote")
-EXCLUDED_FROM_DIGEST = (
-    "crm_feature_set",
-    "id",
-    "on_node",
-    "on_node_uuid",
-    "op-digest",
-    "pcmk_external_ip",
-)
-"""The attributes of an action that Pacemaker leaves out of the digest of its parameters."""
-XML_ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
 TRANSITION_KEY = "1:-1:{}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 """A transition key like those of crm_simulate; the third field is the expected exit code."""
 UNFENCING_ATTRIBUTES = {
@@ -157,17 +147,3 @@ def _find_or_add_child(parent: Element, tag: str, id_: str | None) -> Element:
         (child for child in parent if child.get("id") == id_ and child.tag == tag), None
     )
     return SubElement(parent, tag, {"id": id_} if id_ else {}) if existing is None else existing
-
-
-def parameter_digest(attributes: dict[str, str], *, is_recurring: bool = False) -> str:
-    """Returns the `op-digest` that tells the scheduler that the parameters have not changed.
-
-    If a release of Pacemaker escapes a value differently, its own digest differs from this one. It then
-    plans a restart in the next transition, which crm_simulate records with the right digest."""
-    pairs = "".join(
-        f' {name}="{value.translate(XML_ESCAPES)}"'
-        for name, value in sorted(attributes.items())
-        if (name not in EXCLUDED_FROM_DIGEST and not name.startswith("CRM_meta_"))
-        or (is_recurring and name == "CRM_meta_timeout")
-    )
-    return md5(f" <parameters{pairs}/>\n".encode(), usedforsecurity=False).hexdigest()

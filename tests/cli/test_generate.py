@@ -107,7 +107,7 @@ def test_what_was_changed_since_stays(folder: Path, description: Path) -> None:
     assert contents(folder) == before
     shown = generate(description, "--diff", folder)
     assert shown.returncode == 1
-    assert "-# by hand" in shown.stdout
+    assert "\n-# ** ****\n" in shown.stdout
 
 
 def test_what_is_no_longer_a_part_goes(folder: Path, description: Path) -> None:

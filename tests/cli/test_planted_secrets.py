@@ -151,7 +151,7 @@ def test_a_name_in_corosync_conf_does_not_show_it(cli, line):
         CONF.replace(": n1", f": n1{comment}").replace(": a", f": a{comment}")
     )
     output = cli(line).out
-    assert "password=*" in output
+    assert "# ********" in output
     assert leaks(output) == []
 
 

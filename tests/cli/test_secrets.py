@@ -280,12 +280,15 @@ def test_a_diff_of_commands_has_no_unchanged_lines(cli, file):
     assert "SEK" not in diff
 
 
-def test_a_diff_of_a_configuration_keeps_its_unchanged_lines(cli):
+@pytest.mark.parametrize(
+    ("line", "is_shown"), [("node n2", True), ("# the password is SEK01made", False)]
+)
+def test_a_diff_of_a_configuration_keeps_its_public_context(cli, line, is_shown):
     Path("a.crm").write_text(
-        "node n1\n# the password is SEK01made\nprimitive v IPaddr2 params ip=192.0.2.5 cidr_netmaks=24\n"
+        f"node n1\n{line}\nprimitive v IPaddr2 params ip=192.0.2.5 cidr_netmaks=24\n"
     )
-    diff = cli("check --no-config --diff --unsafe-fixes a.crm").out
-    assert " node n1\n # the password is *********\n" in diff
+    diff = cli("check --no-config --diff --unsafe-fixes a.crm").out.partition("\n+primitive")[0]
+    assert (f" node n1\n {line}\n" in diff, "SEK" in diff, "*" in diff) == (is_shown, False, False)
 
 
 def test_a_password_in_the_argument_of_plan(capsys, tmp_path):

@@ -1,4 +1,4 @@
-"""Saved facts show no secret that a report hides, and neither changes an ordinary configuration."""
+"""What leaves a node has no secret that the patterns find, and they change no ordinary configuration."""
 
 import json
 from pathlib import Path
@@ -55,6 +55,11 @@ def reported(text):
     return shown_bytes(Source("a", text.encode()), 0, len(text)).decode()
 
 
+def sent(text):
+    """Returns a file as a node sends it over SSH."""
+    return Masks([text.encode()]).text(text.encode()).decode()
+
+
 def saved(name, text):
     facts = dump_facts(NODE._replace(texts={name: NodeText("a", text.encode())}))
     return json.loads(facts)["texts"][name]["text"]
@@ -91,7 +96,7 @@ def test_a_command_in_a_parameter_loses_its_password(command, secret):
     ],
 )
 def test_both_have_the_same_stars(text):
-    assert reported(text % SECRETS[0]) == saved(CIB, text % SECRETS[0])
+    assert reported(text % SECRETS[0]) == sent(text % SECRETS[0])
     assert SECRETS[0] not in reported(text % SECRETS[0])
 
 
@@ -117,7 +122,7 @@ def test_options_and_connection_strings_lose_only_their_secrets(value):
     assert value_has_secret(plain(value).decode())
     for frame in (PARAMETER, 'alert a /bin/a attributes options="%s" to b'):
         text = plain(frame % value).decode()
-        assert reported(text) == saved(CIB, text) == masked(frame % value).decode()
+        assert reported(text) == sent(text) == masked(frame % value).decode()
 
 
 @pytest.mark.real
@@ -141,10 +146,10 @@ def test_a_connection_string_in_a_log_loses_its_key():
 def test_no_secret_within_a_value_is_shown(cli):
     file = FIXTURES / "secrets/inside-a-value/cluster.crm"
     report, text = cli(f"check --no-config --full {file}").out, file.read_text()
-    assert "redis-cli -a *********" in report
+    assert 'monitor_cmd="********* ** *********' in report
     for output in (report, saved(CIB, text), saved(CIB, cli(f"convert {file} --to cib").out)):
         assert ("***" in output, "SEK" in output, "5ec0de" in output) == (True, False, False)
-    assert saved(CIB, text) == reported(text)
+    assert sent(text) == reported(text)
 
 
 @pytest.mark.parametrize(
@@ -166,7 +171,7 @@ def test_no_secret_within_a_value_is_shown(cli):
     ],
 )
 def test_an_ordinary_configuration_stays(text):
-    assert reported(text) == saved(CIB, text) == text
+    assert reported(text) == sent(text) == text
 
 
 def test_the_names_that_the_scheduler_needs_stay():

@@ -17,7 +17,8 @@
   of `generate`.
 * `host_setup/` reads the steps that open corosync's ports or set the mode of its key.
 * `file_syntax/` finds merge conflicts, and asks PyYAML and Jinja2 about Ansible's files.
-* `quotations` chooses what a report shows of such a file, from its `passages`.
+* `quotations` chooses what a report shows of such a file, from its `passages`. `withheld_parts` finds
+  the values in any file that are not known to be public.
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
   `cib_names` and `git_index` add what its folder shows, and `partial_configs` marks what is

@@ -79,12 +79,13 @@ class FilePassages:
         """The words of each command that hadoctor interprets, by line."""
         by_line: dict[int, set[Passage]] = {}
         with suppress(TooLargeError):
-            for spans in _command_words(self._flow()):
+            for spans in _command_words(self.flow()):
                 for number, words in self._by_line(spans).items():
                     by_line.setdefault(number, set()).add(tuple(words))
         return by_line
 
-    def _flow(self) -> ShellFlow:
+    def flow(self) -> ShellFlow:
+        """Returns the shell commands of the file. Raises TooLargeError."""
         source = self._source
         if self._kind == DOCUMENTS:
             blocks = [

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.host_setup import may_have_steps
+from hadoctor.collect.inputs.withheld_parts import is_withheld, withhold
 from hadoctor.finding import Fix
 from hadoctor.model.redaction import shown_bytes
 from hadoctor.source import Evidence, Source, Span
@@ -75,7 +76,7 @@ def quote_line(
     end = start + len(source.line_bytes(number))
     file = _passages_of(source)
     if file is None or file.is_plain_text(number):
-        return Quotation(shown_bytes(source, start, end))
+        return Quotation(withhold(source, start, shown_bytes(source, start, end)))
     places = [(min(max(at.start, start), end), min(max(at.end, start), end)) for at in marks]
     quoted = [part for place in places for part in file.quoted_for(number, place)]
     if are_findings:
@@ -83,7 +84,7 @@ def quote_line(
     gaps = _gaps(source.data, (start, end), sorted(quoted))
     omitted = tuple((first - start, last - start) for first, last in gaps)
     if number not in file.commands:
-        return Quotation(shown_bytes(source, start, end), omitted)
+        return Quotation(withhold(source, start, shown_bytes(source, start, end)), omitted)
     # `shown_bytes` would take a command for the arguments of its wrapper. A command in quotes, as for ssh,
     # shows some of its secrets only by itself.
     secrets = (
@@ -91,7 +92,7 @@ def quote_line(
         for first, last in set(quoted)
         for secret_start, secret_end in secret_places(source.data[first:last])
     )
-    return Quotation(starred(source.masked(start, end), secrets), omitted)
+    return Quotation(withhold(source, start, starred(source.masked(start, end), secrets)), omitted)
 
 
 def repeats_omitted_text(fix: Fix) -> bool:
@@ -102,6 +103,16 @@ def repeats_omitted_text(fix: Fix) -> bool:
         for at in spans
         for number in range(at.line, at.last.line + 1)
     )
+
+
+def repeats_withheld_text(fix: Fix) -> bool:
+    """Returns whether a fix writes something that a report withholds at its old place."""
+    written = "\n".join(edit.text for edit in fix.edits)
+    for at, _ in fix.edits:
+        for word in re.compile(rb"[\w\x80-\xff]+").finditer(at.source.data, at.start, at.end):
+            if is_withheld(at.source.span(*word.span())) and word[0].decode("latin-1") in written:
+                return True
+    return False
 
 
 def _gaps(data: bytes, line: Range, quoted: Sequence[Range]) -> Iterator[Range]:

@@ -7,34 +7,46 @@ from __future__ import annotations
 
 import json
 import marshal
+import re
 from functools import cache, lru_cache
 from importlib import import_module
 from typing import Any
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText
 from hadoctor.collect.inputs.snapshot_secrets import cib_masks
+from hadoctor.collect.inputs.withheld_parts import file_parts
 from hadoctor.facts import Unknown, serialize
 from hadoctor.facts import node as node_facts
 from hadoctor.facts.serialize import LoadError, UnknownValueError
 from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
-from hadoctor.source import decode_for_display
+from hadoctor.model.public import parts_of
+from hadoctor.model.public.messages import WithheldValues
+from hadoctor.model.public.parts import with_stars
+from hadoctor.source import Source, decode_for_display
 from hadoctor.util.formats import FACTS
 from hadoctor.util.masks import Masks
 from hadoctor.util.package_files import list_folder
 
 _QUOTING_FIELDS = ("line", "cause", "reason", "logged", "logged_before", "before", "errors")
 """The stored names of the fields that quote a log or the error message of a program."""
+_EXIT_REASON = re.compile(rb'(?<=exit-reason=")[^"]+')
 
 
 def dump_facts(node: NodeSnapshot) -> str:
-    """Returns the facts as JSON text, without passwords and keys."""
+    """Returns the facts as JSON text, without passwords, keys and the values that reports withhold."""
     masks = cib_masks([node])
+    files = {name: text for name, text in node.texts.items() if isinstance(text, NodeText)}
+    values = WithheldValues(
+        (text.data, (part for part in parts_of(text.data, name) if not part.is_prose))
+        for name, text in files.items()
+    )
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):
             texts[name] = dump_unknown(text)
         else:
-            texts[name] = {"origin": text.origin, "text": decode_for_display(masks.text(text.data))}
+            saved = _saved_text(name, masks.text(text.data), values)
+            texts[name] = {"origin": text.origin, "text": decode_for_display(saved)}
     return json.dumps(
         {
             # The format comes first, because such a file is recognised by its beginning.
@@ -44,7 +56,7 @@ def dump_facts(node: NodeSnapshot) -> str:
             "texts": texts,
             "facts": dict(
                 sorted(
-                    (kind.__name__, _masked(serialize.dump(fact), masks))
+                    (kind.__name__, _masked(serialize.dump(fact), masks, values))
                     for kind, fact in node.facts.items()
                 )
             ),
@@ -53,24 +65,37 @@ def dump_facts(node: NodeSnapshot) -> str:
     )
 
 
-def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
+def _saved_text(name: str, data: bytes, values: WithheldValues) -> bytes:
+    """Returns one of a node's texts without the values that reports withhold."""
+    if name == CIB:
+        from hadoctor.model.public.saved_cib import withheld_cib
+
+        return _EXIT_REASON.sub(lambda reason: values.mask_bytes(reason[0]), withheld_cib(data))
+    comments = (part for part in file_parts(Source(name, data)) if part.is_prose)
+    # The values of corosync.conf get the same stars as those of the running corosync, or they would differ.
+    return with_stars(values.mask_bytes(data) if name == CONF else data, comments)
+
+
+def _masked(fact: Any, masks: Masks, values: WithheldValues, field: str = "") -> Any:
     """Returns a serialised fact with its secrets masked. Facts quote logs and error messages, in which an
     agent may have repeated its password."""
     if isinstance(fact, dict):
-        return {name: _masked(value, masks, name) for name, value in fact.items()}
+        return {name: _masked(value, masks, values, name) for name, value in fact.items()}
     if isinstance(fact, list):
-        return [_masked(item, masks, field) for item in fact]
+        return [_masked(item, masks, values, field) for item in fact]
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
     if field in _QUOTING_FIELDS:
-        masked = masks.messages(data)
+        masked = values.mask_bytes(masks.messages(data))
     # `Masks.words` also hides simple passwords, so it is not used for names and paths, which could match one
     # by coincidence.
     elif " " in fact or field == "text":
-        masked = masks.words(data)
+        masked = values.mask_bytes(masks.words(data))
     else:
         masked = masks.text(data)
+        # A field with a dot is a key of the running corosync.
+        masked = values.mask_bytes(masked) if "." in field else masked
     return fact if masked == data else decode_for_display(masked)
 
 

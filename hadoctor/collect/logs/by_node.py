@@ -32,6 +32,7 @@ from hadoctor.facts.logs.scan import (
 from hadoctor.facts.logs.trouble import is_from_cluster
 from hadoctor.host_name import comparable_name, short_name
 from hadoctor.phrase import listed
+from hadoctor.source import Source
 
 MAX_HOSTS = 128
 _DAEMONS = (
@@ -75,6 +76,8 @@ class Logs(NamedTuple):
     output."""
     has_lost_text: bool = False
     """Whether a log has lost text, so that a missing message proves nothing."""
+    configurations: Sequence[Source] = ()
+    """The configurations next to the logs, whose values a log may repeat."""
 
 
 @dataclass(frozen=True, repr=False)

@@ -53,6 +53,7 @@ from hadoctor.facts.logs.scan import Scanner, has_times
 from hadoctor.facts.logs.timestamps import stated_zone
 from hadoctor.facts.node.log import Log, RecentLog
 from hadoctor.host_name import short_name
+from hadoctor.source import Source
 from hadoctor.util.masks import Masks
 
 
@@ -185,6 +186,7 @@ def _sorted_logs(reader: _LogReader, paths: Sequence[str]) -> Logs:
         failed,
         reader.files,
         bool(reader.damage),
+        configurations=[Source("", text) for text in reader.configurations.texts()],
     )
 
 

@@ -24,6 +24,7 @@ from hadoctor.facts.logs.timestamps import line_time
 from hadoctor.facts.node.log import RecentLog
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import settings_files
+from hadoctor.source import Source
 
 
 class LiveLogs(NamedTuple):
@@ -33,6 +34,8 @@ class LiveLogs(NamedTuple):
     names: Mapping[str, str]
     actions: tuple[ActionLog, ...] = ()
     """What the node and its services have logged about the latest failed actions."""
+    cib: Source | None = None
+    """The CIB, if this is the local node."""
 
 
 def fetch_logs(period: Period, world: World) -> NodeSnapshot:
@@ -52,9 +55,12 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
         cib = (
             world.read(CIB_PATH, MAX_CONFIGURATION_SIZE) if isinstance(world, DirectWorld) else b""
         )
-        masks = configuration_masks([] if isinstance(cib, Unknown) else [cib])
+        cib = b"" if isinstance(cib, Unknown) else cib
+        masks = configuration_masks([cib])
         logs = logs._replace(scans=tuple(masked_scan(scan, masks) for scan in logs.scans))
-        answer = LiveLogs(logs, names, without_passwords(_read_actions(world, logs), masks))
+        answer = LiveLogs(
+            logs, names, without_passwords(_read_actions(world, logs), masks), Source(CIB_PATH, cib)
+        )
     return NodeSnapshot(short_name(name), world.now(), {}, {LiveLogs: answer})
 
 
@@ -102,6 +108,7 @@ def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
         nodes=[with_action_logs(log, actions) for log in node_logs.nodes],
         gaps=[*failures, *notes, *node_logs.gaps],
         incomplete=bool(failures),
+        configurations=[cib for node in nodes.values() if (cib := node.facts[LiveLogs].cib)],
     )
 
 

@@ -9,7 +9,6 @@ from hadoctor.collect.inputs.compression import MIB
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.facts.logs.scan import Scan
 from hadoctor.util.masks import Masks
-from hadoctor.util.secret_names import mentions_secret
 
 _XML_LINE = re.compile(rb"\n[ \t]*(<[^<>]*>[^\n]*)")
 _SHELL_CONFIGURATION = re.compile(rb"primitive |Attributes:|pcs [^\n]{0,80}(?:create|update) ")
@@ -75,7 +74,7 @@ class NearbyConfigurations:
         # The log lines are left out first, as splitting them into parts is slow.
         lines = (line for line in data.split(b"\n") if not re.match(rb".{0,40}\d:\d\d:\d\d", line))
         text = b"\n".join(lines)
-        if self._size < MAX_CONFIGURATION_SIZE and (b"://" in text or mentions_secret(text)):
+        if self._size < MAX_CONFIGURATION_SIZE:
             from hadoctor.collect.pasted.lines import plain_lines
             from hadoctor.collect.pasted.split import split
 
@@ -87,4 +86,7 @@ class NearbyConfigurations:
             )
 
     def masks(self) -> Masks:
-        return configuration_masks([b"\n".join(self._xml_lines), *self._shell_texts])
+        return configuration_masks(self.texts())
+
+    def texts(self) -> list[bytes]:
+        return [b"\n".join(self._xml_lines), *self._shell_texts]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 
+from hadoctor.collect.inputs.withheld_parts import withhold
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.engine import Cause
 from hadoctor.facts.file_versions import group_by_conf, has_syntax_error
@@ -61,7 +62,7 @@ def _differing_lines(readable: Source, broken: Source) -> Iterator[str]:
 
 def _lines(source: Source) -> list[tuple[int, str]]:
     """Returns the numbered lines, without secrets, indentation, comments and empty lines."""
-    lines = shown_bytes(source, 0, len(source.data)).split(b"\n")[:MAX_COMPARED_LINES]
+    lines = withhold(source, 0, shown_bytes(*source.whole)).split(b"\n")[:MAX_COMPARED_LINES]
     return [
         (number, decode_for_display(line))
         for number, line in enumerate(map(bytes.strip, lines), 1)

@@ -19,6 +19,7 @@ from hadoctor.hint import Comparison, FactDifference
 from hadoctor.host_name import short_name
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.public.saved_cib import withheld_cib
 from hadoctor.model.versions.descriptions import describe_edit
 from hadoctor.model.versions.edits import split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
@@ -105,10 +106,10 @@ def _is_other_cluster(live: Facts, saved: Facts) -> bool:
 def _cib_differences(
     live: FlatSnapshot, saved: FlatSnapshot, targets: Targets
 ) -> Iterator[ItemDifference]:
-    """Yields the differences between the two CIBs. Passwords are masked as in saved facts, or they would
+    """Yields the differences between the two CIBs. Values are masked as in saved facts, or they would
     all differ."""
     new, old = (
-        _cib_objects(Masks([snapshot.cib]).text(snapshot.cib), targets)
+        _cib_objects(withheld_cib(Masks([snapshot.cib]).text(snapshot.cib)), targets)
         for snapshot in (live, saved)
     )
     if new is None or old is None:

@@ -291,6 +291,14 @@ def _names_in_folder(folder: str) -> Iterator[str]:
             yield prefix + name
 
 
+def parameter_types() -> Iterator[tuple[str, str]]:
+    """Yields the name and the type of each parameter of each known agent."""
+    for folder in (_METADATA_FOLDER, os.path.join(_METADATA_FOLDER, _UPSTREAM)):
+        for name in sorted(name for name in list_folder(folder) if name.endswith(".tsv")):
+            table = read_text(os.path.join(folder, name))
+            yield from re.findall(r"\nparameter\t([^\t]+)\t(\w+)", table)
+
+
 def suggest_agent(cls: str, provider: str, type: str) -> str | None:
     """Returns the full name of the known agent that was probably meant, despite wrong case, a wrong
     provider or a typo."""

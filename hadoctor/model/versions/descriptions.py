@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from hadoctor.model.crm.object_kinds import KINDS
+from hadoctor.model.public.parameters import is_public_setting
 from hadoctor.model.versions.edits import Parts
 from hadoctor.model.versions.parts import (
     HEAD,
@@ -137,8 +138,9 @@ def _describe_value(name: str, before: str | None, after: str | None) -> str:
     if is_masked(before) and not is_masked(after):
         return f"{name} is set (its current value is masked)"
     settings = f"{name}={before or ''}\n{name}={after}".encode("utf-8", "replace")
+    is_withheld = not all(is_public_setting(name, value) for value in (before or "", after))
     is_secret = is_secret_name(name.encode()) or secret_places(settings)
-    if is_secret or value_has_secret(before or "") or value_has_secret(after):
+    if is_secret or is_withheld or value_has_secret(before or "") or value_has_secret(after):
         return f"{name} is set" if before is None else f"{name} changes"
     if before is None:
         return f"{name} is set to {_quote_shortened(after)}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
+from hadoctor.collect.inputs.withheld_parts import withhold
 from hadoctor.facts.node.config_drift import RUNNING_SOURCE
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
 from hadoctor.model.cmap import Entry
@@ -192,7 +193,7 @@ def _masked_value(entry: Entry | None) -> str | None:
     if entry is None:
         return None
     source, start, end = entry.span
-    return source.masked(start, end).decode(errors="replace")
+    return withhold(source, start, source.masked(start, end)).decode(errors="replace")
 
 
 def _location(edit: CorosyncChange) -> str:

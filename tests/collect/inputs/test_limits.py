@@ -8,7 +8,7 @@ import pytest
 
 import hadoctor
 from bench.resources import dump
-from hadoctor.engine.diff import unified_hunks
+from hadoctor.engine.diff import masked_diff
 from hadoctor.syntax.size_budget import MAX_PARTS
 from tests.collect.inputs.test_forms import TEXTS, said
 
@@ -58,7 +58,9 @@ def test_diffs_are_those_of_difflib(lines):
         "end"
     ]
     assert (
-        list(unified_hunks(before, after, 3))
+        masked_diff(
+            *(b"".join(f"{n}\n".encode() for n in side) for side in (before, after)), "a", "b"
+        )[2:]
         == list(difflib.unified_diff(before, after, lineterm=""))[2:]
     )
 

@@ -16,7 +16,7 @@ LINES = {
     "a mark on all words": ("a.sh", "«sudo -S chmod 644 k <<< pw»", "… chmod 644 k …"),
     "a here-string within": ("a.sh", "pcs <<< pw «a»", "pcs … a"),
     "a password of punctuation": ("a.sh", "pcs «a» <<< '#$-'", "pcs a …"),
-    "a substitution": ("a.sh", "pcs «a» b=$(tool pw) `tool pw` c", "pcs a b=… c"),
+    "a substitution": ("a.sh", "pcs «a» b=$(tool pw) `tool pw` op", "pcs a b=… op"),
     "within a substitution": ("a.sh", "tool pw $(pcs «a»)", "…pcs a)"),
     "a comment": ("a.sh", "pcs «a» # pw", "pcs a …"),
     "options": ("a.sh", "«install -o root -m 644 a b»", "install -o root -m 644 a b"),
@@ -35,14 +35,14 @@ LINES = {
     "notes": ("a.txt", "echo pw | pcs «a»", "… pcs a"),
     "a guide": ("a.md", "```\n$ echo pw | sudo -S pcs «a»\n```", "… pcs a"),
     "a root prompt": ("a.md", "```\n# «ufw allow 1 <<< pw»\n```", "# ufw allow 1 …"),
-    "a block": ("a.md", "```\ntotem {\n  «a»: b # c\n}\n```", "  a: b # c"),
+    "a block": ("a.md", "```\ntotem {\n  «token»: b # c\n}\n```", "  token: b # *"),
     "a task": ("a.yml", TASK + "shell: echo pw | pcs «a» stdin=pw", "  … pcs a …"),
     "a plain task": ("a.yml", TASK + "command: pcs «a»", "  - command: pcs a"),
     "an escape": ("a.yml", TASK + 'shell: "echo\\x20pw | pcs «a»"', '  … pcs a"'),
     "a loop": (
         "a.yml",
-        TASK + '{shell: "pcs «a»={{ item }} b", vars: {c: pw}, loop: [d]}',
-        '  - {shell: "pcs a={{ item }} b", …d]}',
+        TASK + '{shell: "pcs «ip»={{ item }} op", vars: {c: pw}, loop: [d]}',
+        '  - {shell: "pcs ip={{ item }} op", …d]}',
     ),
     "a parameter": ("a.yml", TASK + "copy: content=pw dest=«/authkey» a=pw", "  … dest=/authkey …"),
     "a mapping": (
@@ -52,7 +52,7 @@ LINES = {
     ),
     "a whole task": ("a.yml", TASK + "«iptables: comment=pw a=b»", "  - iptables: …"),
     "a state": ("a.sls", "a:\n  cmd.run:\n  - name: echo pw | pcs «a»", "  … pcs a"),
-    "a configuration": ("a.conf", "totem {\n«a»: b; c # firewall\n}", "a: b; c # firewall"),
+    "a configuration": ("a.conf", "totem {\n«token»: b; c # firewall\n}", "token: b; c # ********"),
 }
 
 

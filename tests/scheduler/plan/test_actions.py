@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.recording import TRANSITION_KEY, parameter_digest
+from hadoctor.model.pacemaker.digests import parameter_digest
+from hadoctor.scheduler.recording import TRANSITION_KEY
 from tests.scheduler.plan.planning import CLUSTER, plan, words  # noqa: F401 a fixture
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 

@@ -12,6 +12,7 @@ from copy import deepcopy
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.model.pacemaker.digests import parameter_digest
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.cib_xml import (
@@ -21,7 +22,6 @@ from hadoctor.scheduler.cib_xml import (
     set_transient,
     transient_sets,
 )
-from hadoctor.scheduler.recording import parameter_digest
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.xml_output import render
