@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.cli.output import use_color
+from hadoctor.engine.withholding import without_values
+from hadoctor.model.public.messages import WithheldValues
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
@@ -22,9 +24,12 @@ class Dialogue:
     def __init__(self, options: Options) -> None:
         self.human = options.format == "human"
         self._color = use_color(options.color)
+        self.withheld = WithheldValues(())
+        """The values of the cluster's configuration that its messages must not repeat."""
 
     def say(self, text: str) -> None:
         """Prints a message on standard output, or on standard error if the format is JSON."""
+        text = self.withheld.mask(text)
         print_text(printable(text), sys.stdout if self.human else sys.stderr, flush=True)
 
     def show(self, lines: Iterator[list[Piece]]) -> None:
@@ -33,6 +38,7 @@ class Dialogue:
         from hadoctor.report.terminal import write_terminal
 
         if self.human:
+            lines = (without_values(line, self.withheld) for line in lines)
             write_terminal(with_command_rows(lines), sys.stdout, color=self._color)
             sys.stdout.flush()
 

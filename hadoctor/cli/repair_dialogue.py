@@ -18,6 +18,7 @@ from hadoctor.command import Command, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.engine.withholding import values_of_report
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Reported
@@ -233,6 +234,7 @@ class RepairDialogue(Dialogue):
             self.say(f"no ssh to {node.name}: {node.why}{hint}")
 
     def show_diagnosis(self, diagnosis: Diagnosis) -> None:
+        self.withheld = values_of_report(diagnosis.report)
         if self.human:
             write_report(diagnosis, self.report_options, sys.stdout, repairing=True)
             if not self._scope.is_local:
@@ -284,6 +286,7 @@ class RepairDialogue(Dialogue):
         if self.is_verbose:
             self.show_diagnosis(diagnosis)
             return
+        self.withheld = values_of_report(diagnosis.report)
         services = services_line(service_overview(diagnosis.snapshots))
         if services != self._services:
             self.show(iter([services]))

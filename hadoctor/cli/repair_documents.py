@@ -7,6 +7,7 @@ from typing import Any
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import left_out_jobs
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.engine.withholding import withheld_report
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.offer import remedies_left
@@ -41,8 +42,9 @@ def repair_document(
         return plan_fields(_saved_plan(outcome, diagnosis, dialogue))
     summary = _summary(outcome, planner, dialogue)
     if format_name == JSON_SUMMARY:
-        return summary
-    return {**document(diagnosis.report, summary=summary), **_details(outcome, planner, dialogue)}
+        return withheld_report(summary, diagnosis.report)
+    fields = {**document(diagnosis.report, summary=summary), **_details(outcome, planner, dialogue)}
+    return withheld_report(fields, diagnosis.report)
 
 
 def _saved_plan(

@@ -10,7 +10,11 @@ from pathlib import Path
 import pytest
 
 import hadoctor
+from hadoctor.cli.dialogue import Dialogue
+from hadoctor.cli.options import DEFAULT_OPTIONS
+from hadoctor.engine.withholding import withheld_values
 from hadoctor.report import FORMATS
+from hadoctor.source import Source
 from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -284,3 +288,11 @@ def test_generate_protects_and_withholds_free_text(cli):
         shown = output_of(cli, line)
         assert "cmdline_options" in shown
         assert planter.leaks(shown) == [], line
+
+
+def test_the_dialogue_of_a_repair_repeats_no_secret(capsys):
+    dialogue = Dialogue(DEFAULT_OPTIONS)
+    dialogue.withheld = withheld_values((), [Source("cib.xml", CIB.encode())])
+    dialogue.say("login with Hn52qMadeUp failed")
+    dialogue.show(iter([[("plain", "login with Hn52qMadeUp failed")]]))
+    assert capsys.readouterr().out == "login with *********** failed\n" * 2
