@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs import folder_search
+from hadoctor.collect.inputs.templates import branches
 from tests.cli.test_counting import GOOD
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/broken-files"
@@ -204,3 +205,11 @@ def test_fix_keeps_latin_1_bytes(cli, tmp_path):
     (tmp_path / "corosync.conf").write_bytes(data)
     assert cli("check . --fix --unsafe-fixes").code == 0
     assert (tmp_path / "corosync.conf").read_bytes() == data.replace(b"tokn", b"token")
+
+
+def test_a_salt_state_with_too_many_branches_is_refused(cli, write, monkeypatch):
+    monkeypatch.setattr(branches, "_MAX_READINGS", 10)
+    state = "{{% if site == 's{}' %}}\nweb:\n  cmd.run:\n    - name: uptime\n{{% endif %}}\n"
+    write({"web.sls": "".join(map(state.format, range(20)))})
+    done = cli("check web.sls")
+    assert (done.code, "its branches need more than 10" in done.out) == (3, True)

@@ -194,7 +194,7 @@ def _without_code(name: str, data: bytes) -> Recognised:
         return Recognised("", str(space))
     try:
         parse_file(source)
-    except YamlError as error:
+    except (YamlError, TooLargeError) as error:
         return Recognised("", str(error), exceeds_limit=isinstance(error, TooLargeError))
     return Recognised("", unsupported.NO_CODE)
 
