@@ -291,6 +291,8 @@ class JobRun:
         ]
         if not failed:
             return ""
+        if self._baseline:
+            self._baseline.has_failing_service = True
         self._planner.diagnose_again()
         return f"{listed(failed)} failed soon after the start"
 

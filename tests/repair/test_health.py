@@ -243,6 +243,16 @@ def test_the_losses_since_a_baseline(changes, recovery, accepted, expected, cloc
     assert summary(baseline.losses(accepted)) == expected
 
 
+def test_a_service_that_keeps_failing_does_not_prolong_the_wait(clock):
+    cluster = running(APP, DATABASE)
+    baseline = Baseline(cluster.access, [].append)
+    baseline.has_failing_service = True
+    stop_app(cluster)
+    make_busy(cluster)
+    assert summary(baseline.losses(NOTHING)) == "OUTAGE app"
+    assert clock.elapsed < 2 * RECOVERY_TIMEOUT
+
+
 @table("accepted, expected", {
     "after a restart": (RESTART, "OUTAGE app"),
     "after a harmless change": (NOTHING, ""),

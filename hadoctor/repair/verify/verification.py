@@ -54,6 +54,9 @@ class Baseline:
         self._saved: SavedCib | None = None
         self.shell = Shell.NONE
         """The cluster's shell, for the way back from an outage."""
+        self.has_failing_service = False
+        """Whether a service has failed soon after its start. Pacemaker may restart it forever, so a busy
+        cluster is then no reason to wait longer."""
         self.outages: tuple[Outage, ...] = ()
         """After `losses`: what ran before and does not serve now, even if the user has accepted that."""
         self._health = read_health(access, polled)
@@ -100,6 +103,8 @@ class Baseline:
             return polled.in_transition and bool(accepted.disruption)
 
         def progressing() -> bool:
+            if self.has_failing_service:
+                return False
             catching_up = {loss.kind for loss in new_losses} - {LossKind.MOVE} == {LossKind.REPLICA}
             matters = bool(new_losses) or _has_grown(self._health, health)
             is_busy = polled.in_transition or catching_up
