@@ -34,6 +34,7 @@ _OTHER_KEYWORDS = (
     " migrate_to migrate_from before after ocf lsb systemd service stonith heartbeat pacemaker select"
     " nodes fencing resources container docker podman network storage port-map storage-map options"
     " transport knet udp udpu link crypto compression totem quorum model net heuristics commit end exit"
+    " port-mapping storage-mapping read write deny"
     " prefers avoids quit configure verify show cib true false yes no inf infinity"
 ).split()
 _KEYWORDS = (*_NAMES_AFTER, *_OTHER_KEYWORDS)
@@ -66,7 +67,7 @@ _TEST = rb"(?<![\w.-])([\w.-]+) +(?:\w+:)?(?:eq|ne|[lg]te?) |(?:defined +|-attri
 _LISTING = rb"(?m)^[ \t]*(?:Resources?|Attributes|Cluster Properties|Alerts?):"
 _SYNTAX = (
     r"[^\w\x80-\xff]*|\([\w.:-]+\)+|"
-    r"(?:ocf|lsb|systemd|service|stonith):[\w:./@-]+|fence_\w+|[\w-]+:|@[\w:-]+"
+    r"(?:ocf|lsb|systemd|service|stonith|ref|tag):[\w:./@-]+|fence_\w+|[\w-]+:|@[\w:-]+"
 )
 """Matches punctuation, the ID that `pcs config` appends, an agent, the ID of attributes, and a reference."""
 _VALUE_IN_LISTING = re.compile(rb"[ \t]*(Description|Value|[a-z][\w.-]*): +([^\r\n]*)")
@@ -210,7 +211,8 @@ class _Reader:
             self._awaited = name
         else:
             self._value(name, pair.end(), end)
-        has_more_names = self._is_constraint or name.startswith(("$", "--")) or self._is_listing
+        has_names_between_pairs = self._is_constraint or "setup" in self._keywords
+        has_more_names = has_names_between_pairs or name.startswith(("$", "--")) or self._is_listing
         if not (has_more_names and has_public_value(name)):
             self._names_left = self._subcommands_left = 0
 
@@ -234,8 +236,9 @@ class _Reader:
         precedes_sign = self._data.startswith(b" =", end)
         # A name may resemble a keyword.
         is_name_expected = self._names_left > 0 and self._keywords and not is_subcommand
-        keyword = _keyword(text)
-        if is_name_expected and keyword not in (text, *_BEFORE_NODE_SCORES):
+        keyword = "" if self._is_listing and text.endswith(":") else _keyword(text)
+        is_word_of_its_own = is_name_expected or (is_subcommand and text in _CRM_SETTERS)
+        if is_word_of_its_own and keyword not in (text, *_BEFORE_NODE_SCORES):
             keyword = ""
         if is_subcommand:
             self._subcommands_left -= 1
@@ -274,8 +277,8 @@ class _Reader:
         elif keyword == "set" and self._keywords[-1:] == ["setter"]:
             self._names_left = 0
         elif keyword == "monitor" and self._keywords:
-            # Within a statement, this is the name of an operation.
-            self._names_left = 0
+            # Within a statement, this is an operation, whose interval may lack its name.
+            self._names_left = 1
         elif keyword in _NAMES_AFTER and (keyword == "rule" or not self._is_constraint):
             names = _NAMES_AFTER[keyword]
             is_first = not self._keywords or is_subcommand or keyword == "rule"

@@ -16,10 +16,10 @@ from hadoctor.util.secret_names import is_secret_name
 
 _PUBLIC_ENDING = re.compile(
     r"(?:file|dir|directory|path|binary|addr|address|addresses|host|hostname|name|user|group|domain"
-    r"|timeout|interval|delay|retries|limit|version|protocol|method|score|device|socket)\d*"
+    r"|timeout|interval|delay|retries|limit|version|protocol|method|score|device|socket)\d*\Z"
     r"|(?<![a-z])(?:ip|ips|vip|port|ports|id|bin|exe|home|conf|config|log|pid|mode|type|level|list|map"
     r"|nodes?|hosts|size|count|time|wait|min|max|prefix|suffix|role|state|attribute|profile|zone|region"
-    r"|interface|nic|mac|server|policy|action|url|uri|endpoint|cert|cacert|enabled?|sg)(?:_?\d+)?"
+    r"|interface|nic|mac|server|policy|action|url|uri|endpoint|cert|cacert|enabled?|sg)(?:_?\d+)?\Z"
 )
 """Matches the end of a name that says what the value is, whatever the agent."""
 _SET_BY_AGENTS = re.compile(r"hana_|lpa_|master_|#|.*_(?:repl_info|data_status|master_baseline)")
@@ -57,6 +57,7 @@ _PUBLIC_URLS = ("statusurl", "testurl", "status10url", "test20url", "hypervisor"
 _MOUNT_OPTION = (
     rb"(?<![^\s\"',])(?:r[ow]|r?bind|defaults|_netdev|nofail|hard|soft|a?sync|tcp|udp|discard|insecure"
     rb"|(?:no)?(?:auto|atime|diratime|relatime|exec|suid|dev|acl|lock|intr|uuid|quota)|user_xattr"
+    rb"|mountpoint|(?:[ug]id|(?:nfs)?vers|[rw]size|timeo|retrans)=[\d.]+"
     rb"|(?:no_)?(?:root_squash|all_squash|subtree_check)|subvol(?:id)?=[^\s\"',]*)(?![^\s\"',])"
 )
 _PAIR = rb"(?<![\w.-])-{0,2}([A-Za-z][\w.-]{0,99})="
@@ -80,17 +81,18 @@ def _public_names() -> frozenset[str]:
 
 @cache
 def _agent_parameters() -> dict[str, bool]:
-    """Returns the parameters of all known agents, each with whether its value is public."""
+    """Returns the parameters of all known agents, each with whether it is a number, switch or choice."""
     by_name: dict[str, bool] = {}
-    for name, kind in parameter_types():
+    for name, kind in dict.fromkeys(parameter_types()):
         name = _normalized(name)
-        by_name[name] = by_name.get(name, True) and (kind != "string" or _is_listed(name))
+        by_name[name] = by_name.get(name, True) and kind != "string"
     return by_name
 
 
 def _is_listed(name: str) -> bool:
-    endings = (_PUBLIC_ENDING.fullmatch(name, start) for start in range(len(name)))
-    return name in _public_names() or bool(_SET_BY_AGENTS.match(name)) or any(endings)
+    return name in _public_names() or bool(
+        _SET_BY_AGENTS.match(name) or _PUBLIC_ENDING.search(name)
+    )
 
 
 @lru_cache(maxsize=1024)
@@ -110,10 +112,9 @@ def has_public_value(name: str) -> bool:
     # To pcs, `token` is corosync's timeout. The token of an API is masked by its name.
     if name == "token" or (_is_listed(_normalized(name[-100:])) and not _is_secret(name)):
         return True
-    known = "" if _is_secret(name) else known_name(name[-100:])
-    return known in _public_names() or (
-        _agent_parameters().get(known, False) and not _is_secret(known)
-    )
+    if _is_secret(name) or _is_secret(known := known_name(name[-100:])):
+        return False
+    return _is_listed(known) or _agent_parameters().get(known, False)
 
 
 def _is_secret(name: str) -> bool:
