@@ -153,7 +153,8 @@ def test_a_second_version_of_a_configuration_is_named(cli):
 )
 def test_the_damage_in_a_playbook_is_named(indent, reason):
     text = f"- name: address\n{indent}command: pcs resource create vip IPaddr2 ip=192.0.2.9\n"
-    assert reason in hadoctor.check(text=text, name="play.yml").inputs[0].error
+    (reported,) = hadoctor.check(text=text, name="play.yml").findings
+    assert reason in f"line {reported.finding.at.line}: {reported.finding.message}"
 
 
 @pytest.mark.parametrize("command", ["check", "diagnose"])
