@@ -123,6 +123,7 @@ def replication_broken(
         if instance.failed and not instance.ignored
         for name in instance.nodes
     }
+    unmanaged = {without_instance_number(item.id) for item in cluster.resources if not item.managed}
     knows_drbd = isinstance(drbd, Drbd) and bool(drbd.resources)
     for replication in replications.by_id.values():
         if replication.leftover_fence:
@@ -139,9 +140,8 @@ def replication_broken(
                 # If the replica's node was examined too, the finding is left to that node, as only it has
                 # the log.
                 if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:
-                    yield from _judge_replica(
-                        replication, copy, reports, clones[replication.resource]
-                    )
+                    clone = clones[replication.resource]
+                    yield from _judge_replica(replication, copy, reports, clone, unmanaged)
 
 
 def _leftover_fence(replication: Replication, identity: Identity | Unknown) -> Finding:
@@ -172,7 +172,7 @@ def _has_only_bad_peer(
 
 
 def _judge_replica(
-    replication: Replication, copy: DataCopy, reports: ReplicaReports | Unknown, clone: str
+    replication: Replication, copy: DataCopy, reports: ReplicaReports | Unknown, clone: str, unmanaged: set[str]
 ) -> Findings:
     report, name = copy.report, replication.resource
     at = evidence(report.source, report.line)
@@ -207,6 +207,8 @@ def _judge_replica(
         problem = "cannot be promoted" if all_vetoed else "does not follow the primary"
         correct = f"see why in the service's log on {copy.node}"
         meanwhile = f"until then keep '{name}' promoted on {primaries}"
+        if name in unmanaged:
+            meanwhile = f"'{name}' is unmanaged, so first check whether {primaries} is still the primary"
         finding = Finding(
             f"the replica of '{name}' on {copy.node} {problem}: {copy.why_not_promotable}",
             at,

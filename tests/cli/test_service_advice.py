@@ -38,13 +38,19 @@ CIB = """<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_update
 def database(cli, tmp_path):
     """Returns the report for the roles and promotion scores of n1 and n2."""
 
-    def report(roles, scores, *options):
+    def report(roles, scores, *options, managed=True):
         names = ("n1", "n2")
         state = {
             "dc": "n1",
             "nodes": [{"name": name, "id": name[1], "online": True} for name in names],
             "resources": [
-                {"id": "db", "agent": "ocf:heartbeat:pgsqlms", "role": role, "nodes": [name]}
+                {
+                    "id": "db",
+                    "agent": "ocf:heartbeat:pgsqlms",
+                    "role": role,
+                    "nodes": [name],
+                    "managed": managed,
+                }
                 for name, role in zip(names, roles.split(), strict=False)
             ],
             "attributes": [
@@ -87,6 +93,13 @@ def test_a_database_without_a_fit_replica_is_not_healthy(database, score, is_unf
     assert ("warning RUN440" in database(*state)) is is_unfit
     verdict = database(*state, "--ignore RUN,RES,FEN,OPS,PCM", "--format json")
     assert ("no replica of 'db' can take over" in verdict) is is_unfit
+
+
+@pytest.mark.parametrize("managed", [True, False])
+def test_the_recorded_primary_of_an_unmanaged_database_is_not_trusted(database, managed):
+    report = " ".join(database("Promoted Unpromoted", "1001 -1", "-v", managed=managed).split())
+    assert ("keep 'db' promoted on n1" in report) is managed
+    assert ("check whether n1 is still the primary" in report) is not managed
 
 
 @pytest.mark.parametrize(
