@@ -337,7 +337,8 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
 
 def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
     for job, why in left_out_jobs(outcome, Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE):
-        yield f"left out, because {why}: {job_name(job, with_node=dialogue.names_nodes)}"
+        doubts = "".join(f"; {doubt.why}" for doubt in job.prediction.doubts)
+        yield f"left out, because {why}: {job_name(job, with_node=dialogue.names_nodes)}{doubts}"
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
         yield f"approved, but not done{place}: {change.title}: {why}"

@@ -647,7 +647,9 @@ def _command_with_saved_plan(end: _End) -> NextCommand | None:
     outcome, run = end.outcome, end.run
     if run.consent.plan_file and outcome.shown:
         return NextCommand(run.same_command("--fix", "--approve", run.consent.plan_file))
-    if outcome.failed or run.is_asked or not (outcome.open_jobs or outcome.missed):
+    # If a missed change is refused now, a new plan would not have it either.
+    is_plannable = outcome.open_jobs or (outcome.missed and outcome.last_plan.jobs)
+    if outcome.failed or run.is_asked or not is_plannable:
         return None
     return NextCommand(run.same_command("--fix", "--dry-run", "--output", "plan=repair.json"))
 

@@ -12,7 +12,6 @@ from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile, StoppedUnits
 from hadoctor.repair.plan.cluster import DOWN_CODES, RUNS_SAMPLE
 from hadoctor.repair.plan.planners.cib import CHANGES_BEHAVIOUR
-from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import CONF, Rollout
 from hadoctor.repair.work.step import Harm, Repair
 from hadoctor.report.change import FULL_STOP, Change
@@ -81,7 +80,6 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
     # A risk or a prediction says more than these general notes.
     is_superseded = {
         INTENTIONAL: bool(job.who),
-        JOIN_RISK: bool(job.preview),
         CHANGES_BEHAVIOUR: bool(job.prediction.risks),
     }
     if job.cleanups:

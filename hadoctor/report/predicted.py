@@ -110,9 +110,9 @@ def _rescue_sentence(moves: Sequence[ClusterAction]) -> str:
 
 def unchecked_notes(prediction: Prediction) -> Iterator[str]:
     """Yields what was not checked, except what a risk says already."""
-    names_unread_nodes = any(join.unread_nodes for join in prediction.joins)
+    names_second_instance = Harm.SECOND_INSTANCE in prediction.harms
     for gap in prediction.unchecked:
-        if gap.harm is None and not (gap.is_unread_node and names_unread_nodes):
+        if gap.harm is None and not (gap.is_unread_node and names_second_instance):
             yield gap.text
     unsearched = {name for join in prediction.joins for name in join.unsearched_services}
     unsearched -= set(prediction.subjects_of(Harm.SECOND_INSTANCE))

@@ -11,7 +11,6 @@ from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution, DoubledAddress, ManagedFile
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
-from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.step import Repair
 from hadoctor.report.job_change import SEALED_KEY
@@ -39,8 +38,7 @@ def describe_job(
 def _notes(job: Job) -> Iterator[str]:
     work = job.work
     if isinstance(work, Repair):
-        is_superseded = {INTENTIONAL: bool(job.intent), JOIN_RISK: bool(work.preview)}
-        if job.note and not is_superseded.get(job.note):
+        if job.note and not (job.note == INTENTIONAL and job.intent):
             yield f"note: {job.note}"
         if not planned_reversibility(work).is_possible:
             yield "cannot be undone"

@@ -105,7 +105,7 @@ def with_failure(resource):
     "one of two fails": ({"app": 20, "site": 20}, with_failure("site"), [PENDING, FAILED], 10),
     "it is stopped without a failure": ({"app": 10}, status(stopped(APP)), [PENDING], 15),
     "Pacemaker no longer answers": ({"app": 10}, None, [PENDING], 15),
-    "the wait has a limit": ({"app": 30, "site": 5}, HEALTHY, [PASSED, PASSED], MAX_WATCH),
+    "the wait has a limit": ({"app": 30, "site": 5}, HEALTHY, [PENDING, PASSED], MAX_WATCH),
     "one monitor is too far away": ({"app": 10, "site": 31}, HEALTHY, [PASSED, PENDING], 15),
     "one resource has no monitor": ({"app": 10, "site": 0}, HEALTHY, [PASSED, PENDING], 15),
 })  # fmt: skip

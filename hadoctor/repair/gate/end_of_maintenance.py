@@ -132,6 +132,17 @@ class EndOfMaintenance:
             (id_, node) for id_, node in self._places if homes.get(id_) and node not in homes[id_]
         )
 
+    def _exposed_offline(self) -> Iterator[Instance]:
+        """Yields the places on offline nodes that may have a copy of a service which was not seen running.
+        Pacemaker would start that service again."""
+        pacemaker, status = self._state.pacemaker, self._status
+        unseen = {id_ for id_, _ in self._places if self._homes(id_)} & single_services(pacemaker)
+        unseen -= {id_ for id_, _ in self._running}
+        read = {status.uname(name): name for name in status.nodes}
+        for node in (node.name for node in self._state.cluster.nodes if not node.online):
+            absent = ruled_out(self._access.world(read[node]), pacemaker) if node in read else ()
+            yield from ((id_, node) for id_ in unseen.difference(absent))
+
     def _untracked_processes(self) -> Iterator[_Change | Concern]:
         """Judges the processes that were started outside the cluster, and that no monitor will find."""
         policies, exposed = strict_monitors(self._state.pacemaker), self._exposed()
@@ -316,9 +327,8 @@ class EndOfMaintenance:
     def _unsearched(self) -> Iterator[Unchecked]:
         members = {node.name for node in self._state.cluster.nodes if node.type == "member"}
         searched = self._running | self._empty
-        places = [
-            place for place in self._exposed() if place not in searched and place[1] in members
-        ]
+        exposed = (*self._exposed(), *self._exposed_offline())
+        places = [place for place in exposed if place not in searched and place[1] in members]
         if not places:
             return
         resources, nodes = (sorted(set(names)) for names in zip(*places, strict=True))

@@ -24,7 +24,7 @@ from hadoctor.repair.gate.gate import Gate, opens_firewall_links
 from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
-from hadoctor.repair.plan.intents import intent_of_stop, was_stopped_in_order
+from hadoctor.repair.plan.intents import intent_of_stop
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.node_steps import steps_on_each_node
 from hadoctor.repair.plan.planners.failures import is_cleanup
@@ -52,7 +52,7 @@ from hadoctor.repair.work.step import (
     Repair,
     Run,
 )
-from hadoctor.repair.work.step_events import starts_corosync, work_events
+from hadoctor.repair.work.step_events import work_events
 from hadoctor.rule import When
 
 _CLUSTER_WIDE_PROGRAMS = (
@@ -391,31 +391,15 @@ class _WorkSorter:
         return by_node
 
     def _predict(self, procedure: Procedure, rollout: Rollout) -> Prediction:
-        prediction = self._after_stop(rollout.nodes, rollout, self._predict_rollout(rollout))
+        prediction = self._predict_rollout(rollout)
         sets_two_node = any(symptom.code == "QUO001" for symptom in procedure.cures)
         if sets_two_node and self._gate.reports_fencing_off():
             prediction = prediction.with_risks([_SPLIT_BRAIN])
         return prediction.with_doubts_as_risks()
 
     def _node_job(self, node: str, repair: Repair) -> Job | Procedure:
-        prediction = self._after_stop([node], repair, self._gate.repair(node, repair))
-        prediction = prediction.with_doubts_as_risks()
+        prediction = self._gate.repair(node, repair).with_doubts_as_risks()
         return _node_job(node, repair, self._plans[node], self._gate, prediction)
-
-    def _after_stop(
-        self, nodes: Sequence[str], work: Repair | Rollout, prediction: Prediction
-    ) -> Prediction:
-        """The question for the start of a node that has left in order need not name lost writes."""
-        stopped = (
-            name in self._facts and was_stopped_in_order(self._facts[name]) for name in nodes
-        )
-        if not (starts_corosync(work) and all(stopped)):
-            return prediction
-        risks = (
-            risk._replace(harm=Harm.OTHER) if risk.needs_crash else risk
-            for risk in prediction.risks
-        )
-        return prediction._replace(risks=tuple(risks))
 
     def _judge(self, node: str, procedure: Procedure) -> Job | Procedure:
         if procedure.urgency is Urgency.LATER:
@@ -461,11 +445,12 @@ def _node_job(
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
     note, is_retry = repair.risk, repair in plan.retries
-    unchecked = (item.text for item in prediction.unchecked)
+    notes = (gap.text for gap in prediction.unchecked if gap.harm is None)
+    risks = (risk.text for risk in prediction.all_risks)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.effect_lines,
-        risk="; ".join(filter(None, (repair.risk or prediction.risk, *unchecked))),
+        risk="; ".join(filter(None, (repair.risk, *risks, *notes))),
         members_before=gate.members_before(node, repair),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))

@@ -30,19 +30,21 @@ def new_nodes(conf: Corosync, pacemaker: Pacemaker) -> dict[str, int | None]:
 
 
 def without_fence_device(
-    added: Collection[str], pacemaker: Pacemaker, *, in_maintenance: bool
+    added: Collection[str], pacemaker: Pacemaker, deadline: str = ""
 ) -> Iterator[Unmet | Risk]:
-    """Judges the new nodes that a step adds. In maintenance mode nothing is fenced, so the user may well
-    intend to add their devices afterwards."""
+    """Judges the new nodes that a step adds. With a `deadline` for their devices, that is only a risk: in
+    maintenance mode nothing is fenced, and a stopped cluster cannot be configured."""
     covered = only_fenceable_nodes(pacemaker)
     missing = [] if covered is None else [name for name in added if name.lower() not in covered]
     if not missing:
         return
     names = listed(missing)
     why = f"{names} would be new to the cluster, but no fence device can fence {names}"
-    if in_maintenance:
-        text = f"{why}; add a device before you end maintenance mode"
-        yield Risk(text, harm=Harm.OUTAGE, subjects=tuple(missing), excuses="FEN009")
+    if deadline:
+        text = f"{why}; add a device {deadline}"
+        yield Risk(
+            text, needs_person=True, harm=Harm.OUTAGE, subjects=tuple(missing), excuses="FEN009"
+        )
     else:
         way_forward = (
             f"First add {names} to the pcmk_host_list or pcmk_host_map of a fence device, or create a"

@@ -34,12 +34,13 @@ from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Join, Risk
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
 from hadoctor.repair.gate.second_copies import (
     copies_after_join,
+    copies_after_quorum,
     copies_outside,
     mounts_before_join,
     second_primaries,
@@ -247,8 +248,6 @@ def _join(context: EventContext) -> Iterator[Concern]:
         )
     is_restart = isinstance(context.step, WhileStopped)
     yield from CibMeeting(cibs, unread, cluster_size, is_restart).concerns()
-    if unread:
-        yield Unchecked(f"the CIB of {listed(unread)} was not compared", is_unread_node=True)
 
 
 def _first_start(
@@ -283,7 +282,14 @@ def _new_nodes(context: EventContext, cib: PartitionCib, pacemaker: Pacemaker) -
         arriving = {short_name(name) for name in (*context.nodes, *status.running(PACEMAKER))}
         ids = {status.nodes[name].nodeid for name in status.running(PACEMAKER)}
         new = {name: id_ for name, id_ in new.items() if short_name(name) in arriving or id_ in ids}
-    yield from without_fence_device(new, pacemaker, in_maintenance=in_maintenance(cib.xml))
+    if in_maintenance(cib.xml):
+        yield from without_fence_device(new, pacemaker, deadline="before you end maintenance mode")
+    elif not status.running(PACEMAKER):
+        yield from without_fence_device(
+            new, pacemaker, deadline="as soon as the cluster is running"
+        )
+    else:
+        yield from without_fence_device(new, pacemaker)
 
 
 def _configuration(context: EventContext, cib: PartitionCib | None) -> Pacemaker | None:
@@ -297,21 +303,17 @@ def _replication_ports(context: EventContext, pacemaker: Pacemaker | None) -> It
 def _data_at_risk(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Risk]:
     """An unread node may have newer writes, a mount, or a constraint that promotes the other copy."""
     holders = [item for item in pacemaker.services if holds_data(item)] if pacemaker else []
-    if pacemaker and holders and unread:
+    if holders and unread:
         text = (
             f"hadoctor has not examined {listed(unread)}, so the join may lose writes to"
             f" {listed(sorted(item.id for item in holders))}"
         )
-        # Unless a constraint draws them or their services here, replicas only follow the primary.
-        ids = {owner.id for item in pacemaker.services for owner in item.self_and_ancestors}
-        is_steered = any(location.element.get("rsc") in ids for location in pacemaker.locations)
         yield Risk(
             text,
             needs_person=True,
             harm=Harm.WRITES,
             subjects=tuple(sorted(item.id for item in holders)),
             needs_ssh=True,
-            needs_crash=all(item.promotable for item in holders) and not is_steered,
         )
 
 
@@ -388,6 +390,11 @@ def _quorum_gain(context: EventContext) -> Iterator[Concern]:
     elif not any(other.quorate for other in status.nodes.values()):
         yield from _fencing_of_healthy_nodes(context)
         yield from _possible_fencing(context)
+        if ClusterEvent.JOIN not in (step_events(context.step) or ()):
+            # A node that is fenced first keeps no copy of a service.
+            unread = context.unread_nodes()
+            spared = sorted(set(unread) - _to_be_fenced(context, node, unread))
+            yield from copies_after_quorum(context.access, status, node, spared)
 
 
 def _possible_fencing(context: EventContext) -> Iterator[Risk]:

@@ -56,8 +56,6 @@ class Risk(NamedTuple):
     """What a person reads, if that is not `text`."""
     way_out: str = ""
     """What a person can do to avoid it."""
-    needs_crash: bool = False
-    """Whether hardly anything speaks for it if the joining node was stopped in an orderly way."""
 
 
 class Unchecked(NamedTuple):

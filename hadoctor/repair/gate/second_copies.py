@@ -20,7 +20,13 @@ from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
-from hadoctor.repair.observe.strays import Sighting, examine, own_partition, single_services
+from hadoctor.repair.observe.strays import (
+    Sighting,
+    examine,
+    own_partition,
+    single_services,
+    unsearched_services,
+)
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.refusal import Unmet
@@ -142,6 +148,20 @@ def _search_before_edit(
         if unread:
             yield from addresses_before_edit(access, status, state.pacemaker, stopped)
             yield from _starts_beside_unread_nodes(state, stopped, unread)
+        yield from _starts_beside_offline_nodes(access, status, state, stopped)
+
+
+def copies_after_quorum(
+    access: NodeAccess, status: ClusterStatus, node: str, unread: Sequence[str]
+) -> Iterator[Unmet | Unchecked]:
+    """Judges the quorum that a device gives to `node`, which then starts its services without the `unread`
+    nodes."""
+    cluster = status.nodes[node].cluster
+    state = partition_health(access, node, cluster) if cluster and unread else None
+    if isinstance(state, ResourceHealth):
+        starting = waiting_services(status, ())
+        yield from addresses_before_edit(access, status, state.pacemaker, starting)
+        yield from _starts_beside_unread_nodes(state, starting, unread)
 
 
 def _starts_beside_unread_nodes(
@@ -165,6 +185,23 @@ def _starts_beside_unread_nodes(
             " manually, it will run twice"
         )
         yield Unchecked(text, is_unread_node=True, harm=Harm.SECOND_INSTANCE, subjects=others)
+
+
+def _starts_beside_offline_nodes(
+    access: NodeAccess, status: ClusterStatus, state: ResourceHealth, starting: set[str]
+) -> Iterator[Unchecked]:
+    """Yields the risk of starting a service that only its agent can find, as no agent probes a node that
+    is offline."""
+    for name, node in status.nodes.items():
+        if status.uname(name) in state.cluster.online_names:
+            continue
+        unsearched = unsearched_services(access.world(name), state.pacemaker, own_partition(node))
+        if resources := tuple(sorted(starting & unsearched)):
+            text = (
+                f"hadoctor cannot check whether {either(resources)} was started manually on {name},"
+                " which is offline; if so, it will run twice"
+            )
+            yield Unchecked(text, harm=Harm.SECOND_INSTANCE, subjects=resources)
 
 
 def mounts_before_join(

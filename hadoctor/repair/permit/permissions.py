@@ -72,8 +72,13 @@ def without_fallbacks(plan: RepairPlan) -> RepairPlan:
 
 def without_guesses(plan: RepairPlan) -> RepairPlan:
     """Returns the plan for a script, which has the fallbacks in place of the guesses."""
-    guessed_files = {file.file for file in plan.proposals if file.has_guess}
+    guessed_files = {file.file for file in plan.proposals if file.has_guess or file.undecided}
     jobs = [job for job in plan.jobs if not (job.is_guess or _needs_file(job, guessed_files))]
+    if any(job.is_prerequisite and job not in jobs for job in plan.jobs):
+        # The gate has only postponed its objections to these jobs, until the prerequisite is done.
+        jobs = [
+            job for job in jobs if not any(gap.is_postponed for gap in job.prediction.not_predicted)
+        ]
     left_out = [job.work for job in plan.jobs if job not in jobs]
     return plan._replace(
         proposals=tuple(file.without_guess() for file in plan.proposals),

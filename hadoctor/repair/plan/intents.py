@@ -41,11 +41,6 @@ def intent_of_stop(facts: Facts) -> str:
     return ""
 
 
-def was_stopped_in_order(facts: Facts) -> bool:
-    changes = facts.get(Changes)
-    return isinstance(changes, Changes) and any(map(changes.origin, STOP_INTENTS.values()))
-
-
 def _who_set(intent: Intent, changes: Changes | Unknown) -> str:
     if isinstance(changes, Unknown) or not (origin := changes.origin(intent)):
         return "it is not known who set it or when"

@@ -124,7 +124,8 @@ def watch_starts(
             # If Pacemaker does not answer, nothing shows that a monitor has passed.
             resources = by_resource(state) if state else ()
             running = {resource.id for resource in resources if _healthy_places(resource)}
-            return _with_result(starts, watched.keys() & running, MonitorResult.PASSED)
+            monitored = {name for name in watched if watched[name] + _MONITOR_TIME <= MAX_WATCH}
+            return _with_result(starts, monitored & running, MonitorResult.PASSED)
         time.sleep(_PAUSE)
 
 

@@ -20,7 +20,6 @@ from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.remainder import (
     Referral,
     Remainder,
@@ -371,13 +370,6 @@ def test_a_prediction_says_that_it_ignores_an_earlier_change(preview, is_alone):
     second = rollout(prediction=Prediction(("db stops",), affected=frozenset(["db"])))
     said = text_of(job_lines(second, 2, with_node=True, earlier=[first]))
     assert ("for this change alone" in said[-2]) == is_alone
-
-
-@table("preview, has_note", {"with one": (("db moves",), False), "without": ((), True)})
-def test_a_prediction_replaces_the_note_about_a_start(preview, has_note):
-    job = repair()
-    job = job._replace(work=job.work._replace(preview=preview), note=JOIN_RISK)
-    assert (JOIN_RISK in "".join(text_of(job_lines(job, 1, with_node=True)))) == has_note
 
 
 @pytest.mark.parametrize("fails", [True, False])

@@ -126,7 +126,9 @@ def test_the_wait_for_a_monitor_does_not_delay_the_retry_of_another_service(monk
     before_second, _, rest = shown.partition("change 1:")
     assert "waiting" not in before_second
     assert "waiting 30 s for the next monitor of nginx and nginx-ip" in rest
-    assert "nginx-ip and nginx are back, on n1. The cluster works." in rest
+    # The monitor of the address is due in 30 s, which leaves no time for its result.
+    assert "nginx is back, on n1." in rest
+    assert "nginx-ip has started" in rest
 
 
 class BootedSite(Site):

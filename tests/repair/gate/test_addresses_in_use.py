@@ -8,9 +8,10 @@ from hadoctor.facts.node.pings import ArpAnswer
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.work.actions import PACEMAKER
+from hadoctor.repair.work.step import ClusterEvent, Harm, Repair, Run
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.changes import start
-from tests.repair.fake_cluster import TWO_NODE, Cluster, Node, Resource
+from tests.repair.fake_cluster import QDEVICE, TWO_NODE, Cluster, Node, Resource
 from tests.repair.tables import table
 
 VIRTUAL_IP, OWN_IP = "10.0.0.100", "10.0.0.1"
@@ -31,6 +32,11 @@ def answering(monkeypatch):
     return addresses
 
 
+def gate_of_n1(cluster):
+    access = NodeAccess(cluster.nodes.__getitem__, {"n1": None}, {"n1": DEFAULT_TARGETS})
+    return Gate(access, ["n1"])
+
+
 def first_start_on_n1(resource=ADDRESS, groups="", **properties):
     cluster = Cluster("12", quorum=TWO_NODE).running(resource).having(properties=properties)
     cib = cluster.nodes["n1"].run("cibadmin", "--query").out.partition("<status>")[0]
@@ -40,8 +46,7 @@ def first_start_on_n1(resource=ADDRESS, groups="", **properties):
         files={CIB_PATH: f"{cib}<status/></cib>".encode()},
         answers={"corosync-cpgtool -n": groups},
     )
-    access = NodeAccess(cluster.nodes.__getitem__, {"n1": None}, {"n1": DEFAULT_TARGETS})
-    return Gate(access, ["n1"]).preconditions(start("1", (PACEMAKER,)))
+    return gate_of_n1(cluster).preconditions(start("1", (PACEMAKER,)))
 
 
 @table("in_use, options, is_refused", {
@@ -57,3 +62,13 @@ def test_the_first_start(answering, in_use, options, is_refused):
     prediction = first_start_on_n1(**options)
     assert bool(prediction.objections) is is_refused
     assert any(MAC in objection for objection in prediction.objections) is is_refused
+
+
+@table("in_use, is_refused", {"it answers": ({VIRTUAL_IP}, True), "it does not": (set(), False)})
+def test_the_vote_of_a_quorum_device_starts_the_address(answering, in_use, is_refused):
+    answering.update(in_use)
+    cluster = Cluster("1|2", quorum=QDEVICE).running(ADDRESS).on("12", device="A,NV,NMW")
+    opening = Run(("ufw", "allow", "out", "5403"), (ClusterEvent.QUORUM_GAIN,))
+    prediction = gate_of_n1(cluster).repair("n1", Repair("open the port", (), (opening,)))
+    assert bool(prediction.objections) is is_refused
+    assert Harm.SECOND_INSTANCE in prediction.harms

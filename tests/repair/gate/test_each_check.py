@@ -20,7 +20,7 @@ from hadoctor.repair.plan.planners.quorum_device import RESTART_DEVICE
 from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER, Need, Reload, Require, Start
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
-from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Harm, Run
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Run
 from hadoctor.scheduler.objection import Objection
 from hadoctor.scheduler.objection import Risk as StopRisk
 from tests.repair.changes import edit, repair, restart, rollout, start, tasks
@@ -242,17 +242,6 @@ def test_a_rollout_that_only_lacks_a_fact_is_a_guess():
     assert job.is_guess
 
 
-@table("changes, harm", {
-    "it was stopped in order": (STOPPED_IN_ORDER, Harm.OTHER),
-    "it has crashed": (Changes(), Harm.WRITES),
-})  # fmt: skip
-def test_a_rollout_starts_a_replica(changes, harm):
-    procedure = CHANGE._replace(rollouts=(rollout(start("3"), nodes="3"),))
-    prediction = Prediction().with_risks([Risk("writes", harm=Harm.WRITES, needs_crash=True)])
-    (job,) = planned([procedure], None, prediction, {"n3": Facts({Changes: changes})}).jobs
-    assert [risk.harm for risk in job.prediction.risks] == [harm]
-
-
 @table("cluster, is_warned", {
     "two primaries would meet": (two_primaries(), True),
     "there is one": (Cluster("1|2").running(DATABASE), False),
@@ -321,6 +310,14 @@ def test_a_guess_hides_no_certain_job_from_a_script(for_cluster, plans, for_scri
     plan = planned([CHANGE._replace(is_proposed=True), *for_cluster], plans)
     assert [job.is_proposed for job in without_fallbacks(plan).jobs] == [True]
     assert [job.title for job in without_guesses(plan).jobs] == for_script
+
+
+def test_a_script_gets_no_job_whose_objections_wait_for_a_guess():
+    opening = repair(("ufw", "allow", "5405"), cures="FW001")._replace(is_proposed=True)
+    refused = Prediction(objections=("the CIB of n2 would replace that of n1",))
+    plan = planned([CHANGE], {"n1": Plan((opening,), ())}, refused)
+    assert [job.title for job in plan.jobs] == [opening.title, "change"]
+    assert without_guesses(plan).jobs == ()
 
 
 def test_a_change_that_two_nodes_have_planned_is_printed_once():

@@ -65,6 +65,11 @@ def harms(prediction):
         (pair(WEB._replace(on="2"), nginx_on="1"), "n1", ["web1", "web2"], set()),
     "the other node was not": (pair(WEB, nginx_on="1"), "n1", [], {Harm.SECOND_INSTANCE}),
     "only its agent finds a copy": (pair(OWN_AGENT), "n1 n2", [], {Harm.SECOND_INSTANCE}),
+    "an offline node may have the only copy":
+        (pair(WEB).on("2", daemons="corosync"), "n1", [], {Harm.SECOND_INSTANCE}),
+    "the offline node was searched": (pair(WEB).on("2", daemons="corosync"), "n1 n2", [], set()),
+    "it still runs beside the offline node":
+        (pair(WEB, nginx_on="1").on("2", daemons="corosync"), "n1", [], set()),
     "a clone may run twice": (pair(OWN_AGENT._replace(clone=True)), "n1 n2", [], set()),
     "it stays stopped": (pair(WEB._replace(on=""), nginx_on="2"), "n1 n2", [], set()),
     "it was managed all along": (pair(WEB._replace(flags={}), nginx_on="2"), "n1 n2", [], set()),

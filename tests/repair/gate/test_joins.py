@@ -243,7 +243,7 @@ def test_without_ssh_a_firewall_opens_with_a_note_on_what_was_not_read(cluster, 
     gate = Gate(cluster.running(POWER._replace(on="")).access, ["n1"])
     plan = repair_plan((), (), {"n1": Plan((OPEN_FIREWALL,), ())}, {}, gate, gate.rollout)
     (job,) = plan.jobs
-    assert "was not compared" in job.work.risk
+    assert "(CIB) may replace the one in use" in job.work.risk
     assert ("the new quorum fences it" in job.intent) is is_grave
     assert job.prediction.needs_person is is_grave
     report = FakeCluster().diagnosis(Scope.NODE).report

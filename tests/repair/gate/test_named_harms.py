@@ -26,8 +26,6 @@ from tests.repair.tables import table
 START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
 OPEN_FIREWALL = repair(cures="FW001")
 IN_ORDER = Facts({Changes: Changes(origins=(Origin(STOP_INTENTS["corosync"].key, 900.0),))})
-CRASHED = Facts({Changes: Changes()})
-PREFERS_N2 = '<rsc_location id="prefer" rsc="db-clone" node="n2" score="INFINITY"/>'
 MOUNT = Resource("data", "1", "ocf:heartbeat:Filesystem", parameters={"directory": "/srv"})
 
 
@@ -35,23 +33,18 @@ def question_about(job):
     return question([change_of(job, 1, with_node=False)])
 
 
-@table("resource, constraints, work, facts, names_writes", {
-    "a replica was stopped in order": (DATABASE, "", START, {"n2": IN_ORDER}, False),
-    "it has crashed": (DATABASE, "", START, {"n2": CRASHED}, True),
-    "its logs were not read": (DATABASE, "", START, {"n2": Facts({})}, True),
-    "its node was not examined": (DATABASE, "", START, {}, True),
-    "a constraint prefers it": (DATABASE, PREFERS_N2, START, {"n2": IN_ORDER}, True),
-    "a file system is no replica": (MOUNT, "", START, {"n2": IN_ORDER}, True),
-    "a firewall is opened": (DATABASE, "", OPEN_FIREWALL, {"n2": IN_ORDER}, True),
+@table("resource, work", {
+    "a replica starts": (DATABASE, START),
+    "a node with a file system starts": (MOUNT, START),
+    "a firewall is opened": (DATABASE, OPEN_FIREWALL),
 })  # fmt: skip
-def test_a_join_without_ssh(resource, constraints, work, facts, names_writes):
+def test_a_join_without_ssh_may_lose_writes_even_after_an_orderly_stop(resource, work):
     cluster = Cluster("1", down="2", quorum=TWO_NODE).running(resource._replace(on="1"))
-    cluster.having(constraints=constraints)
     cluster.on("2", files={CIB_PATH: cluster.nodes["n1"].run("cibadmin", "--query").out.encode()})
     gate = Gate(cluster.access, ["n2"])
     plans = {"n2": Plan((work,), ())}
-    (job,) = repair_plan((), (), plans, facts, gate, gate.rollout).jobs
-    assert ("lose writes" in question_about(job)) is names_writes
+    (job,) = repair_plan((), (), plans, {"n2": IN_ORDER}, gate, gate.rollout).jobs
+    assert "lose writes" in question_about(job)
     assert "may lose writes" in job.prediction.risk
     assert job.prediction.needs_person
     assert fakes.ALLOW_ALL.refusal(job)

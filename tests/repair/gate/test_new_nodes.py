@@ -1,5 +1,6 @@
 """No repair adds a node to the cluster that no fence device can fence."""
 
+from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
 from hadoctor.repair.work.step import Harm
 from tests.repair.changes import start
@@ -42,3 +43,15 @@ def test_in_maintenance_mode_the_prompt_says_so_instead():
     (risk,) = prediction.risks
     assert (prediction.objections, risk.harm, risk.subjects) == ((), Harm.OUTAGE, ("n3",))
     assert "no fence device can fence n3" in risk.text
+
+
+def test_a_stopped_cluster_can_start_to_get_its_device():
+    pair = Cluster("12").running(POWER._replace(parameters=PAIR))
+    stored = pair.nodes["n1"].run("cibadmin", "--query").out.partition("<status>")[0]
+    cluster = Cluster("123", daemons="").on(
+        "12", files={CIB_PATH: f"{stored}<status/></cib>".encode()}
+    )
+    prediction = cluster.gate.preconditions(start("123", (COROSYNC, PACEMAKER)))
+    assert prediction.objections == ()
+    assert "as soon as the cluster is running" in prediction.risk
+    assert prediction.needs_person

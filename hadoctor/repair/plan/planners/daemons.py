@@ -63,7 +63,6 @@ PROGRAMS = {
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
     "pacemaker": "/usr/sbin/pacemakerd",
 }
-JOIN_RISK = "the node joins the cluster, which may move resources to it or fence it"
 STARTUP_FENCING = "With quorum, the first Pacemaker fences each node that corosync does not see."
 _BLOCKING_CODES = tuple("COR TOT NET QUO FW CLU SYS SEC005 SEC006 FEN006 FEN023".split())
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
@@ -154,7 +153,7 @@ def _start_repair(context: Context, units: list[Service], cures: tuple[Reported,
         *steps,
         cures=cures,
         disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
-        risk="the vote of the quorum device counts from then on" if only_qdevice else JOIN_RISK,
+        risk="the vote of the quorum device counts from then on" if only_qdevice else "",
         # Seconds for the findings to disappear. The first DC election alone may take twenty.
         settle_seconds=90.0,
     )
@@ -187,7 +186,7 @@ def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
         title=f"{start.title} without the settings in {paths}",
         name=f"remove the settings in {paths} for good, and {start.title}",
         steps=(*and_reload(RELOAD, *removals, events=NO_EVENT), *start.steps),
-        risk=f"{INTENTIONAL}; {start.risk}",
+        risk="; ".join(filter(None, (INTENTIONAL, start.risk))),
         is_proposed=True,
     )
 
