@@ -1,4 +1,4 @@
-"""Records what a release does on the model: `python -m tests.repair.states.record FOLDER`."""
+"""Records the plans that a release saves on the model: `python -m tests.repair.states.record FOLDER`."""
 
 from __future__ import annotations
 
@@ -14,8 +14,7 @@ from hadoctor.report.saved_change import describe_job
 
 from .model import Model
 from .runs import connect_to, fix
-from .scripts import permitted_changes
-from .state import CLOSED_PORT, RESTARTS, RUNS, STATES, STOPS, State
+from .state import CLOSED_PORT, RESTARTS, RUNS, STOPS, State
 
 PLANS = {
     "wrong-key": (State(2, ("new key",), False, RUNS, RESTARTS), True),
@@ -43,11 +42,6 @@ def record(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         connect_to(model := Model(state), monkeypatch)
         text = json.dumps(saved_plan(model, ssh=ssh), indent=2)
         (folder / f"plans/{name}.json").write_text(text + "\n")
-    rows = []
-    for state in STATES:
-        connect_to(model := Model(state), monkeypatch)
-        rows.append(f'"{state}": {json.dumps(permitted_changes(model))}')
-    (folder / "permitted-changes.json").write_text("{\n" + ",\n".join(rows) + "\n}\n")
 
 
 if __name__ == "__main__":

@@ -35,6 +35,8 @@ from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.phrase import LIVE_CIB
 from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.apply.sessions import RepairHistory
 from hadoctor.repair.course import RepairCourse
@@ -58,7 +60,7 @@ from .model import Model, ModelNode, is_rejected
 REPAIR_ID = "20270103T030000Z-1"
 RULES = """
     COR TOT QUO001 QUO002 QUO006 NET006 NET018 NET031 SEC001 SEC005 SEC006 CLU001 CLU002 CLU025 CLU029
-    RUN001 RUN002 RUN003 RUN004 RUN010 FW001
+    RUN001 RUN002 RUN003 RUN004 RUN010 FW001 PCM004 RUN006 RUN018 RUN044
 """.split()
 
 
@@ -101,7 +103,9 @@ def probe(node: ModelNode) -> NodeSnapshot:
         facts[ClusterState] = state._replace(resources=tuple(stopped_resources), quorate=False)
     texts = {
         snapshot.CONF: NodeText(CONF, node.files[CONF]),
-        snapshot.CIB: NodeText(CIB_PATH, node.files[CIB_PATH]),
+        snapshot.CIB: NodeText(
+            LIVE_CIB if node.runs(PACEMAKER) else CIB_PATH, node.files[CIB_PATH]
+        ),
         snapshot.ADDRESSES: NodeText("ip -j addr", node.run("ip", "-j").out.encode()),
     }
     return NodeSnapshot(node.uname, node.now(), texts, facts)
@@ -127,9 +131,15 @@ class Diagnoser:
         results = [
             NodeResult(name, probe(node), SshRoute(name), (3, 11))
             for name, node in self._model.nodes.items()
+            if node.reachable
         ]
         members = tuple(make_member(item.name, item.node, DEFAULT_TARGETS) for item in results)
-        return Snapshots(members, local_member_name=self._here, ssh_results=results)
+        silent = tuple(
+            Unreachable(name, ConnectionFailure.OFF, "no answer")
+            for name, node in self._model.nodes.items()
+            if not node.reachable
+        )
+        return Snapshots(members, silent, self._here, ssh_results=results)
 
 
 class Agents(FakeSessions):
@@ -209,15 +219,16 @@ class Person:
         return nullcontext()
 
 
-def connect_to(model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
+def connect_to(model: Model, monkeypatch: pytest.MonkeyPatch, *, with_scheduler=False) -> None:
     def local_access(name, targets):
         return NodeAccess(lambda _: model.nodes[name], {name: None}, {name: targets})
 
     def connect(route, _agent):
         return nullcontext(SimpleNamespace(node=model.nodes[route.destination], lost=None))
 
-    monkeypatch.setattr(Simulation, "_live_state", None)
-    monkeypatch.setattr(UnseenJoin, "_moves", lambda *_: Prediction())
+    if not with_scheduler:
+        monkeypatch.setattr(Simulation, "_live_state", None)
+        monkeypatch.setattr(UnseenJoin, "_moves", lambda *_: Prediction())
     monkeypatch.setattr(planning, "local_access", local_access)
     monkeypatch.setattr(planning, "read_only_access", lambda _: nullcontext(model.access))
     monkeypatch.setattr(remote_plan, "connect_to_read", connect)

@@ -1,45 +1,34 @@
-"""Lists what the command lines of scripts may apply in a state."""
+"""The documented command lines of scripts, and what each of them changes on the model."""
 
 from __future__ import annotations
 
-from hashlib import sha256
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.repair.work.actions import CONF
 
-from hadoctor.repair.permit.permissions import PERMISSIONS, Scope, without_guesses
-from hadoctor.repair.work.actions import Install, Reload, Start, WhileStopped, flatten
+from .model import Model
 
-from .runs import planner
-
-COMMAND_LINES = {"--fix": Scope.NODE, "--all --fix": Scope.FILES, "--fix-cluster": Scope.CLUSTER}
-
-
-def permitted_changes(model) -> dict[str, dict[str, int]]:
-    """Returns for each command line on n2 the changes of its first plan, each with the lowest --allow that
-    applies it. --stop-cluster adds 10."""
-    found = {}
-    for options, scope in COMMAND_LINES.items():
-        repairs = planner(model, "n2", scope)
-        with repairs.access() as access:
-            jobs = PERMISSIONS[scope].jobs(without_guesses(repairs.plan(access))).jobs
-        for job in jobs:
-            level = job.disruption + 10 * job.stops_cluster
-            for change in _changes(job):
-                levels = found.setdefault(options, {})
-                levels[change] = min(levels.get(change, level), level)
-    return found
+COMMAND_LINES = (
+    "--fix --yes",
+    "--fix --yes --allow failover --select RUN001,RUN006,RUN018,RUN044,FW001,PCM004",
+    "--all --fix --yes --allow failover",
+    "--fix-cluster --yes",
+    "--fix-cluster --yes --allow restart",
+    "--fix-cluster --yes --allow failover --select RUN001,RUN006,RUN018,RUN044,FW001,PCM004",
+    "--fix-cluster --yes --allow failover --stop-cluster test",
+)
 
 
-def _changes(job):
-    if order := getattr(job.work, "order", None):
-        yield f"{job.node}: copy {order.path} from {order.origin.node}"
-    for step in getattr(job.work, "steps", ()):
-        yield "reload" if "-R" in step.do else f"{job.node}: {' '.join(step.do[1:])}"
-    for action in flatten(getattr(job.work, "actions", ())):
-        if isinstance(action, Install) and not action.keeps_text:
-            text = getattr(action.content, "after", None)
-            content = sha256(text).hexdigest()[:8] if text else type(action.content).__name__
-            yield f"{' '.join(action.nodes)}: write {action.path} {content}"
-        elif isinstance(action, Reload):
-            yield "reload"
-        elif isinstance(action, (Start, WhileStopped)):
-            verb = "start" if isinstance(action, Start) else "restart"
-            yield from (f"{node}: {verb} {unit}" for node in action.nodes for unit in action.units)
+def fingerprint(model: Model) -> dict[tuple[str, str], object]:
+    """Returns everything that a repair can change, by node and part."""
+    values = {("", "CIB"): (dict(model.properties), model.failures)}
+    for name, node in model.nodes.items():
+        values[name, "corosync.conf"] = node.files[CONF]
+        values[name, "key"] = node.files[AUTHKEY]
+        values[name, "firewall"] = node.rules
+        values[name, "daemons"] = sorted(node.daemons.split()), node.started
+        values[name, "reload"] = node.reloaded
+    return values
+
+
+def changes_since(before: dict, model: Model) -> set[tuple[str, str]]:
+    return {key for key, value in fingerprint(model).items() if value != before[key]}

@@ -6,9 +6,10 @@ import pytest
 from hadoctor.repair.work.actions import CONF
 from tests.repair.fake_clock import fake_clock
 
+from .command import on_a_terminal
 from .model import Model
 from .properties import assert_one_job_for_each_finding, assert_smallest_edit, texts_of
-from .runs import Diagnoser, connect_to, fix
+from .runs import Diagnoser, connect_to
 from .state import STATES
 
 __all__ = ["fake_clock"]
@@ -25,12 +26,12 @@ pytestmark = pytest.mark.parametrize("state", STATES, ids=str)
 def test_with_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     before = texts_of(model)
-    outcome = fix(model, "n1", ssh=True)
+    outcome = on_a_terminal(model, "n1", ssh=True)
     assert_one_job_for_each_finding(outcome)
     assert_smallest_edit(model.conf, before, texts_of(model))
     assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)
     assert not any(node.is_empty for node in model.nodes.values())
-    assert fix(model, "n2", ssh=True).shown == ()
+    assert on_a_terminal(model, "n2", ssh=True).shown == ()
     for node in model.nodes.values():
         assert (b"two_node: 1" in node.loaded) is (state.size == 2)
         assert b"tokn" not in node.files[CONF]
@@ -40,12 +41,12 @@ def test_with_ssh(state, monkeypatch):
 def test_without_ssh(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     before = texts_of(model)
-    outcomes = [fix(model, name, ssh=False) for name in state.names]
+    outcomes = [on_a_terminal(model, name, ssh=False) for name in state.names]
     for outcome in outcomes:
         assert_one_job_for_each_finding(outcome)
     assert_smallest_edit(model.conf, before, texts_of(model))
     assert ([outcome.failed for outcome in outcomes], model.harms) == ([False] * state.size, set())
-    again = [fix(model, name, ssh=False) for name in state.names]
+    again = [on_a_terminal(model, name, ssh=False) for name in state.names]
     assert [job.title for outcome in again for job in outcome.shown] == []
     if not model.is_one_cluster:
         plans = (plan for outcome in again for plan in outcome.last_plan.by_hand.values())

@@ -1,41 +1,49 @@
-"""No command line of a script applies more than it did in an earlier release."""
-
-import json
-from pathlib import Path
+"""In each state, each documented command line of a script does no harm, and only what its options permit."""
 
 import pytest
 
 from tests.repair.fake_clock import fake_clock
 
+from .command import diagnose
 from .model import Model
 from .runs import connect_to
-from .scripts import permitted_changes
-from .state import CLOSED_PORT, STATES
+from .scripts import COMMAND_LINES, changes_since, fingerprint
+from .state import CLOSED_PORT, RESTARTS, RUNS, STATES, STOPS, State
 
 __all__ = ["fake_clock"]
-RELEASED = Path(__file__).parents[3] / "fixtures/released"
-RECORDS = [
-    json.loads((RELEASED / path).read_bytes())
-    for path in (
-        "permitted-changes.json",
-        "v0.5.0/permitted-changes.json",
-        "v0.6.0/permitted-changes.json",
-        "v0.7.0/permitted-changes.json",
-        "v0.8.0/permitted-changes.json",
-        "v0.9.0/permitted-changes.json",
-    )
-]
 
 
 @pytest.mark.sweep(always=["2 nodes, no key on all, n1 stops, n2 stops"])
 @pytest.mark.parametrize("state", STATES, ids=str)
-def test_each_change_was_permitted_before(state, monkeypatch):
+def test_a_script_stays_within_its_options(state, monkeypatch):
+    for options in COMMAND_LINES:
+        connect_to(model := Model(state), monkeypatch)
+        before = fingerprint(model)
+        running = {name for name, node in model.nodes.items() if node.daemons}
+        outcome = diagnose(model, "n2", options).outcome
+        changes = changes_since(before, model)
+
+        assert (outcome.failed, model.harms) == (False, set()), options
+        assert not any(result.job.is_guess for result in outcome.results), options
+        if options.startswith("--fix "):
+            # In each of these states, a change on this node alone would let it join an unread one.
+            assert changes == set(), options
+        if options.startswith("--all"):
+            assert {part for _, part in changes} <= {"corosync.conf", "key"}, options
+        if "--allow" not in options:
+            assert not any((name, "daemons") in changes for name in running), options
+
+
+@pytest.mark.parametrize(
+    "state",
+    [
+        State(3, (CLOSED_PORT,), False, RUNS, RUNS),
+        State(3, ("new key",), False, RUNS, RESTARTS),
+        State(2, (), False, STOPS, STOPS),
+    ],
+    ids=str,
+)
+def test_with_ssh_a_script_still_repairs(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
-    present = permitted_changes(model)
-    # The model had no firewall when 0.4 was recorded.
-    for record in RECORDS[1:] if CLOSED_PORT in state.faults else RECORDS:
-        released = record[str(state)]
-        for options, changes in present.items():
-            for change, level in changes.items():
-                assert level >= released[options][change]
-        assert present.get("--all --fix") == released.get("--all --fix")
+    diagnose(model, "n2", "--fix-cluster --yes --allow failover")
+    assert (model.is_one_cluster, model.harms) == (True, set())
