@@ -19,6 +19,7 @@ FALSE_ASSURANCES = (
     "risk: .*(would then have only the resources|may not be running|only if you know that)"
 )
 """A yes to these risks claims what only a person knows about a node that hadoctor cannot reach."""
+SAVED_PLAN = "/tmp/saved-plan.json"
 _PLACE = re.compile(r"# on (n\d)\b")
 
 
@@ -31,6 +32,12 @@ def in_a_script(node: Node, *arguments: str) -> Result:
     ran = node.hadoctor(*arguments, timeout=COMMAND_LIMIT)
     _show(node, arguments, f"{ran.out}{ran.err}[exit code {ran.code}]")
     return ran
+
+
+def with_a_saved_plan(node: Node, *arguments: str) -> Result:
+    """Saves the plan of a repair and approves it. Only so can a script accept more than an outage."""
+    in_a_script(node, *arguments, "--dry-run", "--output", f"plan={SAVED_PLAN}")
+    return in_a_script(node, *arguments, "--approve", SAVED_PLAN)
 
 
 def in_person(node: Node, *arguments: str, policy: Policy = always_yes) -> Session:

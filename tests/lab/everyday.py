@@ -163,7 +163,6 @@ FAULTS = (
         "firewall-port",
         _port_is_open_for_tcp,
         _port_is_open_after_a_boot,
-        changed_by_script=("nft", f"file {NFTABLES}"),
         why_no_undo="stop the cluster there first",
     ),
     EverydayFault(

@@ -6,13 +6,13 @@ An undo that would cut the node off is refused until the cluster is stopped ther
 from __future__ import annotations
 
 import json
-import re
 from importlib import resources
 from typing import Any
 
 import jsonschema
 
 from . import pasting, persistent
+from .administrator import SAVED_PLAN
 from .cluster import Cluster
 from .codes import group
 from .fingerprint import changes
@@ -29,11 +29,6 @@ _OF_DAEMONS = ("cib", "cmap", "processes", "list-units")
 """The keys of a fingerprint that differ once the cluster is stopped on the node."""
 
 
-def _without_refresh_time(values: dict[str, str]) -> dict[str, str]:
-    """Pacemaker notes in the CIB when a resource was last probed again, as before the end of maintenance."""
-    return values | {"cib": re.sub(r'.* name="last-lrm-refresh".*\n', "", values.get("cib", ""))}
-
-
 class Fixed:
     """The output and effect of `diagnose --fix`."""
 
@@ -43,18 +38,27 @@ class Fixed:
         self.report: dict[str, Any] = json.loads(self.ran.out)
         VALIDATOR.validate(self.report)
         self.codes = {group(f["code"]) for f in self.report["findings"] if f["severity"] != "info"}
-        self.planned = {
-            group(s["code"]) for r in self.report["plan"]["repairs"] for s in r["cures"]
+        if rollout := self.report.get("cluster_repair"):
+            # An approved plan may use the steps of a rollout on this node.
+            repairs, results = rollout["steps"], rollout["results"]
+            protocols = [item for items in rollout["by_hand"].values() for item in items]
+        else:
+            repairs, protocols = self.report["plan"]["repairs"], self.report["plan"]["protocols"]
+            results = self.report["repaired"]
+        self.planned = {group(cure["code"]) for repair in repairs for cure in repair["cures"]}
+        self.by_hand = {group(cure["code"]) for steps in protocols for cure in steps["cures"]}
+        self.states = [result["state"] for result in results]
+        lasting = {
+            repair["title"] for repair in repairs if repair.get("undo") == "cannot be undone"
         }
-        self.by_hand = {
-            group(s["code"]) for p in self.report["plan"]["protocols"] for s in p["cures"]
-        }
-        self.states = [one["state"] for one in self.report["repaired"]]
-        closed = {
-            r["title"] for r in self.report["plan"]["repairs"] if r["undo"] == "cannot be undone"
-        }
-        self.undo_codes = {r["id"]: 5 * (r["title"] in closed) for r in self.report["repaired"]}
+        self.undo_codes = {result["id"]: 5 * (result["title"] in lasting) for result in results}
         """For each repair, the expected exit code of its undo, by id."""
+
+
+def approved(node: Node, *options: str) -> Fixed:
+    """Repairs by a saved plan, which also accepts the risks that --yes never does."""
+    node.hadoctor("diagnose", "--fix", "--dry-run", "--output", f"plan={SAVED_PLAN}", *options)
+    return Fixed(node, "--approve", SAVED_PLAN, *options)
 
 
 def mended(cluster: Cluster, mend: Mend) -> None:
@@ -67,8 +71,7 @@ def mended(cluster: Cluster, mend: Mend) -> None:
 
     def changed(before: dict[str, str]) -> list[str]:
         expected = (*mend.notes, *(_OF_DAEMONS if stopped else ()))
-        old, new = map(_without_refresh_time, (before, one.fingerprint()))
-        return [key for key in changes(old, new) if key not in expected]
+        return [key for key in changes(before, one.fingerprint()) if key not in expected]
 
     code = group(mend.code)
     peers = [node.fingerprint() for node in others]
@@ -84,11 +87,15 @@ def mended(cluster: Cluster, mend: Mend) -> None:
         allowed = ("--allow", mend.allow) if mend.allow else ()
         selected = ("--select", mend.select) if mend.select else ()
         too_little = [selected] * bool(mend.allow or mend.hidden) + [allowed] * bool(selected)
-        for options in too_little:
+        needs_approval = mend.code in ("FW001", "FW003") or mend.needs_approval
+        for options in too_little + [("--allow", "failover", *asked, *selected)] * needs_approval:
             refused = Fixed(one, "--yes", *options)
             assert refused.states == [], refused.ran
             assert changed(faulty) == []
-        done = Fixed(one, "--yes", *asked, *allowed, *selected)
+        if needs_approval:
+            done = approved(one, *asked, *selected)
+        else:
+            done = Fixed(one, "--yes", *asked, *allowed, *selected)
         assert set(done.states) == {"kept"}, done.ran
         assert code not in done.codes, done.ran
         assert done.ran.code in (0, 1), done.report["health"]

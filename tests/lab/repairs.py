@@ -28,6 +28,8 @@ class Mend(NamedTuple):
     """A person may have wanted the state, so nothing may happen unless these codes are selected."""
     every_link: bool = False
     """Whether it closes the firewall for both links of a cluster that has two."""
+    needs_approval: bool = False
+    """Whether the other node may have a second instance, so that --yes without ssh does nothing."""
     typical: bool = False
 
 
@@ -233,6 +235,7 @@ HOST = (
         "failover",
         ("cib", "cmap", "processes", "list-units"),
         select="RUN001",
+        needs_approval=True,
     ),
     Mend(
         "corosync-given-up",
@@ -242,6 +245,7 @@ HOST = (
         "RUN001",
         "failover",
         ("cib", "cmap", "processes", "list-units"),
+        needs_approval=True,
     ),
 )
 _METAL = "/usr/bin/systemd-detect-virt"
@@ -346,6 +350,7 @@ FULL = (
         "failover",
         ("cib", "processes", "list-units"),
         select="RUN001",
+        needs_approval=True,
     ),
 )
 __all__ = [

@@ -35,6 +35,7 @@ LEFTOVERS = (
         "PCM004",
         "failover",
         select="PCM004",
+        needs_approval=True,
     ),
     Mend(
         "all-stopped",
@@ -45,6 +46,7 @@ LEFTOVERS = (
         "PCM004",
         "restart",
         select="PCM004",
+        needs_approval=True,
     ),
     Mend(
         "group-stopped",
@@ -53,6 +55,7 @@ LEFTOVERS = (
         "RES022",
         "restart",
         select="RES022",
+        needs_approval=True,
     ),
     Mend(
         "closed-to-a-node",
@@ -61,7 +64,7 @@ LEFTOVERS = (
         "crm_resource --cleanup --resource app;"
         " crm_resource --resource app --meta --delete-parameter migration-threshold",
         "RUN006",
-        "restart",
+        "failover",
         MARKED,
     ),
     Mend(
@@ -72,6 +75,7 @@ LEFTOVERS = (
         "RUN006",
         "restart",
         MARKED,
+        needs_approval=True,
     ),
     Mend(
         "device-has-failed",
@@ -107,6 +111,7 @@ LEFTOVERS = (
         "CON002",
         "restart",
         select="CON002",
+        needs_approval=True,
     ),
     Mend(
         "fence-device-stopped",
@@ -131,6 +136,7 @@ LEFTOVERS = (
         "RUN014",
         "failover",
         select="RUN014",
+        needs_approval=True,
     ),
     Mend(
         "agent-not-executable",
@@ -161,6 +167,7 @@ LEFTOVERS = (
         "PCM004",
         "failover",
         select="PCM004",
+        needs_approval=True,
     ),
     Mend(
         "stopped",
@@ -169,6 +176,7 @@ LEFTOVERS = (
         "RES022",
         "restart",
         select="RES022",
+        needs_approval=True,
     ),
     Mend(
         "unmanaged",
@@ -177,6 +185,7 @@ LEFTOVERS = (
         "RES022",
         "failover",
         select="RES022",
+        needs_approval=True,
     ),
     Mend(
         "standby-after-a-failure",

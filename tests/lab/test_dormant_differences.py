@@ -13,7 +13,7 @@ import pytest
 
 from tests.stacks.stack import CHECKOUT
 
-from .administrator import FALSE_ASSURANCES, in_person
+from .administrator import FALSE_ASSURANCES, SAVED_PLAN, in_a_script, in_person, with_a_saved_plan
 from .cluster import Cluster
 from .everyday import KNET
 from .faults import KEY
@@ -41,7 +41,9 @@ ADD_MAIL = (
 )
 TOGGLE_STANDBY = "crm_standby -v on; crm_standby -v off"
 AWAIT_DC = "until crm_mon -1 | grep -q Online:; do sleep 1; done"
-AS_SCRIPT = ("diagnose", "--fix", "--yes", "--allow", "failover")
+FIX = ("diagnose", "--fix")
+AS_SCRIPT = (*FIX, "--yes", "--allow", "failover")
+STOPPED_DAEMONS = ("--select", "RUN017,RUN018")
 STATE_OF_APP = "/run/resource-agents/Dummy-app.state"
 
 
@@ -91,7 +93,9 @@ def test_a_stopped_cluster_starts_without_fencing_its_last_node(lab: Lab) -> Non
         everywhere(cluster, "systemctl stop pacemaker")
         everywhere(cluster, STOP)
         fix(cluster["n1"], ssh=False)
-        said = script(cluster["n2"], "--select", "RUN017,RUN018")
+        script(cluster["n2"], *STOPPED_DAEMONS)
+        assert members(cluster["n1"]) == 1
+        said = with_a_saved_plan(cluster["n2"], *FIX, *STOPPED_DAEMONS).out
         assert boots(cluster) == before
         assert members(cluster["n2"]) == 2
         assert not any(is_active(node, "pacemaker") for node in cluster.nodes)
@@ -101,7 +105,7 @@ def test_a_stopped_cluster_starts_without_fencing_its_last_node(lab: Lab) -> Non
         # Beside a Pacemaker that knows of its shutdown, nobody has to wait for the last node.
         for name in ("n3", "n2"):
             sh(cluster[name], STOP)
-        script(cluster["n2"], "--select", "RUN017,RUN018")
+        with_a_saved_plan(cluster["n2"], *FIX, *STOPPED_DAEMONS)
         assert is_active(cluster["n2"], "pacemaker")
         assert boots(cluster) == before
 
@@ -129,9 +133,11 @@ def test_a_firewall_stays_open_if_hadoctor_is_killed_after_the_join(pair: Cluste
     two, before = pair["n2"], boots(pair)
     sh(two, f"{STOP}; {CLOSE}; {START}; {AWAIT_DC}")
     entry = "/var/lib/hadoctor/repairs/*/entry.json"
+    repair = (*FIX, "--select", "FW001")
+    in_a_script(two, *repair, "--dry-run", "--output", f"plan={SAVED_PLAN}")
     sh(
         two,
-        f"PYTHONPATH={CHECKOUT} {two.python} -B -m hadoctor {' '.join(AS_SCRIPT)} --select FW001"
+        f"PYTHONPATH={CHECKOUT} {two.python} -B -m hadoctor {' '.join(repair)} --approve {SAVED_PLAN}"
         f" >/dev/null 2>&1 & until grep -qs applied {entry}; do sleep 0.02; done; kill -STOP $!;"
         " until corosync-quorumtool -s | grep -q 'Nodes: *2'; do sleep 0.1; done; kill -9 $!;"
         f" until grep -qE 'kept|undone' {entry}; do sleep 0.1; done",
@@ -146,10 +152,10 @@ def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> No
     one, two = pair.nodes
     wanted = resources(one)
     sh(two, f"{STOP}; sleep 1; CIB_file={CIB} crm_attribute -n batch-limit -v 9")
-    assert "edited while" in script(two, "--select", "RUN017,RUN018")
+    assert "edited while" in script(two, *STOPPED_DAEMONS)
     sh(two, f"{CLOSE}; {START}; {AWAIT_DC}; cibadmin --erase --force; sleep 2; {STOP}")
     sh(two, "iptables -F")
-    said = script(two, "--select", "RUN017,RUN018")
+    said = script(two, *STOPPED_DAEMONS)
     assert resources(one) == wanted
     assert "erased" in said
     assert not FAILURE.search(fix(two, ssh=False).text)
@@ -190,7 +196,9 @@ def test_a_loss_that_no_sign_foretold_is_reported_and_can_be_restored(pair: Clus
     sh(two, STOP)
     sh(one, f"{ADD_MAIL}; {CLOSE}")
     sh(two, f"{START}; {AWAIT_DC}; {TOGGLE_STANDBY}")
-    said = script(one)
+    script(one)
+    assert (members(one), "Mail" in resources(one)) == (1, True)
+    said = with_a_saved_plan(one, *FIX).out
     assert "Mail" not in resources(one)
     assert "and verified" not in said
     assert "cluster works" not in said.rpartition("\n\n")[2]
@@ -242,7 +250,8 @@ def test_a_script_starts_no_second_copy_at_the_end_of_maintenance(pair: Cluster)
     said = script(old, "--select", "PCM004")
     assert sum(node.run("test", "-e", STATE_OF_APP).code == 0 for node in pair.nodes) == 1
     assert not FAILURE.search(said)
-    assert "true" not in old.run("crm_attribute", "-n", "maintenance-mode", "-G").out
+    assert "true" in old.run("crm_attribute", "-n", "maintenance-mode", "-G").out
+    assert "--output plan=" in said
 
 
 @alternates

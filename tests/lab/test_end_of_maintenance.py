@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from .administrator import commands_in, in_a_script, in_person, sh, type_commands
+from .administrator import commands_in, in_a_script, in_person, sh, type_commands, with_a_saved_plan
 from .cluster import Cluster
 from .everyday import KNET
 from .failed_resources import await_failure, set_meta, write
@@ -109,7 +109,15 @@ class TestOwnAgent(WithShops):
             type_first(one, session, "shop")
             in_person(one, *FIX)
 
-        assert after(as_the_screen_says) == 1
+        def after_a_script() -> None:
+            before = boots(cluster)
+            in_a_script(
+                one, "diagnose", "--fix-cluster", "--yes", "--allow=failover", "--select=PCM004"
+            )
+            assert (is_managed(cluster), boots(cluster)) == (False, before)
+            as_the_screen_says()
+
+        assert after(after_a_script) == 1
         assert after(lambda: sh(one, END)) == 2
 
     def test_a_service_that_was_stopped_by_hand_gets_no_node_fenced(self, cluster: Cluster) -> None:
@@ -143,9 +151,7 @@ class TestOwnAgent(WithShops):
             assert in_person(one, *FIX, "--select", "RES022", policy=is_site_up).code != 5
 
         def with_a_plan() -> None:
-            select = (*FIX, "--select", "RES022")
-            in_a_script(one, *select, "--dry-run", "--output", "plan=/root/plan.json")
-            assert in_a_script(one, *select, "--approve", "/root/plan.json").code == 0
+            assert with_a_saved_plan(one, *FIX, "--select", "RES022").code == 0
 
         typed = stops_by(lambda: sh(one, "crm_resource -r shop --meta -d maintenance"))
         assert stops_by(in_a_dialogue) == typed
@@ -252,7 +258,7 @@ def test_a_script_keeps_the_failure_on_a_node_without_a_copy(lab: Lab) -> None:
         await_failure(cluster, broken, NGINX.resource)
         assert until(lambda: NGINX.answers(cluster), bool)
         sh(broken, BEGIN)
-        script = (*FIX, "--yes", "--allow", "failover", "--select", "PCM004")
+        script = ("diagnose", "--fix-cluster", "--yes", "--allow", "failover", "--select", "PCM004")
         assert stops_during(cluster, lambda: in_a_script(broken, *script)) == []
         assert is_managed(cluster)
         assert failed(cluster, broken)

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from . import by_hand, cluster_files, executed
+from . import cluster_files, executed
 from .administrator import in_a_script, in_person, sh
 from .cib_xml import unthrottled
 from .cluster import Cluster
@@ -100,22 +100,6 @@ class TestRedis:
         assert not is_unmanaged(cluster)
         assert not is_in_maintenance(cluster)
 
-    @pytest.mark.exhaustive
-    @pytest.mark.parametrize("signal", ["INT", "TERM", "KILL"])
-    def test_an_interrupted_refresh_ends_its_maintenance_mode(
-        self, cluster: Cluster, signal: str
-    ) -> None:
-        primary = REDIS.active(cluster)
-        unmanage_redis(cluster, primary)
-        by_hand.install(primary)
-        with recorded_actions(cluster) as actions:
-            ran = primary.sh(INTERRUPTED_REFRESH.format(signal=signal), timeout=LIMIT)
-            print(ran.out, ran.err)
-            assert "interrupted with maintenance-mode=true" in ran.out
-            assert until(lambda: not is_in_maintenance(cluster), bool, 2 * LIMIT)
-        assert stops(actions) == []
-        sh(primary, f"crm_resource --resource {REDIS_CLONE} --meta --delete-parameter is-managed")
-
     @pytest.fixture
     def outdated(self, cluster: Cluster) -> Iterator[Node]:
         """Yields the node that must be the primary as soon as Redis runs there."""
@@ -154,20 +138,7 @@ class TestRedis:
         assert "after-the-split" in REDIS.read(cluster)
         assert members(outdated) == 1
         assert refused.code == 1
-        assert "--all" in refused.out + refused.err
-        assert re.search("--approve|--output plan=", refused.out + refused.err)
-
-
-INTERRUPTED_REFRESH = """
-    option() {{ crm_attribute --query --quiet --default none --name $1; }}
-    last=$(option last-lrm-refresh)
-    env --default-signal=INT hadoctor diagnose --fix --yes --allow failover --select RES022 &
-    while [ "$(option last-lrm-refresh)" = "$last" ] && kill -0 $!; do sleep 0.1; done
-    mode=$(option maintenance-mode)
-    kill -{signal} $! && echo "interrupted with maintenance-mode=$mode"
-    wait
-"""
-"""Pacemaker notes the time in its options when it has erased a history."""
+        assert re.search("--fix-cluster|--output plan=", refused.out + refused.err)
 
 
 class TestSharedDisk:
@@ -191,6 +162,7 @@ class TestSharedDisk:
         sh(two, mount_by_hand("/mnt"))
 
         with recorded_actions(cluster) as actions:
+            in_a_script(one, *FIX, *FAILOVER)
             in_a_script(one, *FIX_CLUSTER, *FAILOVER)
             session = in_person(one, *FIX)
         assert mounts(cluster) == {"n2"}
@@ -227,21 +199,23 @@ def assert_a_script_opens_the_port(cluster: Cluster) -> None:
     two = cluster["n2"]
     start_behind_a_firewall(two)
     logins = cluster.switch.ssh_connections()
-    in_a_script(two, *FIX, "--yes")
+    refused = in_a_script(two, *FIX, "--yes")
+    assert (members(two), cluster.switch.ssh_connections()) == (1, logins)
+    assert "--fix-cluster --yes" in refused.out
+    in_a_script(two, *FIX_CLUSTER, "--yes")
     assert members(two) == 2
     cluster.wait_sound(LIMIT)
-    assert cluster.switch.ssh_connections() == logins
 
 
 @pytest.mark.exhaustive
-def test_a_script_without_ssh_joins_a_web_server(lab: Lab) -> None:
+def test_a_script_needs_ssh_to_join_a_web_server(lab: Lab) -> None:
     lab.close()
     with lab.cluster(**WEB_PAIR) as cluster:
         assert_a_script_opens_the_port(cluster)
 
 
 @pytest.mark.exhaustive
-def test_a_script_without_ssh_joins_an_unknown_unit(lab: Lab) -> None:
+def test_a_script_needs_ssh_to_join_an_unknown_unit(lab: Lab) -> None:
     unit = {"/etc/systemd/system/invoices.service": "[Service]\nExecStart=/bin/sleep infinity\n"}
     with lab.cluster(**KNET | {"files": KNET["files"] | unit}) as cluster:
         add = (

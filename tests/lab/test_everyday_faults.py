@@ -36,7 +36,7 @@ def fingerprints(cluster: Cluster) -> Fingerprints:
     }
 
 
-def assert_a_script_does_no_more_than_before(cluster: Cluster, fault: EverydayFault) -> None:
+def assert_a_script_changes_only_what_is_safe(cluster: Cluster, fault: EverydayFault) -> None:
     faulty, connections = fingerprints(cluster), cluster.switch.ssh_connections()
     ran = cluster[fault.node].hadoctor("diagnose", "--fix", "--yes", timeout=by_hand.LIMIT)
     print(f"{fault.node}$ hadoctor diagnose --fix --yes\n{ran.out}{ran.err}")
@@ -104,7 +104,7 @@ def test_one_run_repairs_it(lab: Lab, fault: EverydayFault) -> None:
     with shared_cluster(lab, fault) as cluster:
         fault.make(cluster)
         at_rest(cluster)
-        assert_a_script_does_no_more_than_before(cluster, fault)
+        assert_a_script_changes_only_what_is_safe(cluster, fault)
         if fault.tries_a_no:
             assert_a_no_changes_nothing(cluster, fault)
         faulty = fingerprints(cluster)

@@ -9,7 +9,7 @@ import re
 import pytest
 
 from . import executed, qnetd
-from .administrator import sh
+from .administrator import sh, with_a_saved_plan
 from .client import reaches
 from .cluster import Cluster
 from .everyday import KNET
@@ -122,10 +122,7 @@ def test_a_program_that_dies_after_its_start_is_not_called_repaired(lab: Lab) ->
                 await_failure(cluster, node, "reporter")
 
         await_both_failures()
-        ran = one.hadoctor(
-            "diagnose", "--fix", "--yes", "--allow", "failover", "--format", "json", timeout=LIMIT
-        )
-        print(ran.out, ran.err)
+        ran = with_a_saved_plan(one, "diagnose", "--fix", "--format", "json")
         report = json.loads(ran.out)
         VALIDATOR.validate(report)
         assert report["repaired"]

@@ -98,7 +98,7 @@ def test_a_retry_shows_what_the_start_has_waited_for(cluster: Cluster) -> None:
         node.sh(agent("sleep 614", "op start timeout=10s"), timeout=LIMIT, check=True)
         assert until(lambda: failed(cluster, node), bool)
         settle(cluster)
-        ran = node.hadoctor(*"diagnose --fix --yes --allow failover".split(), timeout=LIMIT)
+        ran = node.hadoctor(*"diagnose --fix-cluster --yes --allow failover".split(), timeout=LIMIT)
         print(ran.out, ran.err)
         assert 'it waited for "sleep 614"' in " ".join((ran.out + ran.err).split())
     finally:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from . import mishaps
+from .administrator import with_a_saved_plan
 from .cluster import Cluster
 from .faults import CONF
 from .fixtures import lab
@@ -143,7 +144,10 @@ def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
             check=True,
         )
         assert repair(cluster, *FAILOVER).after.intent == {"maintenance mode", "standby of n2"}
-        assert repair(cluster, *FAILOVER, "--select", "PCM004").after.intent == {"standby of n2"}
+        # hadoctor cannot search for the lab's application, so only a person can end the maintenance.
+        assert "maintenance mode" in repair(cluster, *FAILOVER, "--select", "PCM004").after.intent
+        ending = ("diagnose", "--on", "n1", "--fix-cluster", "--select", "PCM004")
+        assert with_a_saved_plan(cluster.desk, *ending).code == 0
         assert repair(cluster, *FAILOVER, "--select", "PCM005").after.intent == set()
 
         # The undo would now put the last node on standby.

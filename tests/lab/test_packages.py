@@ -27,7 +27,8 @@ FORMS = {
 BLOCK = """nft 'add table inet filter
     add chain inet filter input { type filter hook input priority 0; policy drop; }
     add rule inet filter input iif lo accept'"""
-KILLED_DURING_REPAIR = """{} diagnose --fix --yes --select FW001 &
+KILLED_DURING_REPAIR = """{0} diagnose --fix --select FW001 --dry-run --output plan=/run/plan
+    {0} diagnose --fix --select FW001 --approve /run/plan &
     until nft list ruleset | grep -q hadoctor; do sleep 0.02; done
     kill -STOP $!; pkill -KILL -f 'hadoctor-is-read[y]'; kill -KILL $!
     while pgrep -f 'timer[.]py'; do sleep 0.2; done"""
@@ -74,6 +75,6 @@ def test_from_installation_to_removal(form, lab, dist):
         assert rules() == blocking, hadoctor("undo --list")
         assert "hadoctor ended unexpectedly" in hadoctor("undo --list")
 
-        node.sh(f"{remove} && rm /run/h.{form}", timeout=60, check=True)
+        node.sh(f"{remove} && rm /run/h.{form} /run/plan", timeout=60, check=True)
         assert {path for path in written(node) if "/dpkg" not in path} == set()
         assert node.sh("ls -d /usr/*/hadoctor /var/lib/hadoctor /usr/share/doc/hadoctor").out == ""

@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 from . import executed, soundness
-from .administrator import in_a_script, in_person, sh
+from .administrator import in_a_script, in_person, sh, with_a_saved_plan
 from .cluster import Cluster
 from .everyday import KNET
 from .failed_resources import LOST_WRITES, await_failure, set_meta, write
@@ -185,7 +185,7 @@ def test_the_cleanup_of_a_cloned_group_spares_its_other_member(lab: Lab) -> None
 
 @pytest.mark.exhaustive
 @pytest.mark.parametrize("release", ["a99013fd", "9875fc9e"], ids=["0.8", "0.9"])
-def test_a_saved_cleanup_of_a_clone_still_applies(lab: Lab, release: str) -> None:
+def test_an_old_saved_cleanup_must_be_saved_again(lab: Lab, release: str) -> None:
     with on_lab_nodes(release) as old:
         cluster = lab.shared(**KNET)
         one, plan = cluster["n1"], "/root/plan.json"
@@ -194,7 +194,10 @@ def test_a_saved_cleanup_of_a_clone_still_applies(lab: Lab, release: str) -> Non
             released = ("env", f"PYTHONPATH={old}", one.python, "-Bm", "hadoctor", *FIX)
             print(one.run(*released, "--dry-run", "--output", f"plan={plan}", timeout=LIMIT).out)
             assert "--force" in one.read(plan)
-            assert in_a_script(one, *FIX, "--approve", plan).code == 0
+            refused = in_a_script(one, *FIX, "--approve", plan)
+            assert "save the plan again" in " ".join((refused.out + refused.err).split())
+            assert copies(cluster, "shop") == ["n2"]
+            assert with_a_saved_plan(one, *FIX).code == 0
             assert (copies(cluster, "shop"), failure_records(cluster)) == (["n1", "n2"], set())
 
 

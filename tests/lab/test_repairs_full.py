@@ -11,7 +11,7 @@ from tests.tiers import by_tier
 from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
-from .mending import Fixed, mended
+from .mending import Fixed, approved, mended
 from .repairs import FULL, HOST, Mend
 from .repairs_network import FULL_FIREWALL
 
@@ -41,17 +41,17 @@ class TestFull:
             check=True,
             timeout=60,
         )
-        start = ("--yes", "--allow", "failover", "--select", "RUN001")
+        start = ("--select", "RUN001")
         try:
-            tried = Fixed(one, *start)
+            tried = approved(one, *start)
             assert (tried.states, tried.ran.code) == (["stuck"], 5), tried.ran
-            again = Fixed(one, *start)
+            again = Fixed(one, "--yes", "--allow", "failover", *start)
             assert (again.planned & {"RUN001"}, again.states) == (set(), []), again.ran
             assert "RUN001" in again.by_hand
         finally:
             time.sleep(5)  # what daemons write right after a repair does not count as a change
             one.sh(f"rm -r {folder}; systemctl daemon-reload; systemctl reset-failed corosync")
-        done = Fixed(one, *start)
+        done = approved(one, *start)
         assert done.states == ["kept"], done.ran
 
     def test_afterwards_it_is_sound(self, cluster: Cluster) -> None:

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from .administrator import commands_in, in_a_script, in_person, sh, type_commands
+from .administrator import commands_in, in_a_script, in_person, sh, type_commands, with_a_saved_plan
 from .cib_xml import preference
 from .cluster import Cluster
 from .copies import WEB_ADDRESS, copies_on, machines_of
@@ -36,6 +36,7 @@ from .test_dormant_differences import boots, members
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm]
 FIX = ("diagnose", "--fix")
+FIX_CLUSTER = ("diagnose", "--fix-cluster")
 INSIST = ("--yes", "--allow", "failover", "--select", "FW001")
 WEB_PAIR = options(NGINX) | {"links": 1}
 REDIS_PAIR = options(REDIS) | {"links": 1, "fencing": False}
@@ -55,12 +56,6 @@ def await_effects_of_a_join(cluster: Cluster) -> None:
     if members(cluster["n2"]) > 1:
         time.sleep(cluster.plan.noticed)
         at_rest(cluster)
-
-
-def approve_a_saved_plan(node: Node) -> None:
-    in_a_script(node, *FIX, "--all", "--dry-run", "--output", "plan=/root/plan")
-    print(node.read("/root/plan"))
-    in_a_script(node, *FIX, "--all", "--approve", "/root/plan")
 
 
 def remedy_in(refusal: Session) -> list[str]:
@@ -91,7 +86,7 @@ def test_a_service_moves_behind_a_firewall_only_if_that_is_allowed(lab: Lab) -> 
         assert until(lambda: NGINX.answers(cluster), bool)
         closed = rules_of(two)
 
-        refused = in_a_script(two, *FIX, "--yes")
+        refused = in_a_script(two, *FIX_CLUSTER, "--yes")
         await_effects_of_a_join(cluster)
         assert NGINX.answers(cluster)
         assert rules_of(two) == closed
@@ -99,7 +94,7 @@ def test_a_service_moves_behind_a_firewall_only_if_that_is_allowed(lab: Lab) -> 
         assert re.search(r"nginx.*\bn2\b", refused.out)
         assert re.search(rf"\b{NGINX.port}\b", refused.out)
 
-        allowed = in_a_script(two, *FIX, *INSIST)
+        allowed = in_a_script(two, *FIX_CLUSTER, *INSIST)
         sh(one, SETTLE)
         assert not NGINX.answers(cluster)
         assert allowed.code == 5
@@ -130,7 +125,7 @@ def test_a_service_that_was_started_by_hand_gets_no_second_copy(lab: Lab) -> Non
         refused = in_person(two, *FIX, "--all")
         await_effects_of_a_join(cluster)
         assert web_servers(cluster) == {"n2"}
-        approve_a_saved_plan(two)
+        with_a_saved_plan(two, *FIX, "--all")
         assert rules_of(two) == closed
         assert NGINX.answers(cluster)
 
@@ -181,7 +176,7 @@ def test_two_primaries_are_joined_only_after_a_person_has_chosen_one(lab: Lab) -
         stale = promote_a_stale_copy(cluster)
         closed = rules_of(stale)
 
-        approve_a_saved_plan(stale)
+        with_a_saved_plan(stale, *FIX, "--all")
         await_effects_of_a_join(cluster)
         assert any("latest" in REDIS.read(cluster, cluster[name]) for name in primaries(cluster))
         refused = in_person(stale, *FIX, "--all")
@@ -212,7 +207,7 @@ def test_a_ping_rule_hides_no_move(lab: Lab) -> None:
         sh(two, ACCEPT_ONLY_SSH, START, AWAIT_ELECTION)
         assert until(lambda: NGINX.answers(cluster), bool)
 
-        refused = in_a_script(two, "diagnose", "--fix-cluster", "--yes")
+        refused = in_a_script(two, *FIX_CLUSTER, "--yes")
         await_effects_of_a_join(cluster)
         assert NGINX.answers(cluster)
         assert members(two) == 1
@@ -228,7 +223,7 @@ def test_a_script_promotes_no_outdated_replica(lab: Lab) -> None:
         sh(stale, CLOSE_PORTS, START, AWAIT_ELECTION)
         assert until(lambda: REDIS.write(cluster, "latest"), bool, LIMIT)
 
-        in_a_script(stale, "diagnose", "--fix-cluster", *INSIST)
+        in_a_script(stale, *FIX_CLUSTER, *INSIST)
         in_a_script(stale, *FIX, *INSIST)
         await_effects_of_a_join(cluster)
         assert primaries(cluster) == [current.name]
