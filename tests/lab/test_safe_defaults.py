@@ -41,8 +41,10 @@ from .test_unpredicted_joins import (
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 FAILOVER = ("--yes", "--allow", "failover")
-REJECT_ALL = "iptables -A INPUT -p udp --dport 5405 -j REJECT;"
+REJECT_ALL = (
+    "iptables -A INPUT -p udp --dport 5405 -j REJECT;"
     " iptables -A OUTPUT -p udp --sport 5405 -j REJECT"
+)
 
 
 def test_a_script_starts_a_stopped_pair_without_losing_a_write(lab: Lab) -> None:

@@ -333,14 +333,20 @@ class _WorkSorter:
         self._manual: dict[str, list[Procedure]] = {name: [] for name in plans}
 
     def node_repairs(self) -> list[Job]:
-        jobs = []
+        jobs: list[Job] = []
         for name, plan in self._plans.items():
+            passed, is_kept_out = [], False
             for repair in plan.repairs:
                 judged = self._node_job(name, repair)
                 if isinstance(judged, Job):
-                    jobs.append(judged)
+                    passed.append(judged)
                 else:
                     self._manual[name].append(judged)
+                    is_kept_out |= _controls_stack(repair, "start")
+            # A node whose join is refused must not join at its next boot instead.
+            jobs += (
+                job for job in passed if not (is_kept_out and _controls_stack(job.work, "enable"))
+            )
         return jobs
 
     def cluster_changes(
@@ -436,6 +442,13 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
                 f" instead, and its own is kept in {ASIDE_FOLDER}",
             )
             yield job._replace(prediction=job.prediction.with_unpredictable(risk))
+
+
+def _controls_stack(work: object, verb: str) -> bool:
+    """Returns whether a repair runs this command of systemctl on corosync or Pacemaker."""
+    commands = {("systemctl", verb, unit) for unit in (COROSYNC, PACEMAKER)}
+    steps = work.steps if isinstance(work, Repair) else ()
+    return any(isinstance(step, Run) and step.do in commands for step in steps)
 
 
 def _node_job(

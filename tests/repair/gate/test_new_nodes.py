@@ -1,9 +1,11 @@
 """No repair adds a node to the cluster that no fence device can fence."""
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
 from hadoctor.repair.work.step import Harm
-from tests.repair.changes import start
+from tests.repair.changes import repair, start
 from tests.repair.fake_cluster import POWER, Cluster
 from tests.repair.tables import table
 
@@ -11,14 +13,18 @@ FENCING = {"stonith-enabled": "true"}
 PAIR = {"pcmk_host_list": "n1 n2"}
 
 
-def start_of_n3(device, *, is_new=True, **properties):
+def with_n3(device, *, is_new=True, **properties):
     cluster = Cluster("12", down="3").running(POWER._replace(parameters=device))
     cluster.having(properties=FENCING | properties)
     if is_new:
         pair = Cluster("12").running(*cluster.resources).having(properties=cluster.properties)
         cib = pair.nodes["n1"].run("cibadmin", "--query").out
         cluster.on("12", answers={"cibadmin --query": cib})
-    return cluster.gate.preconditions(start("3", (COROSYNC, PACEMAKER)))
+    return cluster
+
+
+def start_of_n3(device, **options):
+    return with_n3(device, **options).gate.preconditions(start("3", (COROSYNC, PACEMAKER)))
 
 
 @table("device, options, is_refused", {
@@ -55,3 +61,12 @@ def test_a_stopped_cluster_can_start_to_get_its_device():
     assert prediction.objections == ()
     assert "as soon as the cluster is running" in prediction.risk
     assert prediction.needs_person
+
+
+@table("device, count", {"it has no device": (PAIR, 0), "it has one": (POWER.parameters, 2)})
+def test_a_refused_node_does_not_join_at_its_next_boot(device, count):
+    now = repair(("systemctl", "start", COROSYNC), ("systemctl", "start", PACEMAKER))
+    at_boot = repair(("systemctl", "enable", PACEMAKER), cures="CLU020")._replace(title="at boot")
+    gate = with_n3(device).gate
+    plan = repair_plan((), (), {"n3": Plan((at_boot, now), ())}, {}, gate, gate.rollout)
+    assert len(plan.jobs) == count
