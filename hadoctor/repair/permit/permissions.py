@@ -6,6 +6,7 @@ from collections.abc import Collection
 from enum import Enum, Flag, auto
 from typing import NamedTuple
 
+from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.work.actions import Rollout
@@ -72,7 +73,7 @@ def without_fallbacks(plan: RepairPlan) -> RepairPlan:
 
 def without_guesses(plan: RepairPlan) -> RepairPlan:
     """Returns the plan for a script, which has the fallbacks in place of the guesses."""
-    guessed_files = {file.file for file in plan.proposals if file.has_guess or file.undecided}
+    guessed_files = {file.file for file in plan.proposals if _is_guessed(file)}
     jobs = [job for job in plan.jobs if not (job.is_guess or _needs_file(job, guessed_files))]
     if any(job.is_prerequisite and job not in jobs for job in plan.jobs):
         # The gate has only postponed its objections to these jobs, until the prerequisite is done.
@@ -90,6 +91,12 @@ def without_guesses(plan: RepairPlan) -> RepairPlan:
             for name, node in plan.by_node.items()
         },
     )
+
+
+def _is_guessed(file: Proposal) -> bool:
+    """Returns whether the plan rests on a guess between the versions of a file. A rollout chooses the key
+    by its own evidence, so a guessed key only counts if a job would copy it."""
+    return file.has_guess or (file.file == "corosync.conf" and file.undecided is not None)
 
 
 def _needs_file(job: Job, files: Collection[str]) -> bool:

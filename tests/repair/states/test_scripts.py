@@ -39,6 +39,7 @@ def test_a_script_stays_within_its_options(state, monkeypatch):
     [
         State(3, (CLOSED_PORT,), False, RUNS, RUNS),
         State(3, ("new key",), False, RUNS, RESTARTS),
+        State(2, (CLOSED_PORT, "new key"), False, RUNS, RESTARTS),
         State(2, (), False, STOPS, STOPS),
     ],
     ids=str,
