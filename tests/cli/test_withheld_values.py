@@ -46,6 +46,8 @@ pcs alert recipient add mail value="$V" description="$V" --bogus
 pcs property set stonith-enable=false $P="$V"
 pcs resource frobnicate app $S
 crm cluster jion -c $S
+pcs cluster auth n1 n2 hacluster $S
+crm resource secret app sett $P $S
 crm resource parm app set $P "$V"
 crm configure primitive e Dummy params $P="$V" stat=/run/e
 """

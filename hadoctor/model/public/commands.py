@@ -238,7 +238,9 @@ class _Reader:
         is_name_expected = self._names_left > 0 and self._keywords and not is_subcommand
         keyword = "" if self._is_listing and text.endswith(":") else _keyword(text)
         is_word_of_its_own = is_name_expected or (is_subcommand and text in _CRM_SETTERS)
-        if is_word_of_its_own and keyword not in (text, *_BEFORE_NODE_SCORES):
+        # Even after a misspelt `set`, the next words are a parameter and its value.
+        is_setting = keyword == "set" and self._keywords[-1:] == ["setter"]
+        if is_word_of_its_own and not is_setting and keyword not in (text, *_BEFORE_NODE_SCORES):
             keyword = ""
         if is_subcommand:
             self._subcommands_left -= 1
@@ -255,6 +257,9 @@ class _Reader:
                 self._keywords.append("setter")
             self._names_left -= 1
             self._name(start, end)
+            if text == "hacluster" and "auth" in self._keywords:
+                # This is the user without its option, so the password follows.
+                self._names_left = 0
             if not self._names_left and "-" in text and known_name(text):
                 self._awaited = text
         elif known_name(text) and (precedes_sign or not self._follows_free_text):
