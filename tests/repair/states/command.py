@@ -58,6 +58,7 @@ def diagnose(
         patch.setattr(prompts, "show_prompt", show_and_answer)
         typed = None if declined is None else ""
         done = run_command(f"diagnose --no-config --color never {options}", typed, echo=True)
+    assert outcomes, done.stderr
     return CommandRun(outcomes[0], done.stdout + done.stderr)
 
 

@@ -9,6 +9,7 @@ import re
 from itertools import product
 from typing import NamedTuple
 
+from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.work.actions import PACEMAKER
 from tests.repair.fake_cluster import Resource
 
@@ -84,6 +85,12 @@ class ServiceModel(Model):
         if state.has_manual_copy:
             self.copies = {"n2"}
         self.settle()
+
+    @property
+    def access(self) -> NodeAccess:
+        everyone = super().access
+        routes = {name: None for name, node in self.nodes.items() if node.reachable}
+        return everyone._replace(routes=routes)
 
     @property
     def addresses(self) -> set[str]:
