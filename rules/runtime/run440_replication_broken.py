@@ -172,7 +172,11 @@ def _has_only_bad_peer(
 
 
 def _judge_replica(
-    replication: Replication, copy: DataCopy, reports: ReplicaReports | Unknown, clone: str, unmanaged: set[str]
+    replication: Replication,
+    copy: DataCopy,
+    reports: ReplicaReports | Unknown,
+    clone: str,
+    unmanaged: set[str],
 ) -> Findings:
     report, name = copy.report, replication.resource
     at = evidence(report.source, report.line)
@@ -208,7 +212,9 @@ def _judge_replica(
         correct = f"see why in the service's log on {copy.node}"
         meanwhile = f"until then keep '{name}' promoted on {primaries}"
         if name in unmanaged:
-            meanwhile = f"'{name}' is unmanaged, so first check whether {primaries} is still the primary"
+            meanwhile = (
+                f"'{name}' is unmanaged, so first check whether {primaries} is still the primary"
+            )
         finding = Finding(
             f"the replica of '{name}' on {copy.node} {problem}: {copy.why_not_promotable}",
             at,
