@@ -2,6 +2,7 @@
 
 import pytest
 
+from hadoctor.repair.work.actions import CONF
 from tests.repair.fake_clock import fake_clock
 
 from .command import diagnose
@@ -20,7 +21,10 @@ def test_a_script_stays_within_its_options(state, monkeypatch):
         connect_to(model := Model(state), monkeypatch)
         before = fingerprint(model)
         running = {name for name, node in model.nodes.items() if node.daemons}
-        outcome = diagnose(model, "n2", options).outcome
+        # If no file names the cluster, the name of a node stands for it.
+        is_named = any(b"\ncluster_name: test" in node.files[CONF] for node in model.nodes.values())
+        line = options if is_named else options.replace("test", "n1")
+        outcome = diagnose(model, "n2", line).outcome
         changes = changes_since(before, model)
 
         assert (outcome.failed, model.harms) == (False, set()), options
