@@ -47,7 +47,9 @@ def test_names_that_lead_to_the_loopback_address(lab: Lab) -> None:
         sh(one, NO_FENCING, f"crm -F configure primitive VirtualIP IPaddr2 ip={FLOATING}")
         screens = obey(cluster, one, lambda: serves(cluster), policy=WITHOUT_SSH)
         kept = [one for one in screens if "only the resources of n1: VirtualIP" in one.accepted]
-        assert any(screen.agreed_to("may .*replace a node's configuration") for screen in kept)
+        assert any(
+            screen.agreed_to("may .*replace the (cluster's )?configuration") for screen in kept
+        )
         assert not any("is empty, but was edited" in screen.text for screen in screens)
 
 
