@@ -42,15 +42,14 @@ class Fixed:
             # An approved plan may use the steps of a rollout on this node.
             repairs, results = rollout["steps"], rollout["results"]
             protocols = [item for items in rollout["by_hand"].values() for item in items]
+            lasting = {step["title"] for step in repairs if step["title"].startswith("start ")}
         else:
             repairs, protocols = self.report["plan"]["repairs"], self.report["plan"]["protocols"]
             results = self.report["repaired"]
+            lasting = {item["title"] for item in repairs if item["undo"] == "cannot be undone"}
         self.planned = {group(cure["code"]) for repair in repairs for cure in repair["cures"]}
         self.by_hand = {group(cure["code"]) for steps in protocols for cure in steps["cures"]}
         self.states = [result["state"] for result in results]
-        lasting = {
-            repair["title"] for repair in repairs if repair.get("undo") == "cannot be undone"
-        }
         self.undo_codes = {result["id"]: 5 * (result["title"] in lasting) for result in results}
         """For each repair, the expected exit code of its undo, by id."""
 
@@ -96,7 +95,7 @@ def mended(cluster: Cluster, mend: Mend) -> None:
             done = approved(one, *asked, *selected)
         else:
             done = Fixed(one, "--yes", *asked, *allowed, *selected)
-        assert set(done.states) == {"kept"}, done.ran
+        assert set(done.states) in ({"kept"}, {"done"}), done.ran
         assert code not in done.codes, done.ran
         assert done.ran.code in (0, 1), done.report["health"]
         cluster.wait_sound(30)

@@ -11,7 +11,7 @@ from tests.tiers import by_tier
 from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
-from .mending import Fixed, approved, mended
+from .mending import Fixed, mended
 from .repairs import FULL, HOST, Mend
 from .repairs_network import FULL_FIREWALL
 
@@ -24,7 +24,7 @@ class TestFull:
 
     @pytest.fixture
     def cluster(self, lab: Lab) -> Cluster:
-        return lab.shared(full=True, pacemaker=True, chrony=True)
+        return lab.shared(full=True, pacemaker=True, chrony=True, ssh=True)
 
     @pytest.mark.parametrize("mend", by_tier(FULL + FULL_FIREWALL + HOST), ids=lambda m: m.name)
     def test_mended(self, cluster: Cluster, mend: Mend) -> None:
@@ -41,17 +41,17 @@ class TestFull:
             check=True,
             timeout=60,
         )
-        start = ("--select", "RUN001")
+        start = ("--fix-cluster", "--yes", "--allow", "failover", "--select", "RUN001")
         try:
-            tried = approved(one, *start)
+            tried = Fixed(one, *start)
             assert (tried.states, tried.ran.code) == (["stuck"], 5), tried.ran
-            again = Fixed(one, "--yes", "--allow", "failover", *start)
+            again = Fixed(one, *start)
             assert (again.planned & {"RUN001"}, again.states) == (set(), []), again.ran
             assert "RUN001" in again.by_hand
         finally:
             time.sleep(5)  # what daemons write right after a repair does not count as a change
             one.sh(f"rm -r {folder}; systemctl daemon-reload; systemctl reset-failed corosync")
-        done = approved(one, *start)
+        done = Fixed(one, *start)
         assert done.states == ["kept"], done.ran
 
     def test_afterwards_it_is_sound(self, cluster: Cluster) -> None:

@@ -11,10 +11,6 @@ _KEEP = f"cp -a {CHRONY} /tmp/kept"
 _NETWORKD, _UPGRADES = MENDS["boot-waits-for-nothing"], MENDS["upgrades-by-night"]
 _APT = "/etc/apt/apt.conf.d/52hadoctor-cluster"
 _STATE = "/var/lib/corosync"
-_START_BY_PLAN = (
-    "hadoctor diagnose --fix --select RUN001 --dry-run --output plan=/tmp/start.json;"
-    " hadoctor diagnose --fix --select RUN001 --approve /tmp/start.json"
-)
 _LIMIT = (
     f"systemctl stop corosync; mkdir {UNITS}/corosync.service.d;"
     f" printf '[Service]\\nLimitNOFILE=12\\n' > {UNITS}/corosync.service.d/lab.conf; {RELOAD}"
@@ -103,7 +99,8 @@ CASES = (
     Case(
         "plan.failed_before._retry_procedure",
         "start corosync",
-        f"{_LIMIT}; {_START_BY_PLAN}; systemctl reset-failed",
+        f"{_LIMIT}; hadoctor diagnose --fix-cluster --yes --allow failover --select RUN001;"
+        " systemctl reset-failed",
         ("systemctl",),
         told={"fix the cause": f"rm -r {UNITS}/corosync.service.d; {RELOAD}"},
         clear="rm -r /var/lib/hadoctor",
@@ -148,7 +145,9 @@ CASES = (
         "plan.planners.storage._create_account",
         "create Pacemaker's user and group",
         "systemctl stop pacemaker; usermod -l former hacluster; groupmod -n former haclient",
-        told={"again": f"{_START_BY_PLAN} || test $? = 1"},
+        told={
+            "again": "hadoctor diagnose --fix-cluster --yes --allow failover --select RUN001 || test $? = 1"
+        },
         plan=PACEMAKER,
     ),
     Case(
