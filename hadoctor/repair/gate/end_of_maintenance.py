@@ -136,7 +136,8 @@ class EndOfMaintenance:
         """Yields the places on offline nodes that may have a copy of a service which was not seen running.
         Pacemaker would start that service again."""
         pacemaker, status = self._state.pacemaker, self._status
-        unseen = {id_ for id_, _ in self._places if self._homes(id_)} & single_services(pacemaker)
+        single = single_services(pacemaker)
+        unseen = {id_ for id_, _ in self._places if id_ in single and self._homes(id_)}
         unseen -= {id_ for id_, _ in self._running}
         read = {status.uname(name): name for name in status.nodes}
         for node in (node.name for node in self._state.cluster.nodes if not node.online):

@@ -49,5 +49,6 @@ def without_fence_device(
         way_forward = (
             f"First add {names} to the pcmk_host_list or pcmk_host_map of a fence device, or create a"
             " new device. Then repair again.",
+            "If Pacemaker is stopped on all nodes, hadoctor can only start it with SSH to all of them.",
         )
         yield Unmet(why, way_forward)

@@ -284,7 +284,7 @@ def _new_nodes(context: EventContext, cib: PartitionCib, pacemaker: Pacemaker) -
         new = {name: id_ for name, id_ in new.items() if short_name(name) in arriving or id_ in ids}
     if in_maintenance(cib.xml):
         yield from without_fence_device(new, pacemaker, deadline="before you end maintenance mode")
-    elif not status.running(PACEMAKER):
+    elif not (status.running(PACEMAKER) or context.unread_nodes()):
         yield from without_fence_device(
             new, pacemaker, deadline="as soon as the cluster is running"
         )

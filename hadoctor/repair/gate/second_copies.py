@@ -29,7 +29,7 @@ from hadoctor.repair.observe.strays import (
 )
 from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.work.actions import PACEMAKER
-from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.history import last_operations
 
@@ -160,7 +160,9 @@ def copies_after_quorum(
     state = partition_health(access, node, cluster) if cluster and unread else None
     if isinstance(state, ResourceHealth):
         starting = waiting_services(status, ())
-        yield from addresses_before_edit(access, status, state.pacemaker, starting)
+        # The host that has the address may be a node that is serving on the other side of a split.
+        for unmet in addresses_before_edit(access, status, state.pacemaker, starting):
+            yield unmet._replace(way_forward=(*WITH_SSH, "First reconnect the nodes."))
         yield from _starts_beside_unread_nodes(state, starting, unread)
 
 

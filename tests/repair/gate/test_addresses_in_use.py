@@ -72,3 +72,4 @@ def test_the_vote_of_a_quorum_device_starts_the_address(answering, in_use, is_re
     prediction = gate_of_n1(cluster).repair("n1", Repair("open the port", (), (opening,)))
     assert bool(prediction.objections) is is_refused
     assert Harm.SECOND_INSTANCE in prediction.harms
+    assert not any("remove" in line for line in prediction.way_forward)

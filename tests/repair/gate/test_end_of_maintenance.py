@@ -90,6 +90,14 @@ def test_a_stopped_service_that_was_started_by_hand(starts_on, steps, judge):
     assert commands(judge(cluster, WEB._replace(on=starts_on))) == steps
 
 
+def test_the_implicit_resources_of_a_bundle_are_not_in_the_cib(judge):
+    implicit = OWN_AGENT._replace(id="site-bundle-podman-0")
+    cluster = pair(WEB, nginx_on="1")
+    cib = cluster.nodes["n1"].run("cibadmin", "--query").out
+    cluster.running(WEB, implicit).on("12", answers={"cibadmin --query": cib})
+    assert not judge(cluster).objections
+
+
 def test_a_resource_that_stays_unmanaged_is_no_obstacle(judge):
     assert not judge(pair(WEB, OWN_AGENT, nginx_on="2"), OWN_AGENT).objections
 

@@ -1,6 +1,7 @@
 """No repair adds a node to the cluster that no fence device can fence."""
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import repair_plan
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
@@ -61,6 +62,12 @@ def test_a_stopped_cluster_can_start_to_get_its_device():
     assert prediction.objections == ()
     assert "as soon as the cluster is running" in prediction.risk
     assert prediction.needs_person
+    # A node that was not read may be running the cluster.
+    assert (
+        Gate(cluster.access, ["n1", "n3"])
+        .preconditions(start("3", (COROSYNC, PACEMAKER)))
+        .objections
+    )
 
 
 @table("device, count", {"it has no device": (PAIR, 0), "it has one": (POWER.parameters, 2)})
