@@ -161,7 +161,8 @@ def test_a_comment_behind_a_value_goes_before_it() -> None:
     made = planned(conf=lambda text: text.replace("token: 5000", "token: 5000 # ms"))
     assert repairs(made) == []
     lines = procedures(made)[0].lines
-    assert lines.index("  +    # ms") + 1 == lines.index("  +    token: 5000")
+    # A report withholds the text of a comment.
+    assert lines.index("  +    # **") + 1 == lines.index("  +    token: 5000")
 
 
 @pytest.mark.real
