@@ -57,4 +57,5 @@ def test_a_key_needs_no_login_between_the_nodes(nodes, tmp_path):
     nodes({CONF: GOOD, AUTHKEY: KEY}, {})
     assert hadoctor(*FIX, "--yes").returncode == 0
     assert (tmp_path / "n2" / AUTHKEY).read_bytes() == KEY
-    assert not (tmp_path / "n1/var/lib/hadoctor").exists()
+    # The source is locked like every node, but nothing is recorded there.
+    assert not list(tmp_path.glob("n1/var/lib/hadoctor/repairs/*"))
