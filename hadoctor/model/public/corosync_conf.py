@@ -14,7 +14,7 @@ _FURTHER_KEYS = ("id", "addr", "ver", "use_mgmtd", "use_logd", "user", "group", 
 """The keys of corosync 1, and usual mistakes for `nodeid` and `ring0_addr`."""
 _PROMPT = re.compile(rb"\[?\w+@[\w.-]+[: ][~/\w-]*\]? ?[#$] ")
 _COMMENT_START = re.compile(rb"(?<![^\s{}\xbf])(?:#+|//+|/\*|;+|<!--|\{#)|(?<=\w)#")
-_TEMPLATE_TAG = rb"\{\{.*?\}\}|\{%.*?%\}|<%.*?%>|\$\{\w+\}"
+_TEMPLATE_TAG = rb"\{\{[^{}]*\}\}|\{%[^{}]*?%\}|<%[^<]*?%>|\$\{\w+\}"
 _STATEMENT = re.compile(rb"((?:%s|[^{}])*)([{}]|\Z)" % _TEMPLATE_TAG)
 """Matches a line up to its next brace, as several statements may be on one line."""
 _KEY = re.compile(rb"[^A-Za-z{<$]*([A-Za-z][\w.-]*)(?: \(\w+\))?(\s*[:=]|\s|\Z)")
