@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
+from hadoctor.cli.exit import say
 from hadoctor.cli.output import use_color
 from hadoctor.engine.withholding import without_values
 from hadoctor.model.public.messages import WithheldValues
@@ -26,6 +27,18 @@ class Dialogue:
         self._color = use_color(options.color)
         self.withheld = WithheldValues(())
         """The values of the cluster's configuration that its messages must not repeat."""
+
+    def ask(self, question: str) -> bool:
+        from hadoctor.cli.prompts import ask_yes_or_no
+
+        return ask_yes_or_no(self.withheld.mask(question))
+
+    def warn(self, text: str) -> None:
+        """Prints an error or a notice on standard error."""
+        say(self.withheld.mask(text))
+
+    def print_json(self, document: dict[str, Any]) -> None:
+        print_json(without_values(document, self.withheld))
 
     def say(self, text: str) -> None:
         """Prints a message on standard output, or on standard error if the format is JSON."""

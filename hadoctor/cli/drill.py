@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
-from hadoctor.cli.dialogue import Dialogue, print_json
+from hadoctor.cli.dialogue import Dialogue
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.login_scope import opens_logins
 from hadoctor.cli.options import (
@@ -21,6 +21,7 @@ from hadoctor.cli.options import (
     Yes,
     format_option,
 )
+from hadoctor.engine.withholding import values_of_cib
 from hadoctor.phrase import quoted
 
 if TYPE_CHECKING:
@@ -130,10 +131,11 @@ def _run(options: Options, request: DrillRequest) -> NoReturn:
     prepare = _prepare_remotely if request.on else _prepare_here
     try:
         world, plan, objections = prepare(options, request)
+        dialogue.withheld = values_of_cib(plan.examination.cluster.situation.cib)
         dialogue.show_preview(plan, objections, request)
         result = start_drill(world, plan, objections, request, dialogue, is_root=os.geteuid() == 0)
     except NotReadyError as error:
-        fail(str(error), Exit.INPUT)
+        fail(dialogue.withheld.mask(str(error)), Exit.INPUT)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     if isinstance(result, Objections):
@@ -197,17 +199,14 @@ class _DrillDialogue(Dialogue):
         return sys.stdin.isatty() and sys.stdout.isatty() and self.human
 
     def confirm_standby(self, plan: DrillPlan) -> bool:
-        from hadoctor.cli.prompts import ask_yes_or_no
         from hadoctor.report.change import question
         from hadoctor.report.drill_change import drill_change
 
-        return ask_yes_or_no(question([drill_change(plan)]))
+        return self.ask(question([drill_change(plan)]))
 
     def confirm_working(self, services: tuple[str, ...]) -> bool:
-        from hadoctor.cli.prompts import ask_yes_or_no
-
         self.say(f"hadoctor cannot tell whether clients can use {quoted(services)}; try that now")
-        return ask_yes_or_no("Does it work? (a no brings the services back)")
+        return self.ask("Does it work? (a no brings the services back)")
 
     def tell_step(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.
@@ -250,7 +249,7 @@ class _DrillDialogue(Dialogue):
             "expected": preview_object(plan),
             "not_examined": plan.examination.unexamined,
         }
-        print_json({**preview, **fields})
+        self.print_json({**preview, **fields})
 
 
 def _exit_code(outcome: DrillOutcome) -> int:

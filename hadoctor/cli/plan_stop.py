@@ -18,6 +18,7 @@ from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
 from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
+from hadoctor.engine.withholding import values_of_cib, withheld_report, without_values
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import ReplicaReports
@@ -64,7 +65,9 @@ def answer_stop(
     hint = "" if against or on is not None else "; use --all, --on NODE or --against FILE"
     members = diagnosis.snapshots.members if diagnosis and isinstance(cluster, Unknown) else ()
     if diagnosis and has_proxmox(member.facts for member in members):
-        return _answer_for_proxmox(names, diagnosis.snapshots, on)
+        return withheld_report(
+            _answer_for_proxmox(names, diagnosis.snapshots, on), diagnosis.report
+        )
     if isinstance(cluster, Unknown):
         fail(f"cannot read the cluster's configuration: {cluster.why}{hint}", Exit.INPUT)
     reported_state = cluster.facts.get(ClusterState)
@@ -117,6 +120,10 @@ def answer_stop(
             plan = plan_stop(scheduler, examined, leaving)
     except SchedulerError as error:
         fail(str(error), Exit.INPUT)
+    # A program runs these commands, which only have names, addresses and the site's own health checks.
+    plan = without_values(plan, values_of_cib(situation.cib))._replace(
+        unattended_stop_commands=plan.unattended_stop_commands
+    )
     if hint and plan.quorum and plan.unknown and not plan.objections:
         words = [f"--stop={node}" for node in leaving]
         if options.probe_fencing:

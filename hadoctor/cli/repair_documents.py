@@ -7,7 +7,7 @@ from typing import Any
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import left_out_jobs
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.engine.withholding import withheld_report
+from hadoctor.engine.withholding import values_of_report, withheld_report, without_values
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.offer import remedies_left
@@ -39,7 +39,7 @@ def repair_document(
     """Returns the document with the latest diagnosis that the run has. It asks no node."""
     diagnosis = planner.diagnosis
     if format_name == SAVED_PLAN:
-        return plan_fields(_saved_plan(outcome, diagnosis, dialogue))
+        return plan_fields(_withheld_plan(_saved_plan(outcome, diagnosis, dialogue), diagnosis))
     summary = _summary(outcome, planner, dialogue)
     if format_name == JSON_SUMMARY:
         return withheld_report(summary, diagnosis.report)
@@ -65,6 +65,23 @@ def _saved_plan(
         for procedure in plan.procedures
     )
     return SavedPlan(tuple(changes), not dialogue.requested_scope.is_local, tuple(nodes), others)
+
+
+def _withheld_plan(plan: SavedPlan, diagnosis: Diagnosis) -> SavedPlan:
+    """Withholds values from the texts for the reviewer. Everything by which `--approve` recognises a job
+    stays, which includes the title of a change that cures no finding."""
+    values = values_of_report(diagnosis.report)
+    changes = (
+        change._replace(
+            title=values.mask(change.title) if change.cures else change.title,
+            description=without_values(change.description, values),
+            cures=without_values(change.cures, values),
+        )
+        for change in plan.changes
+    )
+    return plan._replace(
+        changes=tuple(changes), not_included=without_values(plan.not_included, values)
+    )
 
 
 def _summary(

@@ -10,18 +10,23 @@ from typing import Annotated
 import typer
 
 from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
+from hadoctor.cli.dialogue import Dialogue
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.login_scope import opens_logins_with
-from hadoctor.cli.options import AllNodes, On, Yes
+from hadoctor.cli.options import DEFAULT_OPTIONS, AllNodes, On, Yes
 from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.progress import progress_paused, showing_progress
-from hadoctor.cli.prompts import ask_cluster_name, ask_yes_or_no
+from hadoctor.cli.prompts import ask_cluster_name
 from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeText
+from hadoctor.collect.probe.configuration import stored_configurations
 from hadoctor.collect.probe.local_releases import with_installed_releases
+from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import probe_configurations
-from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.collect.remote.survey import NodeResult, Survey
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import sh
+from hadoctor.engine.withholding import withheld_values, without_values
 from hadoctor.facts import Facts
 from hadoctor.repair.apply.sessions import local_access, read_history
 from hadoctor.repair.observe.run_record import RolloutRun
@@ -39,6 +44,7 @@ from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import printable
 from hadoctor.report.undo import undo_change, undo_ending
+from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 
 
@@ -80,38 +86,40 @@ def undo(
         ignore_broken_pipes()
 
     nodes = on or ([] if all_ else None)
+    dialogue = _UndoDialogue(nodes)
     done: list[UndoOutcome] = []
     try:
         if list_:
-            list_repairs(nodes)
+            _list_repairs(dialogue)
         else:
             chosen: Sequence[str | None] = repair_ids or (None,)
             for number, repair_id in enumerate(chosen, 1):
                 later = (repair_ids or [])[number:]
                 done.append(
-                    undo_repair(nodes, repair_id, stop_cluster, yes=yes, earlier=done, later=later)
+                    _undo_repair(
+                        dialogue, repair_id, stop_cluster, yes=yes, earlier=done, later=later
+                    )
                 )
     except UsageError as error:
         fail(message_rows(str(error)), Exit.USAGE)
     except RefusedError as error:
         extent = "nothing more" if done else "nothing"
-        fail(message_rows(f"{extent} was undone: {printable(str(error))}"), Exit.CHANGE_FAILED)
+        why = printable(dialogue.withheld.mask(str(error)))
+        fail(message_rows(f"{extent} was undone: {why}"), Exit.CHANGE_FAILED)
 
 
-def list_repairs(on: Sequence[str] | None) -> None:
-    """Prints all repairs. `on` has the values of --on; it is empty for --all, and None for this node
-    alone."""
-    if on is None:
-        _warn_of_unfinished_runs()
+def _list_repairs(dialogue: _UndoDialogue) -> None:
+    if dialogue.on is None:
+        dialogue.begin_on_this_node()
         shares = [run for run in _local_runs() if run.rollout.peers]
         for item in undo_items({"": list_entries(Journal())}, shares):
-            print_line(str(item))
+            dialogue.say(str(item))
         return
-    survey = poll_all_nodes(on, poll=probe_configurations)
+    survey = dialogue.begin_on_all_nodes()
     with showing_progress("reading the journals"):
         journals, changes, failures = read_history(survey.node_results)
     for item in undo_items(journals, changes):
-        print_line(str(item))
+        dialogue.say(str(item))
     say_unreachable(survey.unreachable)
     for name, why in failures.items():
         say(printable(f"{name}: {why}"))
@@ -119,8 +127,8 @@ def list_repairs(on: Sequence[str] | None) -> None:
         sys.exit(Exit.INPUT)
 
 
-def undo_repair(
-    on: Sequence[str] | None,
+def _undo_repair(
+    dialogue: _UndoDialogue,
     repair_id: str | None,
     cluster_to_stop: str | None,
     *,
@@ -131,16 +139,15 @@ def undo_repair(
     """Undoes a repair, or raises RefusedError or UsageError. `cluster_to_stop` is the name of the cluster, if
     it may be stopped on all nodes at once. `earlier` has the outcomes of this run so far, and `later` the IDs
     that are to follow."""
-    dialogue = _UndoDialogue(on)
     ask = must_ask(dialogue, yes=yes)
-    if on is None:
-        _warn_of_unfinished_runs()
+    if dialogue.on is None:
+        dialogue.begin_on_this_node()
         sessions = REAL_OPERATIONS.lock(
             (), local_access(os.uname().nodename, with_installed_releases(DEFAULT_TARGETS))
         )
         consent, unreachable = None, []
     else:
-        survey = poll_all_nodes(on, poll=probe_configurations)
+        survey = dialogue.begin_on_all_nodes()
         say_unreachable(survey.unreachable)
         unreachable = [node.name for node in survey.unreachable]
         consent = StopConsent(
@@ -152,7 +159,7 @@ def undo_repair(
         outcome = UndoRun(sessions, consent, dialogue, REAL_OPERATIONS, ask=ask).undo(
             repair_id, unreachable
         )
-        _print_result(outcome)
+        _print_result(outcome, dialogue)
         # The way back from an outage must not wait for the next undo.
         if outcome.outages or not (later and outcome.succeeded):
             dialogue.print_ending(outcome, earlier, () if outcome.succeeded else later)
@@ -161,14 +168,38 @@ def undo_repair(
     return outcome
 
 
-class _UndoDialogue:
-    """The operator of an undo, on the terminal. `on` is as for `list_repairs`."""
+class _UndoDialogue(Dialogue):
+    """The operator of an undo, on the terminal. `on` has the values of --on; it is empty for --all, and None
+    for this node alone."""
 
     ask_cluster_name = staticmethod(ask_cluster_name)
     progress = staticmethod(showing_progress)
 
     def __init__(self, on: Sequence[str] | None) -> None:
+        super().__init__(DEFAULT_OPTIONS._replace(color="never"))
+        self.on = on
         self._node_options = [] if on is None else ["--on", ",".join(on)] if on else ["--all"]
+
+    def begin_on_this_node(self) -> None:
+        """Learns which values to withhold, and warns about unfinished changes of the whole cluster."""
+        self.withheld = withheld_values((), stored_configurations(Machine()))
+        for run in _local_runs():
+            if run.is_unfinished and not run.rollout.peers:
+                self.warn(
+                    f"a change of the whole cluster may be unfinished: {run.title}; to undo it:"
+                )
+                self.warn(f"  {as_typed(sh('hadoctor undo --all {}', run.identity))}")
+
+    def begin_on_all_nodes(self) -> Survey:
+        """Reads the configurations of the nodes, and learns from them which values to withhold."""
+        survey = poll_all_nodes(self.on or [], poll=probe_configurations)
+        texts = (
+            result.node.texts.get(name) for result in survey.node_results for name in (CIB, CONF)
+        )
+        self.withheld = withheld_values(
+            (), [Source(*text) for text in texts if isinstance(text, NodeText)]
+        )
+        return survey
 
     @property
     def list_command(self) -> str:
@@ -181,26 +212,27 @@ class _UndoDialogue:
         return sys.stdin.isatty() and sys.stdout.isatty()
 
     def tell_planned(self, planned: PlannedUndo, is_asked: bool) -> None:
-        write_terminal(change_lines(undo_change(planned), is_asked=is_asked), sys.stdout)
+        change = without_values(undo_change(planned), self.withheld)
+        write_terminal(change_lines(change, is_asked=is_asked), sys.stdout)
         sys.stdout.flush()
 
     def confirm_undo(self, planned: PlannedUndo) -> bool:
-        return ask_yes_or_no(question([undo_change(planned)]))
+        return self.ask(question([undo_change(planned)]))
 
     def tell_step(self, text: str) -> None:
         with progress_paused():
-            print_line(f"  {text}")
+            self.say(f"  {text}")
 
     def tell_recovered(self, node: str, entry: JournalEntry) -> None:
         where = f" on {node}" if self._node_options else ""
-        print_line(f"interrupted{where}, now {entry.state.value}: {entry.title}")
+        self.say(f"interrupted{where}, now {entry.state.value}: {entry.title}")
 
     def tell_unreachable(self, node: str, why: str) -> None:
-        say(f"{node}: {why}")
+        self.warn(f"{node}: {why}")
 
     def tell_irreversible(self, item: UndoItem) -> None:
         text = f"cannot be undone: {item.description} ({item.lasting_effects})"
-        print_text(printable(text), sys.stderr)
+        print_text(printable(self.withheld.mask(text)), sys.stderr)
 
     def print_ending(
         self, outcome: UndoOutcome, earlier: Sequence[UndoOutcome], untried: Sequence[str]
@@ -212,6 +244,7 @@ class _UndoDialogue:
             diagnose_command=self._diagnose_command(),
             fix_command=self._diagnose_command("--fix"),
         )
+        ending = without_values(ending, self.withheld)
         if outcome.regressions:
             # A script that only keeps the errors must learn of the harm.
             write_terminal(ending_lines(Ending(state=ending.state)), sys.stderr)
@@ -220,31 +253,19 @@ class _UndoDialogue:
         sys.stdout.flush()
 
 
-def _print_result(outcome: UndoOutcome) -> None:
+def _print_result(outcome: UndoOutcome, dialogue: Dialogue) -> None:
     description = outcome.item.description
     match outcome.state:
         case UndoState.UNDONE:
-            print_line(f"undone: {description}")
+            dialogue.say(f"undone: {description}")
         case UndoState.ALREADY_UNDONE:
-            print_line(f"already undone: {description}")
+            dialogue.say(f"already undone: {description}")
         case UndoState.PARTLY_UNDONE:
-            say(f"partly undone: {description}; not undone: {outcome.why}")
+            dialogue.warn(f"partly undone: {description}; not undone: {outcome.why}")
         case UndoState.FAILED:
-            say(f"could not be undone: {outcome.why}")
+            dialogue.warn(f"could not be undone: {outcome.why}")
         case UndoState.LOST:
-            say(f"{outcome.why}; the node finishes an undo that it has begun")
-
-
-def print_line(text: str) -> None:
-    print_text(printable(text), flush=True)
-
-
-def _warn_of_unfinished_runs() -> None:
-    """Warns about each change of the whole cluster that this node has recorded as unfinished."""
-    for run in _local_runs():
-        if run.is_unfinished and not run.rollout.peers:
-            say(f"a change of the whole cluster may be unfinished: {run.title}; to undo it:")
-            say(f"  {as_typed(sh('hadoctor undo --all {}', run.identity))}")
+            dialogue.warn(f"{outcome.why}; the node finishes an undo that it has begun")
 
 
 def _local_runs() -> Sequence[RolloutRun]:

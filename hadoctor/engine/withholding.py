@@ -39,6 +39,10 @@ def values_of_report(report: Report) -> WithheldValues:
     return withheld_values(places, configurations_of(subjects))
 
 
+def values_of_cib(cib: bytes) -> WithheldValues:
+    return withheld_values((), [Source("cib.xml", cib)])
+
+
 def withheld_findings(findings: list[Reported]) -> list[Reported]:
     return without_values(findings, withheld_values(places_of(findings)))
 

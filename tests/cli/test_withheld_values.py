@@ -6,13 +6,23 @@ import string
 import subprocess
 from html import escape
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 import hadoctor
 from hadoctor.cli.dialogue import Dialogue
+from hadoctor.cli.lsp.diagnostics import diagnose
+from hadoctor.cli.lsp.document import OpenDocument
 from hadoctor.cli.options import DEFAULT_OPTIONS
+from hadoctor.cli.repair_documents import _withheld_plan
+from hadoctor.collect.logs.live import fetch_logs, join_live_logs
+from hadoctor.collect.logs.period import Period
+from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.engine.withholding import withheld_values
+from hadoctor.facts import Unknown
+from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan
+from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.report import FORMATS
 from hadoctor.source import Source
 from tests.generated import rounds
@@ -298,3 +308,45 @@ def test_the_dialogue_of_a_repair_repeats_no_secret(capsys):
     dialogue.say("login with Hn52qMadeUp failed")
     dialogue.show(iter([[("plain", "login with Hn52qMadeUp failed")]]))
     assert capsys.readouterr().out == "login with *********** failed\n" * 2
+
+
+def test_the_json_and_the_errors_of_a_drill_repeat_no_secret(capsys):
+    dialogue = Dialogue(DEFAULT_OPTIONS)
+    dialogue.withheld = withheld_values((), [Source("cib.xml", CIB.encode())])
+    dialogue.print_json({"problems": ["login with Hn52qMadeUp failed"]})
+    dialogue.warn("login with Hn52qMadeUp failed")
+    assert "".join(capsys.readouterr()).count("login with *********** failed") == 2
+
+
+def test_the_editor_repeats_no_secret():
+    text = CONF.replace("tokn: 3000", "token: 3000 # Hn52qMadeUp")
+    diagnostics = diagnose(OpenDocument("file:///work/corosync.conf", 1, text))
+    messages = " ".join(diagnostic.json["message"] for diagnostic in diagnostics)
+    assert "the comment '# ***********' becomes part" in messages
+    assert "MadeUp" not in messages
+
+
+def test_a_saved_plan_repeats_no_secret():
+    Path("cib.xml").write_text(CIB)
+    report = hadoctor.check("cib.xml")
+    subject = SimpleNamespace(report=report)
+    assert report.findings
+    text, hidden = "login with Hn52qMadeUp failed", "login with *********** failed"
+
+    def plan(text):
+        change = SavedChange(text, "n1", (text,), (), False, (CuredSymptom("X", text),), (), "ab12")
+        return SavedPlan((change,), False, (), (text,))
+
+    assert _withheld_plan(plan(text), subject) == plan(hidden)
+
+
+def test_the_logs_of_another_node_come_with_its_cib():
+    absent = Unknown("no such file")
+    node = SimpleNamespace(
+        on_node=lambda *_: absent,
+        reads=lambda paths, *_: [absent] * len(paths),
+        read=lambda path, *_: CIB.encode() if path == CIB_PATH else absent,
+        now=lambda: 0.0,
+    )
+    logs = join_live_logs({"n1": fetch_logs(Period("", "", 0), node)})
+    assert withheld_values((), logs.configurations).mask("Hn52qMadeUp") == "*" * 11

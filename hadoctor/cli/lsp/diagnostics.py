@@ -10,6 +10,7 @@ from hadoctor.cli.lsp.protocol import Json
 from hadoctor.diagnosis.check import check_inputs
 from hadoctor.edit import apply
 from hadoctor.engine import Report, buffer
+from hadoctor.engine.withholding import withheld_report
 from hadoctor.finding import Applicability, Fix, Reported, Severity
 from hadoctor.report.text import printable
 
@@ -37,7 +38,7 @@ def diagnose(document: OpenDocument) -> list[Diagnostic]:
     report = check_inputs(inputs, setup.rules, setup.targets, setup.settings)
     return [
         *([notice(document, problem)] if problem else []),
-        *_from_report(document, report),
+        *_from_report(document, withheld_report(report, report)),
     ]
 
 

@@ -11,7 +11,7 @@ from hadoctor.collect.inputs.snapshot_secrets import configuration_masks, withou
 from hadoctor.collect.logs.by_node import Logs, ScannedLog, node_names, sort_by_node
 from hadoctor.collect.logs.passwords import MAX_CONFIGURATION_SIZE, masked_scan
 from hadoctor.collect.logs.period import Period
-from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH
+from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH, stored_configurations
 from hadoctor.collect.probe.tasks.old_logs import OldLogs, read_old_logs
 from hadoctor.collect.probe.world import DirectWorld, World
 from hadoctor.facts import Unknown
@@ -34,13 +34,15 @@ class LiveLogs(NamedTuple):
     names: Mapping[str, str]
     actions: tuple[ActionLog, ...] = ()
     """What the node and its services have logged about the latest failed actions."""
-    cib: Source | None = None
-    """The CIB, if this is the local node."""
+    configurations: tuple[Source, ...] = ()
+    """The node's configurations, whose values its logs may repeat."""
 
 
 def fetch_logs(period: Period, world: World) -> NodeSnapshot:
     """Fetches the logs of a running node, as a snapshot with `LiveLogs` as its only fact. No probe runs."""
-    return _fetch_logs(world, *period.to_read(time.time(), live=True))
+    node = _fetch_logs(world, *period.to_read(time.time(), live=True))
+    answer = node.facts[LiveLogs]._replace(configurations=stored_configurations(world))
+    return node._replace(facts={LiveLogs: answer})
 
 
 def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
@@ -58,9 +60,7 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
         cib = b"" if isinstance(cib, Unknown) else cib
         masks = configuration_masks([cib])
         logs = logs._replace(scans=tuple(masked_scan(scan, masks) for scan in logs.scans))
-        answer = LiveLogs(
-            logs, names, without_passwords(_read_actions(world, logs), masks), Source(CIB_PATH, cib)
-        )
+        answer = LiveLogs(logs, names, without_passwords(_read_actions(world, logs), masks))
     return NodeSnapshot(short_name(name), world.now(), {}, {LiveLogs: answer})
 
 
@@ -108,7 +108,9 @@ def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
         nodes=[with_action_logs(log, actions) for log in node_logs.nodes],
         gaps=[*failures, *notes, *node_logs.gaps],
         incomplete=bool(failures),
-        configurations=[cib for node in nodes.values() if (cib := node.facts[LiveLogs].cib)],
+        configurations=[
+            source for node in nodes.values() for source in node.facts[LiveLogs].configurations
+        ],
     )
 
 

@@ -27,6 +27,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import settings_files
+from hadoctor.source import Source
 
 SAMPLE_NODE = {"name": "node1", "ring0_addr": "127.0.0.1"}
 """The only node in the corosync.conf of Debian's package. It means the host that has the file."""
@@ -92,6 +93,12 @@ def read_cib(world: World) -> NodeText | Unknown:
 
 TEXTS_PROBES = (Probe(Texts, "configurations", read_texts),)
 """Also run by `node.probe_configurations`, which needs only a few of the probes."""
+
+
+def stored_configurations(world: World) -> tuple[Source, ...]:
+    """Returns the CIB and the corosync.conf on disk, as far as they can be read. It asks no daemon."""
+    texts = (_read_text(best_effort(world), path) for path in (CIB_PATH, CONF_PATH))
+    return tuple(Source(*text) for text in texts if isinstance(text, NodeText))
 
 
 _PARSE_LOCK = threading.Lock()

@@ -18,6 +18,7 @@ from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.on_node.records import FileRecord, SavedFile
 from hadoctor.repair.work.refusal import refuse_any
 from hadoctor.repair.work.step import NO_EVENT, Disruption, Run
+from hadoctor.source import Source
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -290,6 +291,16 @@ def undo(monkeypatch):
         return run_command(f"undo {options}", typed, **how)
 
     return run
+
+
+def test_undo_repeats_no_withheld_value(undo, monkeypatch):
+    conf = Source("corosync.conf", b"totem {\n  pin: Hn52qMadeUp\n}\n")
+    monkeypatch.setattr(undo_command, "stored_configurations", lambda _: [conf])
+    entry = listed_entry(NEW)
+    entry = entry._replace(entry=entry.entry._replace(title="remove Hn52qMadeUp"))
+    done = undo(FakeCluster([], journals={"n1": [entry]}), "", "y\n")
+    assert "undone: remove ***********" in done.stdout
+    assert "MadeUp" not in done.stdout + done.stderr
 
 
 @table(
