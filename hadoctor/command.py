@@ -1,10 +1,13 @@
-"""Builds every command that hadoctor prints. People paste these as root, and the names in them come
-from files, CIBs and bundles that others may have written."""
+"""Builds every command that hadoctor prints, and the instructions that contain them.
+
+People paste these commands as root, and the names in them come from files, CIBs and bundles that others may
+have written. So a command is known by its type, and never by its text."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 HOST_PATTERN = r"[\w:][\w.:%-]{0,252}"
 """A host name or IP address: it cannot begin with `-`, has no character that a shell interprets, and has at
@@ -19,13 +22,154 @@ class Command(str):
     __slots__ = ()
 
 
+class Instruction(NamedTuple):
+    """One step for a person: what to do, under which condition, where, and with which commands."""
+
+    text: str
+    commands: tuple[Command, ...] = ()
+    condition: str = ""
+    """A clause such as `if n2 is off`."""
+    node: str = ""
+    """Where to run the commands: the name of a node, or words such as `each node`."""
+
+    @property
+    def heading(self) -> str:
+        """Returns the words before the commands, such as `if n2 is off, confirm that, on n1`."""
+        words = ", ".join(filter(None, (self.condition, self.text)))
+        if not self.node:
+            return words
+        if words.endswith("."):
+            return f"{words} On {self.node}"
+        return f"{words}, on {self.node}" if words else f"on {self.node}"
+
+
+class Choice(NamedTuple):
+    """Ways of which a person takes only one."""
+
+    ways: tuple[Instructions, ...]
+
+
+class Instructions(str):
+    """A sequence of steps. As a string it is their text on one line, which machine formats show.
+
+    `instruction`, `in_order` and `one_of` create it. Any operation on strings, such as an f-string, gives
+    plain text, in which nothing counts as a command."""
+
+    steps: tuple[Instruction | Choice, ...]
+
+
+def instruction(text: str, *commands: Command, condition: str = "", node: str = "") -> Instructions:
+    """Returns a single step, e.g. `instruction("start it", sh("systemctl start {}", unit), node=name)`."""
+    return _instructions([Instruction(text, commands, condition, node)])
+
+
+def in_order(*parts: str) -> Instructions:
+    """Returns a sequence of sentences, commands and other instructions. A command belongs to the step
+    before it, and empty parts are left out:
+
+        in_order("read why", sh("journalctl -u sbd"), "correct that, then", sh("systemctl start sbd"))
+    """
+    steps: list[Instruction | Choice] = []
+    for part in filter(None, parts):
+        if isinstance(part, Instructions):
+            steps += part.steps
+        elif not isinstance(part, Command):
+            steps.append(Instruction(part))
+        elif steps and isinstance(steps[-1], Instruction):
+            steps[-1] = steps[-1]._replace(commands=(*steps[-1].commands, part))
+        else:
+            steps.append(Instruction("", (part,)))
+    return _instructions(steps)
+
+
+def one_of(*ways: str) -> Instructions:
+    """Returns a choice. Each way is a sentence, a command or other instructions."""
+    if len(ways) == 1:
+        return in_order(*ways)
+    return _instructions([Choice(tuple(map(in_order, ways)))])
+
+
+def prefixed(words: str, text: str) -> Instructions:
+    """Returns instructions whose first sentence begins with further words, such as `on n1, `."""
+    first, *others = in_order(text).steps or (Instruction(""),)
+    if isinstance(first, Choice):
+        return in_order(words.rstrip(" ,;:"), text)
+    if not first.heading:
+        first = first._replace(text=words.rstrip(" ,;:"))
+    elif first.condition:
+        first = first._replace(condition=words + first.condition)
+    else:
+        first = first._replace(text=words + first.text if first.text else words.rstrip(" ,;:"))
+    return _instructions([first, *others])
+
+
+def rewritten(text: str, change: Callable[[str], str]) -> str:
+    """Returns `change(text)`, such as a text with its secrets masked, and keeps its steps if it has any.
+
+    The steps are given up unless changing each part has the same result as changing the whole line. So they
+    never show what the line hides."""
+    line = change(text)
+    if line == text:
+        return text
+    if not isinstance(text, Instructions):
+        return Command(line) if isinstance(text, Command) else line
+
+    def changed(step: Instruction | Choice) -> Instruction | Choice:
+        if isinstance(step, Choice):
+            return Choice(tuple(in_order(rewritten(way, change)) for way in step.ways))
+        commands = tuple(Command(change(command)) for command in step.commands)
+        return Instruction(change(step.text), commands, change(step.condition), change(step.node))
+
+    result = _instructions(list(map(changed, text.steps)))
+    return result if result == line else line
+
+
+def line_parts(steps: Iterable[Instruction | Choice]) -> Iterator[str]:
+    """Yields the parts of the text of some steps on one line. Each command is a part of its own."""
+    heading = None
+    for step in steps:
+        if heading is not None:
+            is_remark = isinstance(step, Instruction) and step.heading.startswith("(")
+            yield " " if is_remark or heading.endswith((".", ":")) else "; "
+        heading = ""
+        if isinstance(step, Choice):
+            for number, way in enumerate(step.ways):
+                yield "; or else " if number else ""
+                yield from line_parts(way.steps)
+        elif not step.commands:
+            heading = step.heading
+            yield heading
+        elif (
+            step.heading.endswith((" with", " use"))
+            and len(step.commands) == 1
+            and "'" not in step.commands[0]
+        ):
+            # The command is the object of the sentence.
+            yield from (f"{step.heading} '", step.commands[0], "'")
+        else:
+            yield step.heading and step.heading.rstrip(":") + ": "
+            for number, command in enumerate(step.commands):
+                yield from ("; " if number else "", command)
+
+
+def commands_in(text: str) -> list[Command]:
+    """Returns the commands of some instructions. Plain text has none."""
+    return [part for part in line_parts(in_order(text).steps) if isinstance(part, Command)]
+
+
+def _instructions(steps: Sequence[Instruction | Choice]) -> Instructions:
+    result = Instructions("".join(line_parts(steps)))
+    result.steps = tuple(steps)
+    return result
+
+
 def sh(form: str, *values: str | int | Sequence[str]) -> Command:
     """Returns a shell command in which all values are quoted.
 
     `form` is a string literal, in which `{}` is replaced by the next value and `{0}` by the first:
 
         sh("ip link set {} up", name)
-        sh("$ systemctl stop -- {}    # {}", units, reason)
+        sh("systemctl stop -- {}    # {}", units, reason)
 
     A value becomes one word, and a list one word for each item. A Command is inserted unchanged. Write `--`
     where a name could be read as an option: it is only printed if a value begins with `-`. Pacemaker's tools
@@ -44,6 +188,8 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
         gap, number = placeholder.groups()
         words = word_lists[int(number)] if number else next(remaining)
         start = placeholder.end(1)
+        if not words:
+            return ""
         if start >= comment_start:
             return gap + " ".join(map(_escape_unprintable, words))
         if words and _looks_like_option(words[0]) and re.search(_PACEMAKER_OPTION, form[:start]):

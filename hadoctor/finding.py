@@ -6,12 +6,11 @@ from collections.abc import Iterable
 from enum import Enum, IntEnum
 from typing import NamedTuple
 
+from hadoctor.command import Choice, in_order, one_of
 from hadoctor.condition import Condition
 from hadoctor.defect import Intent
 from hadoctor.source import Span
 from hadoctor.thing import Thing
-
-_OR_ELSE = "; or else "
 
 
 class Severity(IntEnum):
@@ -100,23 +99,21 @@ class Fix(NamedTuple):
     """A proposed correction: a title for the user, and the edits that carry it out."""
 
     title: str
+    """Plain text, or `Instructions` if it has commands or alternatives."""
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
     with_all_nodes: str = ""
     """The title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
     evidence: str = ""
     """What speaks for the edits of a guided fix, if they leave no value to fill in."""
-    choices: tuple[str, ...] = ()
-    """The alternatives that `title` joins, if it offers several."""
     cleanup_ending: str = ""
     """The end of `title`, if that advises the cleanup of a resource."""
 
     @property
     def alternatives(self) -> tuple[str, ...]:
-        """Returns the alternatives that `title` offers. Most titles have only one. So does a title that was
-        changed, because it may hide a secret that `choices` still has."""
-        is_unchanged = self.choices and self.title == _OR_ELSE.join(self.choices)
-        return self.choices if is_unchanged else (self.title,)
+        """Returns the alternatives that `title` offers. Most titles have only one."""
+        steps = in_order(self.title).steps
+        return steps[0].ways if len(steps) == 1 and isinstance(steps[0], Choice) else (self.title,)
 
     @property
     def before_cleanup(self) -> str:
@@ -140,12 +137,12 @@ def cure_and_cleanup(cure: str, cleanup: str) -> Fix:
 
 def guided_choice(*alternatives: str) -> Fix:
     """Returns a fix without edits that offers the user several ways."""
-    return Fix(_OR_ELSE.join(alternatives), (), Applicability.GUIDED, choices=alternatives)
+    return guided(one_of(*alternatives))
 
 
-def guided(title: str, *, with_all_nodes: str = "") -> Fix:
-    """Returns a fix without edits, whose title tells the user what to do."""
-    return Fix(title, (), Applicability.GUIDED, with_all_nodes)
+def guided(title: str, *more: str, with_all_nodes: str = "") -> Fix:
+    """Returns a fix without edits, which tells the user what to do. Its parts are those of `in_order`."""
+    return Fix(in_order(title, *more), (), Applicability.GUIDED, with_all_nodes)
 
 
 class Note(NamedTuple):

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from hadoctor.command import sh
+
 REJECTED = "corosync rejects the whole file"
 IGNORED = "corosync accepts the key but ignores it"
 NOT_STARTED = "corosync loads the file but does not start"
@@ -15,7 +17,7 @@ EVERY_NODE = "make the same change on every node"
 SAME_FILE = "all nodes need the same file"
 LIVE_CIB = "cibadmin --query"
 """The suffix of `Source.name` for a CIB that was read from a running cluster."""
-FIX_COMMAND = "hadoctor diagnose --fix"
+FIX_COMMAND = sh("hadoctor diagnose --fix")
 WITH_FIX = f"with '{FIX_COMMAND}'"
 """Follows the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced
 or replace the CIB; the command checks first."""

@@ -9,6 +9,7 @@ from typing import Any, TypeVar, cast
 
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.withheld_parts import file_parts
+from hadoctor.command import rewritten
 from hadoctor.engine.results import Report
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Edit, Reported
@@ -88,8 +89,7 @@ def without_values(result: _T, values: WithheldValues) -> _T:
 
     def masked(value: Any, field: str = "") -> Any:
         if isinstance(value, str):
-            text = values.mask(value) if " " in value or field in _TEXT_FIELDS else value
-            return value if text == value else type(value)(text)
+            return rewritten(value, values.mask) if " " in value or field in _TEXT_FIELDS else value
         if field in _UNMASKED_FIELDS or isinstance(value, Edit):
             return value
         if not isinstance(value, tuple | list | dict | Evidence):

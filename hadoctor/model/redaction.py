@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable
 from functools import cached_property, lru_cache
 
+from hadoctor.command import rewritten
 from hadoctor.finding import Finding, Fix
 from hadoctor.source import Evidence, Source, Span, decode_for_display
 from hadoctor.util.secret_arguments import quoted_argument_places
@@ -32,9 +33,9 @@ def redact_finding(finding: Finding) -> Finding:
     fix = finding.fix
     return finding._replace(
         message=redactor.sentence(finding.message),
-        why=redactor.sentence(finding.why),
+        why=rewritten(finding.why, redactor.sentence),
         notes=tuple(note._replace(text=redactor.sentence(note.text)) for note in finding.notes),
-        fix=fix and fix._replace(title=redactor.sentence(fix.title)),
+        fix=fix and fix._replace(title=rewritten(fix.title, redactor.sentence)),
     )
 
 

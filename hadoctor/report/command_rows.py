@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import Choice, Command, Instruction, Instructions, in_order, rewritten
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable, width
 from hadoctor.report.wrap import COMMAND_IN_MESSAGE, PROGRAM, SHELL_WORD
 from hadoctor.util.secrets import mask_named_secrets
@@ -43,12 +44,58 @@ def step_as_typed(line: str) -> str:
 def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
     """Yields the lines of a procedure."""
     for line in lines:
+        if isinstance(line, Instructions):
+            shown = in_order(rewritten(line, masked_command))
+            yield from instruction_rows([("plain", " " * indent)], shown)
+            continue
         text = step_as_typed(printable(masked_command(line)))
-        if text.startswith(("$", " ")):
+        if isinstance(line, Command) and not line.startswith(("$", " ")):
+            yield command_row(as_typed(text), indent, has_condition=False)
+        elif text.startswith(("$", " ")):
             # Commands stay whole, so that they can be copied.
             yield [("plain", " " * indent), ("plain", text)]
         else:
             yield [("plain", " " * indent), HANG, ("plain", Advice(text))]
+
+
+def instruction_rows(label: list[Piece], text: Instructions, style: str = "plain") -> Lines:
+    """Yields the rows of some instructions. The first begins with the label, and the others are aligned
+    with the text after it."""
+    margin = sum(width(part) for _, part in label)
+    blank = [("plain", " " * margin)]
+    for step in _merged_sentences(text.steps):
+        if isinstance(step, Choice):
+            for number, way in enumerate(step.ways):
+                yield from instruction_rows(
+                    [*label, (style, "OR " if number else "EITHER ")], way, style
+                )
+                label = blank
+            continue
+        heading = step.heading
+        if heading and step.commands and not heading.endswith((":", "?", ".")):
+            heading += ":"
+        if heading or any(part.strip() for _, part in label):
+            yield [*label, *([] if HANG in label else [HANG]), (style, printable(str(heading)))]
+        label = blank
+        for command in step.commands:
+            yield command_row(as_typed(command), margin + _INDENT, has_condition=True)
+
+
+def _merged_sentences(steps: Iterable[Instruction | Choice]) -> list[Instruction | Choice]:
+    """Returns the steps, of which one without commands shares its row with the next."""
+    merged: list[Instruction | Choice] = []
+    for step in steps:
+        before = merged[-1] if merged else None
+        if (
+            isinstance(step, Instruction)
+            and isinstance(before, Instruction)
+            and not before.commands
+        ):
+            words = in_order(before.heading, step.heading)
+            merged[-1] = Instruction(str(words), step.commands)
+        else:
+            merged.append(step)
+    return merged
 
 
 def with_command_rows(lines: Iterable[list[Piece]]) -> Lines:

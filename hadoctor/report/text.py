@@ -5,16 +5,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.command import rewritten
+
 
 def printable(text: str) -> str:
     """Returns the text with unprintable characters (control characters, text direction marks, unusual
     spaces) replaced by hexadecimal escapes."""
     if text.isprintable():
         return text
-    return "".join(char if char.isprintable() else _escaped(char) for char in text)
+    return rewritten(text, lambda part: "".join(map(_escaped, part)))
 
 
 def _escaped(character: str) -> str:
+    if character.isprintable():
+        return character
     code = ord(character)
     if character == "\t":
         return "\\t"

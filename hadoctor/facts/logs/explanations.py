@@ -9,7 +9,7 @@ from itertools import islice
 from operator import or_
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, in_order, sh
 from hadoctor.condition import Condition
 from hadoctor.facts.logs.catalogue import match_line, message_kinds
 from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
@@ -83,7 +83,7 @@ def explain_kind(
         return None
     sentence = _fill_template(kind.explanation, values, nodes or {}, quote=False)
     steps = kind.next_step, kind.step_if_promoted, kind.step_if_alone
-    next_step, promoted, alone = (_fill_template(step, values, {}, quote=True) for step in steps)
+    next_step, promoted, alone = (fill_steps(step, values) for step in steps)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
     return MessageExplanation(
         kind.name, sentence, next_step, caused, shown, kind.has_own_rule, promoted, alone
@@ -111,6 +111,20 @@ def with_system_error(meaning: MessageExplanation, name: str, line: str) -> Mess
 
 def _parse_conditions(names: str) -> Condition:
     return reduce(or_, (Condition[name] for name in names.split()), Condition.NONE)
+
+
+def fill_steps(template: str, values: Mapping[str, str]) -> Instructions:
+    """Returns the steps of a text of the catalogue, in which commands stand between backticks. The values
+    are filled in after the text is divided, so that no value can become a command."""
+    parts: list[str] = []
+    for number, part in enumerate(template.split("`")):
+        if number % 2:
+            words = [values.get(name) or name.upper() for name, _ in _PLACEHOLDER.findall(part)]
+            form = _PLACEHOLDER.sub("{}", part)
+            parts.append(sh(form, *words))
+        else:
+            parts.append(str(_fill_template(part.strip(" ;,:"), values, {}, quote=True)))
+    return in_order(*parts)
 
 
 def _fill_template(
