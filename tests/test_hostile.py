@@ -6,9 +6,12 @@ from __future__ import annotations
 import resource
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
+
+from hadoctor.model.public import parts_of
 
 N = 20_000
 TEXTS = {
@@ -51,3 +54,25 @@ def test_an_answer(name: str, target: str, tmp_path: Path) -> None:
     assert done.returncode == 1, done.stderr[-2000:]
     assert b"Traceback" not in done.stderr
     assert f"target: corosync {target}".encode() in done.stdout
+
+
+@pytest.mark.parametrize(
+    ("name", "start", "unit"),
+    [
+        *(
+            ("a.crm", b"primitive a b params x=", unit)
+            for unit in (b"{", b"{%", b"<%", b"a ", b"\n")
+        ),
+        ("a.crm", b"primitive a b ", b"meta "),
+        ("a.crm", b"location ", b"a:"),
+        ("a.toml", b"", b"a"),
+        ("cib.xml", b'<cib><nvpair name="options" value="', b" "),
+    ],
+)
+def test_public_parts_are_found_in_linear_time(name, start, unit):
+    def seconds(count):
+        began = time.process_time()
+        parts_of(start + unit * count + b"!", name)
+        return time.process_time() - began
+
+    assert seconds(N) < 0.1 + 30 * seconds(N // 10)

@@ -10,15 +10,45 @@ from difflib import Match, SequenceMatcher
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.quotations import has_commands, quote_line
-from hadoctor.collect.inputs.withheld_parts import is_withheld, withhold
+from hadoctor.collect.inputs.withheld_parts import file_parts, is_withheld, withhold
+from hadoctor.model.public.messages import WithheldValues
 from hadoctor.model.redaction import NearbySecrets, shown_bytes
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.util.edit_distance import count_equal_at_start
 
 WINDOW_LINES = 150
 """The number of lines that are compared at once, if the text can be cut there."""
+_VALUE = r"""(?:(?<==)|(?<=: ))(?:"[^"]*"|'[^']*'|[^\s"']+)"""
 _Opcode = tuple[str, int, int, int, int]
 """A tag such as "equal", the start and end in the old lines, and the start and end in the new ones."""
+
+
+class _ReplacedValues:
+    """The withheld values in the lines that a change replaces. They stay withheld even if the change gives
+    their parameter a public name, because that name may be a wrong guess."""
+
+    def __init__(self, old: Source, new: Source) -> None:
+        kept_lines = set(new.data.split(b"\n"))
+        lines = enumerate(old.data.split(b"\n"), 1)
+        replaced = {number for number, line in lines if line not in kept_lines}
+        parts = [
+            part
+            for part in file_parts(old)
+            if part.is_public or (not part.is_prose and old.line_number(part.start) in replaced)
+        ]
+        self._words = WithheldValues([(old.data, parts)])
+        self._values = {
+            decode_for_display(old.data[part.start : part.end]).strip("\"'")
+            for part in parts
+            if not part.is_public
+        }
+
+    def mask(self, line: str) -> str:
+        def value(match: re.Match[str]) -> str:
+            is_withheld_value = match[0].strip("\"'") in self._values
+            return re.sub(r"[^\s\"']", "*", match[0]) if is_withheld_value else match[0]
+
+        return self._words.mask(re.sub(_VALUE, value, line)) if self._values else line
 
 
 class _Texts(NamedTuple):
@@ -63,6 +93,8 @@ def masked_diff(
     else:
         hunks = list(_withholding_hunks(texts, shown, own_lines, context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
+    replaced = _ReplacedValues(old, new)
+    lines = [replaced.mask(line) if line.startswith("+") else line for line in lines]
     return [_file_header("---", old_name), _file_header("+++", new_name), *lines] if lines else []
 
 

@@ -18,7 +18,7 @@ from hadoctor.util.secrets import XML_START, comment_places, secret_places
 
 QUOTE_DISTANCE = 1000
 """Secrets are searched for within this many bytes of the positions that a finding and its notes point to."""
-_BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
+_BETWEEN_QUOTATIONS = re.compile(r"(?<=[^\s'])'[,:;]? [^']* '(?=[^\s'])")
 """Matches the words of a message from the end of one quotation to the start of the next."""
 _WORDING = re.compile(r"[a-z]+|\d+")
 _TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")

@@ -16,7 +16,8 @@ from hadoctor.util.secret_values import QUOTED_STRING, starred
 _CLUSTER_COMMAND = (
     rb"(?<![\w.-])(?:(?:pcs|crm|\$\{?_?(?:PCS|CRM|pcs|crm)\w{0,9}\}?\"?)[ \t]+(?:[a-z$\\]|-[fFw] |--)"
     rb"|(?:crm_[a-z]{1,12}|corosync-[a-z]{1,12}|cibadmin|cibsecret|stonith_admin|attrd_updater) +-"
-    rb"|(?:systemctl|drbdadm) [a-z-]|params |kill -s 0 |reboot -f|sysrq-trigger|(?<![^\n])-A [A-Z]{4})"
+    rb"|(?:systemctl|drbdadm) [a-z-]|params |kill -s 0 |reboot -f|sysrq-trigger|(?<![^\n])-A [A-Z]{4}"
+    rb"|-[AID] (?:INPUT|OUTPUT|FORWARD|ufw6?-[a-z-]{1,40}) (?:\d{1,4} )?-[a-z] )"
 )
 """Matches the start of a cluster command, whose secrets `secret_places` can find. Such a command stays
 readable even among the arguments of an unknown program, such as `sshpass`. So does a rule of iptables."""

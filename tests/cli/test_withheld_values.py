@@ -21,10 +21,14 @@ from hadoctor.collect.logs.period import Period
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.engine.withholding import withheld_values
 from hadoctor.facts import Unknown
+from hadoctor.model.public import parts_of
+from hadoctor.model.public.parts import with_stars
+from hadoctor.model.public.saved_cib import withheld_cib
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan
 from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.report import FORMATS
 from hadoctor.source import Source
+from hadoctor.util.secrets import mask_line
 from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -350,3 +354,47 @@ def test_the_logs_of_another_node_come_with_its_cib():
     )
     logs = join_live_logs({"n1": fetch_logs(Period("", "", 0), node)})
     assert withheld_values((), logs.configurations).mask("Hn52qMadeUp") == "*" * 11
+
+
+@pytest.mark.parametrize("value", ["Hn52qMadeUp", "731", '"ab cd"'])
+def test_a_guessed_rename_does_not_make_a_value_public(cli, value):
+    Path("a.crm").write_text(f"primitive a ocf:heartbeat:anything params binfile=/a usr={value}\n")
+    diff = cli("check --no-config --diff --unsafe-fixes a.crm").out
+    assert " user=" in diff
+    assert value not in diff
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.crm", "location l ap rule 10: {} eq {}\n"),
+        ("a.pcs", "pcs constraint location ap rule score=10 {} ne string {} --forse\n"),
+        (
+            "cib.xml",
+            '<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>'
+            '<crm_config/><nodes/><resources/><constraints>\n<rsc_location id="l" rsc="ap"><rule id="r"'
+            ' score="1"><expression id="e" attribute="{}" operation="eq" value="{}"/></rule></rsc_location>'
+            "\n</constraints></configuration><status/></cib>\n",
+        ),
+    ],
+)
+def test_a_rule_shows_only_the_value_of_a_public_attribute(name, text):
+    for attribute, is_shown in (("tok", False), ("site", True), ("#uname", True)):
+        data = text.format(attribute, "Hn52qMadeUp").encode()
+        assert (b"Hn52qMadeUp" in with_stars(data, parts_of(data, name))) is is_shown
+        # The scheduler needs the value.
+        assert name != "cib.xml" or b"Hn52qMadeUp" in withheld_cib(data)
+
+
+def test_a_short_password_does_not_mask_a_word_of_a_message(cli):
+    Path("a.sh").write_text(
+        "#!/bin/sh\npcs stonith create f fence_ipmilan password=a\npcs node attribute n1 x=1 --forse\n"
+    )
+    assert "unknown word '--forse' in a pcs command" in cli("check --no-config a.sh").out
+
+
+@pytest.mark.parametrize(
+    "line", ["iptables: -A INPUT -p udp --dport 5405 -j DROP", "-A ufw-user-input -p udp -j DROP"]
+)
+def test_a_firewall_rule_is_not_masked(line):
+    assert mask_line(line) == line

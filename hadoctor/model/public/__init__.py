@@ -20,7 +20,7 @@ from functools import lru_cache
 from hadoctor.model.public.parts import Part
 
 _COROSYNC_SECTION = (
-    rb"(?m)^\W*(?:totem|nodelist|quorum|logging|node|interface|system)[\s:]*\{(?![{%])"
+    rb"(?m)^[^\w\n]*(?:totem|nodelist|quorum|logging|node|interface|system)[\s:]*\{(?![{%])"
 )
 _XML_TAG = rb"<(?:cib|configuration|primitive|nv\w+|rsc_\w+|recipient|\w+_attributes)\b"
 _STATEMENT = (

@@ -18,7 +18,7 @@ _MARKUP = re.compile(
 _ATTRIBUTE = re.compile(
     rb"(?P<name>[\w:.-]+)(?:\s*=\s*|\s*(?=[\"']))"
     rb"(?:\"(?P<double>[^\"]*)\"(?=[\s/]|\Z|[\w-]+=)|'(?P<single>[^']*)'(?=[\s/]|\Z)"
-    rb"|(?P<damaged>.*?)(?=\s+(?:id|name|value)=|/?\Z))|(?P<stray>[^\s/]+)",
+    rb"|(?P<damaged>.*?)(?=(?<!\s)\s+(?:id|name|value)=|/?\Z))|(?P<stray>[^\s/]+)",
     re.S,
 )
 _FREE_TEXT = (b"description", b"options", b"run-command")
@@ -28,11 +28,13 @@ _SCHEMA_ATTRIBUTE = re.compile(
 )
 """Matches the attributes of the schema that are not also the name of an option."""
 _TESTED_ATTRIBUTE = rb"[\s-]attribute=[\"']([^\"']*)"
+_NAME = rb"\sname=[\"']([^\"']*)"
 
 
 def xml_parts(data: bytes) -> Iterator[Part]:
-    # A node attribute that a rule tests is a choice.
+    # A node attribute that is set, and that a rule tests, is a choice.
     choices = set(re.findall(_TESTED_ATTRIBUTE, data))
+    settings = set(re.findall(_NAME, data)) if choices else set()
     is_only_xml = data.lstrip().startswith(b"<") and data.rstrip().endswith(b">")
     in_utilization = False
     for markup in _MARKUP.finditer(data):
@@ -41,7 +43,9 @@ def xml_parts(data: bytes) -> Iterator[Part]:
         elif tag := markup["tag"]:
             if not tag.startswith(b"nv"):
                 in_utilization = tag == b"utilization"
-            yield from _attribute_parts(data, markup, choices, are_numbers=in_utilization)
+            yield from _attribute_parts(
+                data, markup, choices & settings, are_numbers=in_utilization
+            )
         for group in ("text", "tail"):
             if is_only_xml and (markup[group] or b"").strip():
                 yield from comment(data, *markup.span(group))
@@ -53,14 +57,19 @@ def _attribute_parts(
     attributes = list(_ATTRIBUTE.finditer(data, *markup.span("attributes")))
     values = {item["name"]: item[item.lastgroup or 0] for item in attributes}
     parameter = values.get(b"name", b"").strip(b"\"'")
+    # The other operations compare numbers and versions.
+    is_comparison = values.get(b"operation") in (b"eq", b"ne") and b"attribute" in values
+    if is_comparison:
+        parameter = values[b"attribute"]
     for attribute in attributes:
         name, (start, end) = attribute["name"], attribute.span(attribute.lastgroup or 0)
         is_pair = markup["tag"].startswith(b"nv") or b"name" in values
+        is_value = name == b"value" if is_comparison else is_pair and (name or b"").startswith(b"v")
         if not name or (name == b"value" and markup["tag"] == b"recipient"):
             yield from withheld(data, start, end)
         elif name in _FREE_TEXT:
             yield from value_parts(data, name.decode(), start, end)
-        elif name.startswith(b"v") and is_pair and not (are_numbers or parameter in choices):
+        elif is_value and not (are_numbers or parameter in choices):
             yield from value_parts(data, parameter.decode("latin-1"), start, end)
         elif _is_public(name) and not (attribute["damaged"] and b"=" in attribute["damaged"]):
             yield Part(start, end, is_public=True)

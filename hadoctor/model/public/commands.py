@@ -46,11 +46,14 @@ _FLAGS = (
     " --local --future --promoted --autodelete --agent-validation --debug"
 ).split()
 _BEFORE_NODE_SCORES = ("prefers", "avoids")
+_VALUE_TYPES = ("string", "integer", "number", "version")
+"""The types that pcs accepts between the operator and the value of a rule."""
 _CRM_SETTERS = ("param", "meta", "secret", "attribute", "status-attr")
 """The commands of crm that take `set NAME VALUE`."""
 
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"?|'(?:[^'\\\n]|\\\r?\n?)*'?"
-_TAG = rb"\{\{.*?\}\}|\{%.*?%\}|<%.*?%>"
+_TAG = rb"\{\{(?:(?!\{\{).)*?\}\}|\{%(?:(?!\{%).)*?%\}|<%(?:(?!<%).)*?%>"
+"""Matches a tag of a template. The search for its end stops at the next tag, so it takes linear time."""
 _TOKEN = re.compile(
     rb"(?P<end>\n)|\\[ \t]*\r?\n"
     rb"|(?<!\S)#+(?![ \t]*(?:sudo )?(?:pcs|crm|primitive|params)\b|(?:uname|kind|id|ra|health|is_dc"
@@ -75,7 +78,7 @@ _VALUE_IN_LISTING = re.compile(rb"[ \t]*(Description|Value|[a-z][\w.-]*): +([^\r
 
 @lru_cache(maxsize=1024)
 def _keyword(word: str) -> str:
-    """Returns the keyword that a word stands for, even if it is misspelt; otherwise an empty string."""
+    """Returns the keyword that a word is meant to be, even if it is misspelt; otherwise an empty string."""
     word = word.lower()
     return word if word in _KEYWORDS else intended_word(word, _KEYWORDS)
 
@@ -108,6 +111,8 @@ class _Reader:
         self._strays: list[tuple[int, int]] = []
         """The words that are only public if they are a name elsewhere."""
         self._values: list[tuple[str, int, int]] = []
+        self._comparisons: list[tuple[str, int, int]] = []
+        """The values with which rules compare an attribute, each with the attribute's name."""
         self._begin_statement(0)
 
     def _begin_statement(self, names: int) -> None:
@@ -117,6 +122,9 @@ class _Reader:
         self._awaited: str | None = None
         """The parameter whose value is the next word."""
         self._last_parameter = self._previous_word = ""
+        self._is_constraint = False
+        self._compared_attribute = ""
+        """The attribute that a rule compares with the next word."""
 
     def begin_command(self) -> None:
         self._begin_statement(_ALL)
@@ -128,6 +136,9 @@ class _Reader:
             # A node attribute that a rule tests is a choice.
             is_choice = name.encode("latin-1") in self._tested_attributes
             yield from value_parts(self._data, "name" if is_choice else name, start, end)
+        settings = {name for name, _, _ in self._values}
+        for name, start, end in self._comparisons:
+            yield from value_parts(self._data, "name" if name in settings else name, start, end)
         for start, end in self._strays:
             if self._data[start:end].strip(b"\"',;") not in self._names:
                 yield from withheld(self._data, start, end)
@@ -171,10 +182,6 @@ class _Reader:
             # The first word is shown, because it is probably a misspelt keyword.
             self._begin_statement(1)
 
-    @property
-    def _is_constraint(self) -> bool:
-        return any(keyword in _CONSTRAINTS.split() for keyword in self._keywords)
-
     def _word(self, start: int, end: int) -> None:
         raw = self._data[start:end]
         text = raw.decode("latin-1").strip("\"'")
@@ -184,7 +191,13 @@ class _Reader:
         # A quoted value may look like a pair.
         if awaited is not None and raw[:1] in b"\"'":
             pair = None
-        if re.fullmatch(r"(?:[\w/]*/)?(?:pcs|crm)", text):
+        if self._compared_attribute and text not in _VALUE_TYPES:
+            self._comparisons.append((self._compared_attribute, start, end))
+            self._compared_attribute = ""
+        elif self._is_constraint and re.fullmatch(r"(?:\w+:)?(?:eq|ne)", text):
+            # The other operators compare numbers, versions and dates.
+            self._compared_attribute = previous
+        elif re.fullmatch(r"(?:[\w/]*/)?(?:pcs|crm)", text):
             self.begin_command()
         elif raw == b"=":
             self._awaited = awaited or previous
@@ -252,7 +265,7 @@ class _Reader:
         elif self._keywords[-1:] == ["set"] and self._keywords[-2:-1] == ["setter"]:
             self._awaited = text
             self._keywords.append("")
-        elif self._names_left and not re.search(r"\S:\S*@|%\w", text):
+        elif self._names_left and not re.search(r"\S:[^\s:]*@|%\w", text):
             if text in _CRM_SETTERS:
                 self._keywords.append("setter")
             self._names_left -= 1
@@ -295,6 +308,7 @@ class _Reader:
         if keyword == "to" and not self._is_constraint:
             self._awaited = "recipient"
         self._keywords.append(keyword)
+        self._is_constraint |= keyword in _CONSTRAINTS.split()
         self._last_parameter = ""
 
     def _name(self, start: int, end: int) -> None:

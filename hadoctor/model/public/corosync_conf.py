@@ -71,7 +71,7 @@ def _statement_parts(data: bytes, start: int, end: int, *, in_section: bool) -> 
         yield Part(start, public_end, is_public=True)
         yield from withheld(data, public_end, end)
     else:
-        # This is no setting. Its keywords show what it is, such as a prompt or a merge conflict.
+        # This line is not a setting. Its keywords show what it is, such as a prompt or a merge conflict.
         for word in re.compile(rb"(%s)|[^\s:]+" % _TEMPLATE_TAG).finditer(data, start, end):
             text = word[0].decode("latin-1").strip("\"'.,()[]<>=|$~`\xef\xbb\xbf").lower()
             if text and not (word[1] or text in ordinary_words() or is_public_key(text)):

@@ -10,7 +10,7 @@ from hadoctor.model.public.parts import Part, comment
 
 _STRING = rb"\"\"\"(?s:.*?)\"\"\"|'''(?s:.*?)'''|\"(?:[^\"\\\n]|\\.)*\"?|'[^'\n]*'?"
 _TOKEN = re.compile(
-    rb"#(?P<comment>.*)|[\"']?(?P<key>[\w-]+)[\"']?[ \t]*=[ \t]*(?P<value>%s|\d+)?|%s"
+    rb"#(?P<comment>.*)|[\"']?(?<![\w-])(?P<key>[\w-]+)[\"']?[ \t]*=[ \t]*(?P<value>%s|\d+)?|%s"
     % (_STRING, _STRING)
 )
 _CHOICES = (b"firewall", b"distribution", b"corosync", b"pacemaker", b"crmsh", b"pcs", b"prefer")

@@ -53,7 +53,7 @@ _PUBLIC_NAMES = """
 """Further names, which Pacemaker, pcs or a common agent defines."""
 _FREE_TEXT_OPTIONS = ("description", "options", "run-command", "notification-recipient")
 _PUBLIC_URLS = ("statusurl", "testurl", "status10url", "test20url", "hypervisor")
-"""The URLs whose path is public. The path of any other URL can grant access, as that of a webhook does."""
+"""The URLs whose path is public. The path of any other URL can grant access, for example to a webhook."""
 _MOUNT_OPTION = (
     rb"(?<![^\s\"',])(?:r[ow]|r?bind|defaults|_netdev|nofail|hard|soft|a?sync|tcp|udp|discard|insecure"
     rb"|(?:no)?(?:auto|atime|diratime|relatime|exec|suid|dev|acl|lock|intr|uuid|quota)|user_xattr"
@@ -97,8 +97,8 @@ def _is_listed(name: str) -> bool:
 
 @lru_cache(maxsize=1024)
 def known_name(name: str) -> str:
-    """Returns the option or agent's parameter that a name stands for, even if it is misspelt. The result is
-    empty for any other name."""
+    """Returns the option or agent's parameter that a name is meant to be, even if it is misspelt. The result
+    is empty for any other name."""
     name = _normalized(name)
     if name in _public_names() or name in _agent_parameters():
         return name

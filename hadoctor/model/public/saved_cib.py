@@ -20,6 +20,7 @@ from hadoctor.model.public.parameters import value_parts
 from hadoctor.model.public.parts import Part, with_stars
 
 _PAIR = re.compile(rb"<nvpair\b(?=[^<>]*\sname=\"([^\"]*)\")[^<>]*?\svalue=\"([^\"]*)\"")
+_COMPARED = re.compile(rb"<expression\b[^<>]*?\svalue=(\"[^\"]*|'[^']*)")
 _STAND_IN = re.compile(rb"\*{3}[\da-f]{2}")
 _INTERPRETED = (
     rb"(?<![^\s,])(?:--)?(?:(?:port|config_file)=[\w/.-]+(?![^\s,])|(?:listen|bind)(?:[_-]address(?:es)?)?\b)|ldaps?://"
@@ -32,7 +33,9 @@ _DEFAULT_TIMEOUT_MS = 20000
 def withheld_cib(cib: bytes) -> bytes:
     """Returns a CIB with stand-ins for the values of parameters that are withheld, and with stars for its
     comments and descriptions."""
-    hidden = [part for part in parts_of(cib) if not part.is_public]
+    # The scheduler needs the values with which rules compare an attribute.
+    compared = {at for value in _COMPARED.finditer(cib) for at in range(*value.span(1))}
+    hidden = [part for part in parts_of(cib) if not (part.is_public or part.start in compared)]
     starred, addresses = with_stars(cib, hidden), _addresses(cib)
     stand_ins = {
         pair.span(2): pair[2]
@@ -88,7 +91,7 @@ def _stand_in(name: str, value: str, addresses: set[bytes]) -> bytes:
 
 
 def _with_values(old: bytes, text: bytes, values: Mapping[tuple[int, int], bytes]) -> bytes:
-    """Returns `text` with new values at some ranges, and with a status that fits as well as that of `old`."""
+    """Returns `text` with new values at some ranges. The digests that matched in `old` still match."""
     chunks: list[bytes] = []
     position = 0
     for (start, end), value in values.items():
