@@ -26,6 +26,8 @@ _CHANGE_SECONDS = 120
 """How close to the full hour the lines on both sides must be to show a change of the clocks."""
 _PAUSE_SECONDS = 600
 """After a pause of this length, times are again taken as they were logged."""
+_MIN_PAIRS = 3
+"""Fewer pairs do not overrule the zone that a node reports, or that more pairs show."""
 _YEAR = re.compile(r"\b2\d{3}\b")
 
 
@@ -39,6 +41,14 @@ class ScannedLine(NamedTuple):
     stamp: Timestamp
     record: Record
     """The parsed line. Its time is the local time, read as if it were UTC."""
+
+
+class _Pair(NamedTuple):
+    """A message that seems to be in two logs, once with a time zone and once without."""
+
+    local_time: float
+    zone: int
+    key: tuple[int, str]
 
 
 def date_lines(scans: Sequence[Scan], now: float) -> list[list[ScannedLine]]:
@@ -68,7 +78,7 @@ def infer_zones(lines: Sequence[ScannedLine], reported_zones: Zones) -> Zones:
         _message_key(message): message.record.time - (message.stamp.zone or 0)
         for message in messages
     }
-    inferred = []
+    pairs = []
     for line in lines:
         if (
             messages
@@ -79,20 +89,31 @@ def infer_zones(lines: Sequence[ScannedLine], reported_zones: Zones) -> Zones:
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
             # No time zone is more than 14 hours from UTC.
             if abs(zone) <= 14 * 3600:
-                inferred.append((line.record.time, zone))
-    # A periodic message can be paired with another occurrence of itself, which gives a wrong offset. So an
-    # offset only counts if at least three pairs, or half of all pairs, show it.
-    frequency = Counter(zone for _, zone in inferred)
-    inferred = [
-        pair
-        for pair in inferred
-        if frequency[pair[1]] > 2 or frequency[pair[1]] * 2 >= len(inferred)
-    ]
+                pairs.append(_Pair(line.record.time, zone, key))
+    inferred = [(pair.local_time, pair.zone) for pair in _agreeing_pairs(pairs)]
+    if len(inferred) < _MIN_PAIRS and reported_zones:
+        return reported_zones
     # A timestamp in seconds since the epoch has the year 1970 here. It says nothing about the node's zone.
     stated = (
         (line.record.time, line.stamp.zone or 0) for line in with_zone if line.stamp.year > 1970
     )
-    return sorted(inferred) or reported_zones or sorted(stated)
+    return sorted(inferred) or sorted(stated)
+
+
+def _agreeing_pairs(pairs: Sequence[_Pair]) -> list[_Pair]:
+    """Returns the pairs that show the zone on which most pairs agree, with its summer or winter time.
+
+    A periodic message can be paired with another occurrence of itself, which gives a wrong offset."""
+    if not pairs:
+        return []
+    ((usual, _),) = Counter(pair.zone for pair in pairs).most_common(1)
+    matched = {pair.key for pair in pairs if pair.zone == usual}
+    pairs = [pair for pair in pairs if pair.zone == usual or pair.key not in matched]
+    counts = Counter(pair.zone for pair in pairs)
+    enough = min(_MIN_PAIRS, counts[usual])
+    zones = {usual, *(zone for zone in (usual - _HOUR, usual + _HOUR) if counts[zone] >= enough)}
+    agreeing = [pair for pair in pairs if pair.zone in zones]
+    return agreeing if 2 * len(agreeing) > len(pairs) else []
 
 
 def utc_time(line: ScannedLine, zones: Zones) -> float:

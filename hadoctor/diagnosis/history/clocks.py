@@ -263,11 +263,16 @@ class _NodeClock:
 
     def skews(self, node: str) -> list[Skew]:
         """Returns a list with the largest offset of this clock, or an empty list if that is negligible."""
-        medians = (
-            sorted(segment, key=lambda reading: reading.offset)[len(segment) // 2]
-            for segment in self.segments
-        )
-        worst = max(medians, key=lambda reading: abs(reading.offset - self.zone))
+
+        def size(reading: _OffsetReading) -> float:
+            return abs(reading.offset - self.zone)
+
+        def median(segment: list[_OffsetReading]) -> _OffsetReading:
+            # Of two middle readings, the smaller is used, so most readings show at least this offset.
+            ordered = sorted(segment, key=lambda reading: reading.offset)
+            return min(ordered[len(ordered) // 2], ordered[(len(ordered) - 1) // 2], key=size)
+
+        worst = max(map(median, self.segments), key=size)
         seconds = worst.offset - self.zone
         return [Skew(node, seconds, worst.lines)] if abs(seconds) > OFFSET_TOLERANCE else []
 

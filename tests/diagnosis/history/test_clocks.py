@@ -3,7 +3,9 @@
 import pytest
 
 from hadoctor.collect.logs.files import read_log_folder
+from hadoctor.diagnosis.history.clocks import _NodeClock, _OffsetReading
 from hadoctor.diagnosis.history.run import build_history
+from hadoctor.facts.logs.events import NodeLog
 from tests.diagnosis.history.constructed import START, ring, say, told
 from tests.diagnosis.history.scenarios import ALONE, CASES, FENCED
 
@@ -72,3 +74,10 @@ def test_a_host_name_that_differs_from_the_node_name(tmp_path):
     named = {"1": "ash", "2": "elm", "3": "oak"}
     (incident,) = build_history([log._replace(names=named) for log in logs]).incidents
     assert (incident.trigger.value, incident.node) == ("cut-off", "oak")
+
+
+@pytest.mark.parametrize(("offsets", "skews"), [((0, 900), []), ((0, 900, 900), [900])])
+def test_a_skew_needs_most_of_the_readings(offsets, skews):
+    readings = [_OffsetReading(START + at, offset) for at, offset in enumerate(offsets)]
+    clock = _NodeClock(NodeLog("oak", ()), readings, zones_known=True)
+    assert [skew.seconds for skew in clock.skews("oak")] == skews

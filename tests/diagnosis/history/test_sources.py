@@ -138,6 +138,19 @@ def test_the_year_from_another_log(other, tmp_path):
     assert times(logs)["n1"] == [at("2021-12-25 10:00")]
 
 
+@pytest.mark.parametrize("earlier", ["09:45", "09:00"])
+@pytest.mark.parametrize("is_repeated", [True, False])
+def test_a_few_similar_lines_before_the_journal_do_not_show_a_zone(tmp_path, earlier, is_repeated):
+    seconds = range(10, 20)
+    repeated = seconds[:3] if is_repeated or earlier == "09:45" else seconds[:2]
+    in_both = seconds if is_repeated else seconds[3:]
+    syslog = [f"Mar 28 {earlier}:{second} n1 {DOWN}" for second in repeated]
+    syslog += (f"Mar 28 10:00:{second} n1 {DOWN}" for second in in_both)
+    journal = (f"2026-03-28T10:00:{second}+0000 n1 {DOWN}" for second in seconds)
+    logs = read(tmp_path, {"n1/journal": "\n".join(journal), "n1/syslog": "\n".join(syslog)})
+    assert min(times(logs)["n1"]) == at(f"2026-03-28 {earlier}") + 10
+
+
 def test_the_zone_from_a_line_that_two_logs_have(tmp_path):
     files = {
         "n1/journal": f"2026-03-28T10:00:00+0000 n1 {DOWN}\n2026-03-30T10:01:00+0000 n1 {DOWN}",
