@@ -144,3 +144,11 @@ def test_an_existing_cluster_keeps_its_transport(transport, tmp_path):
     assert not [one for one in found.dropped_parts if "transport" in one or "encrypt" in one]
     more = {"fencing": {"agent": "none"}, "versions": {"corosync": "2.4"}}
     assert read_description(to_toml(found.data | more)).transport == transport
+
+
+def test_a_misspelt_distribution_is_not_replaced_by_another():
+    with pytest.raises(DescriptionError) as raised:
+        read_description(text("drbd_postgresql").replace('"debian"', '"Debian"'))
+    messages = " ".join(problem.message for problem in raised.value.problems)
+    assert "did you mean 'debian'" in messages
+    assert "only for debian" not in messages

@@ -38,7 +38,7 @@ def read_distribution_and_targets(
     """Returns the family of the distribution, which may be empty, and the target releases."""
     name = ""
     if "distribution" in host:
-        name = validator.choice(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
+        name = validator.choice(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "")
     # A family without a release (such as debian), or no distribution at all, allows every release series.
     release = RELEASES.get(name, DistributionSeries(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
