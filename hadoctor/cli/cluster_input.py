@@ -17,7 +17,7 @@ from hadoctor.cli.targets import parse_targets, targets_for_files
 from hadoctor.collect.inputs import pacemaker
 from hadoctor.collect.inputs.file_content import read_stdin
 from hadoctor.collect.inputs.files import read_for_conversion
-from hadoctor.collect.inputs.notations import NOTATIONS, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.notations import NOTATIONS, PCS, PCS_CONFIG, limit_exceeded_by
 from hadoctor.collect.inputs.restore_lines import count_log_lines
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -30,6 +30,7 @@ from hadoctor.facts.subject import PACEMAKER, Input, Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.situation import Situation, build_situation, has_status
+from hadoctor.source import Source
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
@@ -87,6 +88,7 @@ class ClusterInput(NamedTuple):
         from hadoctor.collect.bundle.cib_status import CibStatus
         from hadoctor.collect.probe.xml_output import parse_xml_output
 
+        _refuse_if_too_large(self.file.source)
         cib = parse_xml_output("", self.file.source.data.decode("utf-8-sig", "replace"))
         return CibStatus(cib, self.pacemaker).cluster(self.collected_at) if cib else None
 
@@ -229,6 +231,12 @@ def _has_log_lines(path: str) -> bool:
     return any(count_log_lines(end)[0] for end in (data[:16384], data[-16384:]))
 
 
+def _refuse_if_too_large(source: Source) -> None:
+    """Ends the program if a text exceeds a limit, because a part of a status would give a wrong answer."""
+    if why := limit_exceeded_by(source.name, source.data, reads_status=True):
+        fail(f"{source.name}: {why}", Exit.INPUT)
+
+
 def _has_pasted_status(data: bytes) -> bool:
     """Returns whether a text has the output of crm_mon besides the configuration."""
     return bool(
@@ -249,6 +257,7 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
         return None
     if _has_pasted_status(content[0].data):
         return None
+    _refuse_if_too_large(content[0])
     subject = pacemaker.pacemaker_subject(content[0], content[1], targets_for_files(target))
     if isinstance(subject, Input) or subject.scope != PACEMAKER:
         return None

@@ -170,7 +170,7 @@ def _replace_together(folder_fd: int, drafts: Sequence[_Draft], obsolete: Iterab
         raise
     finally:
         _remove_temporary_files(folder_fd)
-    # The files are already in place, so it is no error if the file system cannot sync a folder.
+    # The files are already in place, so it is not an error if the file system cannot sync a directory.
     with suppress(OSError):
         os.fsync(folder_fd)
 

@@ -14,8 +14,9 @@ from typing import Any
 from weakref import WeakSet
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.collect.inputs.notations import SAVED_FORMAT
+from hadoctor.collect.inputs.notations import begins_like_saved_facts
 from hadoctor.collect.inputs.unsupported import COMPANIONS
+from hadoctor.util.encoding import as_utf8
 
 _COMPANION_FOLDERS = ("service.d", "default", "sysconfig")
 """The folders with files that are read together with a corosync.conf."""
@@ -74,8 +75,8 @@ class WatchedFile:
             return False
         if name.endswith(".json"):  # these are also searched for in the folder of a bundle
             with open(path, "rb") as stream:
-                # Saved facts are real inputs. They name their format within their first bytes.
-                return f'"{SAVED_FORMAT}-'.encode() not in stream.read(100)
+                # Saved facts are real inputs.
+                return not begins_like_saved_facts(as_utf8(stream.read(1000)))
         prefixes = tuple(os.path.join(os.path.realpath(root), "") for root in searched)
         # Settings (.toml) and site rules (.py) are real inputs, even in a searched folder.
         return path.startswith(prefixes) and not name.endswith((".toml", ".py"))

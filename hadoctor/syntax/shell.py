@@ -102,6 +102,8 @@ class ToleratedErrorKind(Enum):
     CR = "the line ends are CRLF, not LF"
     PROMPT = "a shell prompt was copied with the command"
     QUOTE = "a quote is not closed"
+    QUOTE_TO_THE_END = "a quote is not closed, so the shell stops here"
+    BRACE = "'}' is missing, so the shell stops here"
     PARENTHESIS = "a parenthesis is not quoted"
     BLANKS_AT_HEREDOC_END = "blanks next to the end marker, so the here-document does not end"
 
@@ -183,7 +185,10 @@ _FUNCTION_HEAD = re.compile(
 _FOR_HEAD = re.compile(r"[ \t]+(\w+)(?:[ \t]+in\b|(?=[ \t]*[;\n]))|[ \t]*\(\(.{0,300}?\)\)")
 _TEST_COMMAND = re.compile(r"\[\[ [\s\S]{0,500}? \]\]|\(\(.{0,300}?\)\)")
 """Matches `[[ … ]]` and `(( … ))`, whose content is not parsed."""
-_CASE_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
+_CASE_PATTERN = re.compile(
+    r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?"
+    r"""(?:"[^"\n]*"|'[^'\n]*'|\\[\s\S]|[@!?*+$]\([^()\n]*\)|[^()\n#"'\\]|(?<=\S)#){1,300}\)"""
+)
 
 
 class Parser:
@@ -191,7 +196,8 @@ class Parser:
 
     A pasted session may contain prose and output. With `has_root_prompts`, a `#` at the start of a line may
     be a prompt instead of a comment. `foreign_line_start` matches the beginning of the lines that are in
-    another language; these are kept unparsed."""
+    another language; these are kept unparsed. `has_open_quote` says that an earlier pass has found a quote
+    that is never closed. A quote that would swallow a cluster command is then assumed to be that one."""
 
     def __init__(
         self,
@@ -201,6 +207,7 @@ class Parser:
         *,
         is_session: bool = False,
         has_root_prompts: bool = False,
+        has_open_quote: bool = False,
     ) -> None:
         self.text, (self.position, self.end) = text, block
         self.foreign_line_start, self.is_session, self.has_root_prompts = (
@@ -208,6 +215,7 @@ class Parser:
             is_session,
             has_root_prompts,
         )
+        self.has_open_quote = has_open_quote
         self.depth = 0
         self.at_line_start = True
         """Whether nothing of the current line has been read."""
@@ -357,8 +365,14 @@ class Parser:
 
     def _compound(self, keyword: str, start: int) -> Compound | None:
         name, words, bodies = "", [], []
-        if keyword in ("{", "("):
-            bodies = [self._body("}" if keyword == "{" else ")")]
+        if keyword == "{":
+            bodies = [self.parse_steps("}")]
+            if not self._take_keyword("}") and self.position >= self.end:
+                self.tolerated_errors.append(
+                    ToleratedError(ToleratedErrorKind.BRACE, start, start + 1)
+                )
+        elif keyword == "(":
+            bodies = [self._body(")")]
         elif self.is_session and keyword != "case" and not self._has_then_or_do():
             return None
         elif keyword == "if":
@@ -455,10 +469,18 @@ class Parser:
         """Parses the quoted text that begins at `start`, including its quotes."""
         quote = self.text[start]
         closed = _QUOTED_STRINGS[quote].match(self.text, start, self.end)
-        if closed is None or self._is_runaway_quote(closed):
+        is_never_closed = closed is None or (
+            self.has_open_quote and re.search(rf"(?<!\\)\n[ \t]*{_CLUSTER_SHELL}", closed[0])
+        )
+        if closed is None or is_never_closed or self._is_runaway_quote(closed):
             self.tolerated_errors.append(
                 ToleratedError(ToleratedErrorKind.QUOTE, start, self.position)
             )
+            if is_never_closed:
+                self.has_open_quote = False
+                self.tolerated_errors.append(
+                    ToleratedError(ToleratedErrorKind.QUOTE_TO_THE_END, start, self.position)
+                )
             return [WordPart(WordPartKind.UNCLOSED_QUOTE, start, self.position)]
         if quote == "'":
             inside = [WordPart(WordPartKind.TEXT, self.position, closed.end() - 1, quoted=True)]

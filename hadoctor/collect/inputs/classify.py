@@ -117,7 +117,7 @@ class ChosenFile(NamedTuple):
 
     path: str
     file_kind: str = ""
-    """One of `COUNTABLE_KINDS`; empty if the file has one plain notation and is no template."""
+    """One of `COUNTABLE_KINDS`; empty if the file has one plain notation and is not a template."""
     notation: str = ""
     """Its notation, if it has one plain notation."""
     is_certainly_configuration: bool = True
@@ -174,6 +174,8 @@ def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:
 
 
 def _is_searched_to_the_end(file: str, head: bytes) -> bool:
+    if file.lower().endswith(embedded.DOCUMENTS):
+        return True
     has_commands = head.startswith(b"#!") or file.lower().endswith(_SEARCHED_TO_THE_END)
     # An installer may end with a large archive.
     return (has_commands or unsupported.is_docbook(head)) and head.find(b"\0", 0, _HEAD_SIZE) < 0
@@ -299,7 +301,8 @@ def _classify_by_content(
     """Classifies a file by its first bytes, `head`."""
     from hadoctor.collect.inputs.other_languages import describe_contained, has_language_name
 
-    if unsupported.is_packed(head) or (b"\0" in head and not has_usual_name):
+    has_text_name = has_usual_name or name.lower().endswith(_SEARCHED_TO_THE_END)
+    if unsupported.is_packed(head) or (b"\0" in head and not has_text_name):
         return None
     kind = notations.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
     is_plain = has_one_plain_notation(name, kind, head[:_HEAD_SIZE])

@@ -65,7 +65,11 @@ def read_configuration(
         subject = _read_restored(name, recognised, targets, companion_folder, search_root)
     else:
         subject = _read_with_parts(
-            Source(name, recognised.data), recognised.kind, targets, companion_folder, search_root
+            Source(name, recognised.restored),
+            recognised.kind,
+            targets,
+            companion_folder,
+            search_root,
         )
     if isinstance(subject, Input) or subject.source is None:
         return subject

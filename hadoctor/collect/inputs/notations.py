@@ -27,13 +27,13 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded, unsupported
 from hadoctor.collect.inputs.pcs_output import is_pcs_output
-from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.restore import Alteration, as_displayed
 from hadoctor.collect.inputs.restore_configuration import restore_configuration
 from hadoctor.collect.inputs.size_limits import CIB_WITH_STATUS, SIZE_MAX, too_large
 from hadoctor.collect.inputs.unsupported import is_packed
 from hadoctor.source import Source, TooLargeError
 from hadoctor.spelling import suggest
-from hadoctor.util.encoding import as_utf8
+from hadoctor.util.encoding import as_utf8, wide_encoding
 
 CONF = "corosync.conf"
 CRM = "crm"
@@ -159,6 +159,10 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
     if why := too_large("", data):
         return Recognised("", why, exceeds_limit=True)
     recognised = Recognised(kind, "", data, data)
+    if embedded.is_document(Source(name, data)) and not wide_encoding(data):
+        # Only people read a document, so it is checked as they see it.
+        data = as_displayed(data).text.replace("\0", "").encode("latin-1")
+        recognised = recognised._replace(restored=data)
     if b"\0" not in data and embedded.has_markup(Source(name, data)):
         kind = kind or _embedded_notation(name, data.decode("latin-1"))
         return recognised._replace(kind=kind) if kind else _without_code(name, data)
@@ -194,8 +198,11 @@ def _without_code(name: str, data: bytes) -> Recognised:
         return Recognised("", str(space))
     try:
         parse_file(source)
-    except (YamlError, TooLargeError) as error:
-        return Recognised("", str(error), exceeds_limit=isinstance(error, TooLargeError))
+    except TooLargeError as error:
+        return Recognised("", str(error), exceeds_limit=True)
+    except YamlError as error:
+        is_rendered_first = is_template(name) and re.search(rb"\{[{%]", data)
+        return Recognised("", unsupported.YAML_TEMPLATE if is_rendered_first else str(error))
     return Recognised("", unsupported.NO_CODE)
 
 
@@ -224,19 +231,16 @@ def saved_facts_in(data: bytes) -> bytes | None:
     from hadoctor.collect.inputs.unpack import decompress
 
     data = decompress(data, SIZE_MAX) if is_packed(data) else data
-    # Saved facts name their format near the start.
-    if SAVED_FORMAT.encode() not in as_utf8(data[:1000]):
+    head = as_utf8(data[:1000])
+    # Other text may come first, such as the banner of a login.
+    if not (SAVED_FORMAT.encode() in head or begins_like_saved_facts(head)):
         return None
     if why := too_large(FACTS, data):
         raise UnpackError(why)
     restored = _recognise_unpacked("", data, "")
-    return (
-        restored.restored
-        if restored.kind == FACTS
-        else data
-        if SAVED_FORMAT.encode() in data[:200]
-        else None
-    )
+    if restored.kind == FACTS:
+        return restored.restored
+    return data if SAVED_FORMAT.encode() in data[:200] else None
 
 
 def _may_be_altered(data: bytes) -> bool:
@@ -449,8 +453,7 @@ def certain_kind(name: str, head: bytes) -> str:
     text = _decode(_recognise_unpacked(name, head, CIB).restored)
     if _is_xml(text):
         return CIB if _is_cib(text) else ""
-    # If the keys are sorted, the format comes last.
-    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED_FORMAT}|facts"\s*:\s*\{{)', text):
+    if begins_like_saved_facts(text.encode("latin-1")):
         return FACTS
     if unsupported.describe_structured(text) or unsupported.describe_tool_output(text):
         return ""
@@ -478,6 +481,18 @@ def _is_xml(text: str) -> bool:
 
 def _is_cib(text: str) -> bool:
     return _is_xml(text) and bool(re.search(r"<(?:cib|crm_config)[\s/>]", text))
+
+
+def begins_like_saved_facts(head: bytes) -> bool:
+    """Returns whether these are the first bytes of saved facts, in any order of keys. Only `facts` and
+    `texts` are long enough to push the name of the format out of them."""
+    short_value = rb'"(?:node|taken)"\s*:\s*"?[^",]*"?\s*,\s*'
+    telling_key = rb'"(?:format"\s*:\s*"%s|facts"\s*:\s*\{|texts"\s*:\s*\{\s*"[\w./-]+"\s*:\s*\{)'
+    pattern = rb"(?:\xef\xbb\xbf)?\s*\{\s*(?:%s)*%s" % (
+        short_value,
+        telling_key % SAVED_FORMAT.encode(),
+    )
+    return re.match(pattern, head) is not None
 
 
 def is_saved_facts(text: str) -> bool:

@@ -29,6 +29,15 @@ _MORE_THAN_A_RULE = r"[|&<]|\w=|: "
 """Saved rules are read by the line, which may also have a command or other parameters."""
 _OWN_COMMENT = rb"\A#!\S*(?: \w+\b(?!=))?|hadoctor:.*"
 """The comments that findings can be about: the name of the interpreter, and a suppression."""
+_OUTLINE = (
+    rb"^<{7}|^[ \t-]*(?:\w*when|until):[ \t]+[\"']?(?P<condition>[^#\r\n]*)"
+    rb"|^[ \t-]*[\w.]+:(?=\s)"
+    rb"|(?<![\w-])(?:pcs|crm)(?: (?:resource|stonith|constraint|property|cluster|configure))?\b"
+    rb"|(?<![^\s\"'=])(?P<tag>\{[{%](?:[^{}\r\n]*\}\}?| *[\w.]*))"
+)
+"""Matches what shows the structure of a line: the marker of a merge conflict, a condition of Ansible, a key
+of YAML, the beginning of a cluster command, and a tag of Jinja."""
+_JINJA_LITERAL = rb"""\"(?:\\.|[^"\\])*"?|'(?:\\.|[^'\\])*'?|\b\d{4,}"""
 _KEY = rb"[\w.]+:(?=\s)"
 _NAME_OF_VALUE = rb"\b[\w.]{1,40}(?:: +|=)[\"']?\Z"
 
@@ -65,6 +74,17 @@ class FilePassages:
             yield self._with_name(mark)
         if key := re.compile(_KEY).match(data, mark[0]):
             yield key.span()
+
+    def outline(self, line: Range) -> Iterator[Range]:
+        """Yields the syntax of a line that no reader has understood, without its values."""
+        data = self._source.data
+        for match in re.compile(_OUTLINE, re.M).finditer(data, *line):
+            start, end = match.span()
+            code = match.span(match.lastgroup) if match.lastgroup else (end, end)
+            for literal in re.compile(_JINJA_LITERAL).finditer(data, *code):
+                yield start, literal.start()
+                start = literal.end()
+            yield start, end
 
     def _with_name(self, value: Range) -> Range:
         start, end = value

@@ -80,6 +80,8 @@ def quote_line(
     places = [(min(max(at.start, start), end), min(max(at.end, start), end)) for at in marks]
     quoted = [part for place in places for part in file.quoted_for(number, place)]
     if are_findings:
+        if places and not quoted:
+            quoted += file.outline((start, end))
         quoted += (word for place in places for word in file.words_at(place))
     gaps = _gaps(source.data, (start, end), sorted(quoted))
     omitted = tuple((first - start, last - start) for first, last in gaps)

@@ -100,11 +100,13 @@ def _cib_counts(data: bytes) -> Iterator[Count]:
 
 
 def _status_counts(data: bytes) -> Iterator[Count]:
-    from hadoctor.syntax.xml import MAX_ELEMENTS
+    from hadoctor.syntax.xml import MAX_ATTRIBUTES, MAX_ELEMENTS
 
     yield from _cib_counts(data)
     tags = data.count(b"<") - data.count(b"</") - data.count(b"<!") - data.count(b"<?")
     yield "elements in a CIB with its status", tags, MAX_ELEMENTS
+    attributes = data.count(b'="') + data.count(b"='") + data.count(b"<!--")
+    yield "attributes in a CIB with its status", attributes, MAX_ATTRIBUTES
 
 
 def _facts_counts(data: bytes) -> Iterator[Count]:

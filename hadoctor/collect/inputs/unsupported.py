@@ -14,6 +14,9 @@ NOT_RECOGNISED = (
 NO_CODE = "no code block or task with a cluster configuration"
 ONLY_QUOTES = "a script that only mentions commands, or runs none that configure a cluster"
 AS_VALUES = "crm text as a value in another file; check what it creates: crm configure show"
+YAML_TEMPLATE = (
+    "a template that is only YAML after Jinja has filled it in; check the file that results"
+)
 EMPTY = "the file is empty"
 
 _HEAD_SIZE = 65536
@@ -32,6 +35,9 @@ _DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
 _CRMSH_FILE_SIGNS = (("\n%generate", r"(?m)^%name "), ("\nactions:", r"(?m)^shortdesc:"))
 """Pairs of a substring that is fast to search for and a pattern, for templates and scripts of the crm
 shell."""
+_WEB_PAGE = (
+    rb"(?i)(?:\xef\xbb\xbf)?\s*(?:<\?xml[^<>]*>\s*)?<(?:!doctype html|html|head|body|h1|error)\b"
+)
 _JSON = r"\s*(?:\{\s*(?:\"|\}\s*\Z)|\[\s*(?:[\"{\[\]]|-?\d+\s*[,\]]))"
 
 
@@ -118,7 +124,10 @@ def describe_encrypted(head: bytes) -> str:
 
 
 def is_error_message(head: bytes) -> bool:
-    """Returns whether a file begins with the message of a command that should have written it."""
+    """Returns whether a file begins with the message of a command that should have written it, or is the
+    web page that a failed download has left."""
+    if re.match(_WEB_PAGE, head):
+        return True
     reason = rb"error|failed|denied|no such file|not found|refused|could not|unable to"
     return re.match(rb"(?i)\s*(?:error:|could not |[\w./-]+: .*(?:%s))" % reason, head) is not None
 
@@ -245,6 +254,8 @@ def describe_xml(text: str) -> str:
     if re.search(_CIB, text) or re.search(_CIB_PART, text):
         return ""
     root = re.search(r"<([A-Za-z_][\w:.-]{0,40})", text)
+    if root and root[1].lower() == "html":
+        return "a web page (<html>), not a configuration; a download may have failed"
     if root and root[1] in ("crm_mon", "pacemaker-result"):
         return f"XML with <{root[1]}>, not a CIB but status output; {_STATUS[1]}"
     return f"XML with <{root[1]}>, not a CIB" if root else "XML without elements, not a CIB"

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.inputs.compression import MIB
+from hadoctor.collect.inputs.notations import begins_like_saved_facts
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.facts.logs.scan import Scan
 from hadoctor.util.masks import Masks
@@ -30,7 +31,7 @@ def masked_scan(scan: Scan, masks: Masks) -> Scan:
 
 
 def is_saved_facts(head: bytes) -> bool:
-    return b'"hadoctor-facts' in head[:200]
+    return b'"hadoctor-facts' in head[:200] or begins_like_saved_facts(head)
 
 
 def _may_have_shell_text(chunk: bytes) -> bool:

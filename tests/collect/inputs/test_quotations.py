@@ -44,11 +44,15 @@ LINES = {
         TASK + '{shell: "pcs «ip»={{ item }} op", vars: {c: pw}, loop: [d]}',
         '  - {shell: "pcs ip={{ item }} op", …d]}',
     ),
-    "a parameter": ("a.yml", TASK + "copy: content=pw dest=«/authkey» a=pw", "  … dest=/authkey …"),
+    "a parameter": (
+        "a.yml",
+        TASK + "copy: content=pw dest=«/authkey» a=pw",
+        "  - copy: … dest=/authkey …",
+    ),
     "a mapping": (
         "a.yml",
         TASK + "copy: {content: pw, mode: «644», dest: /authkey}",
-        "  … mode: 644, …",
+        "  - copy: … mode: 644, …",
     ),
     "a whole task": ("a.yml", TASK + "«iptables: comment=pw a=b»", "  - iptables: …"),
     "a state": ("a.sls", "a:\n  cmd.run:\n  - name: echo pw | pcs «a»", "  … pcs a"),

@@ -74,7 +74,7 @@ class EmbeddedPart(NamedTuple):
 def container_kind(source: Source) -> str:
     """Returns the kind of this file, which is also the name of the module that reads it; empty if it is
     neither a document, a playbook nor a script."""
-    if _is_document(source):
+    if is_document(source):
         return "document"
     if _is_playbook(source):
         return "playbook"
@@ -108,10 +108,10 @@ def parts_or_whole(source: Source, kind: str) -> list[EmbeddedPart]:
 def has_markup(source: Source) -> bool:
     """Returns whether a file is a document or a playbook, in which only its reader can tell code from other
     text."""
-    return bool(_is_document(source) or _is_playbook(source))
+    return bool(is_document(source) or _is_playbook(source))
 
 
-def _is_document(source: Source) -> bool:
+def is_document(source: Source) -> bool:
     return source.name.lower().endswith(DOCUMENTS)
 
 

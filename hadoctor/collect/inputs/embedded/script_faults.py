@@ -112,7 +112,12 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
             if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END
             else calls_on_line
         ).get(line_of(start))
-        if calls and _breaks(error_kind, at, calls[-1]):
+        if error_kind in (ToleratedErrorKind.QUOTE_TO_THE_END, ToleratedErrorKind.BRACE):
+            # An open quote in a cluster command has a finding of its own.
+            is_reported = calls and error_kind is ToleratedErrorKind.QUOTE_TO_THE_END
+            if calls_on_line and not is_reported and _shell_parses(at):
+                found.append(Fault(error_kind.value, at, None))
+        elif calls and _breaks(error_kind, at, calls[-1]):
             found.append(Fault(error_kind.value, at, _correction(error_kind, at), calls))
     if fatal := b"\r" in file.data and re.search(_FAILS_WITH_CR, file.text):
         found.append(Fault(ToleratedErrorKind.CR.value, file.span(*fatal.span(1)), ""))
@@ -204,6 +209,15 @@ def _unclosed_block(file: Source) -> Fault | None:
             cause = f"'{closing}' is missing, so the shell stops here"
             return Fault(cause, file.span(*match.span(1)), None)
     return None
+
+
+def _shell_parses(at: Span) -> bool:
+    """Returns whether a POSIX shell or bash reaches a place in a script, with the text as it is now."""
+    text = at.source.text
+    if re.match(r"#!(?!.*\b(?:ba|da|k|a)?sh\b)", text) or re.search(r"(?<!\$)\{[%#]|<%", text):
+        return False
+    # Anything may follow the end of a script, such as notes or an archive.
+    return not re.search(r"(?m)^(?:exit|exec [^\d<>&])", text[: at.start])
 
 
 def _breaks(error_kind: ToleratedErrorKind, at: Span, call: Call) -> bool:

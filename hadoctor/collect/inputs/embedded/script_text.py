@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from functools import partial
 
 from hadoctor.collect.inputs.embedded import WITH_COMMENTS, is_script
 from hadoctor.collect.inputs.embedded.shell_flow import ShellFlow
@@ -15,7 +16,7 @@ from hadoctor.collect.inputs.unsupported import without_comments
 from hadoctor.model.crm.session import CRM_PROMPT, KEYWORDS
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, copied_piece
-from hadoctor.syntax.shell import PROMPT, Parser
+from hadoctor.syntax.shell import PROMPT, Parser, ToleratedErrorKind
 
 CRM_STATEMENT_START = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
 _FOREIGN_LINE_IN_SCRIPT = (
@@ -71,14 +72,19 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
         has_root_prompts = _has_root_prompts(
             text.text[start:end], has_hash_comments=has_hash_comments, is_whole_file=whole_file
         )
-        parser = Parser(
+        new_parser = partial(
+            Parser,
             text.text,
             (start, end),
             foreign_line_start,
             is_session=is_session,
             has_root_prompts=has_root_prompts,
         )
-        flow.follow(parser.parse_steps())
+        steps = (parser := new_parser()).parse_steps()
+        errors = (error.kind for error in parser.tolerated_errors)
+        if is_run_by_shell and ToleratedErrorKind.QUOTE_TO_THE_END in errors:
+            steps = (parser := new_parser(has_open_quote=True)).parse_steps()
+        flow.follow(steps)
         flow.tolerated_errors += parser.tolerated_errors
     return flow
 

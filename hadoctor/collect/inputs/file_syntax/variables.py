@@ -34,7 +34,7 @@ def misspelt_variables(uses: Sequence[Span], files: Sequence[str]) -> dict[Span,
     candidates, misspelt = sorted(defined), {}
     for use in undefined[:_MAX_SEARCHES]:
         similar = suggest(use.text, candidates, distance=1)
-        # `node1_ip` is no misspelling of `node2_ip`.
+        # `node1_ip` is not a misspelling of `node2_ip`.
         if similar and re.sub(r"\d", "", similar) != re.sub(r"\d", "", use.text):
             misspelt[use] = similar
     for path, text in _texts(files if misspelt else ()):

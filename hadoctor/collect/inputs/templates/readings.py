@@ -62,7 +62,7 @@ def subject_of_template(
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text.
 
     `unknown` has further ranges to treat as placeholders. `pasted` says that the text is a published copy,
-    so that its blanked values are no mistake. Raises TooLargeError."""
+    so that its blanked values are not mistakes. Raises TooLargeError."""
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
