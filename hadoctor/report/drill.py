@@ -83,7 +83,7 @@ def _open_points(outcome: DrillOutcome) -> Iterator[str]:
 
 def _service_remarks(outcome: DrillOutcome) -> Iterator[str]:
     """Yields how the services differ from before the drill."""
-    yield from _stays(outcome.elsewhere)
+    yield from _stays(outcome.elsewhere, is_on_standby=bool(outcome.end_of_standby))
     if names := [move.resource for move in outcome.brought_back]:
         yield f"{_all_names(names)} moved back after {outcome.seconds_until_back:.0f} s"
     if outcome.restarted:
@@ -193,8 +193,9 @@ def _sender_lines(measured: Sequence[Measurement]) -> Lines:
         yield [HANG, ("dim", printable(text))]
 
 
-def _stays(moves: Iterable[Move]) -> Iterator[str]:
-    """Yields one sentence for all resources that have made the same move, and have not returned."""
+def _stays(moves: Iterable[Move], *, is_on_standby: bool) -> Iterator[str]:
+    """Yields one sentence for all resources that have made the same move, and have not returned. While
+    the node is on standby, the drill has not seen whether they would."""
     places: dict[str, list[str]] = {}
     for move in moves:
         previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
@@ -202,7 +203,10 @@ def _stays(moves: Iterable[Move]) -> Iterator[str]:
         places.setdefault(f"{role} {', '.join(move.to)}{previous}", []).append(move.resource)
     for place, names in places.items():
         subject = f"each of {_all_names(names)}" if names[1:] else names[0]
-        yield printable(f"{subject} stays {place}: the cluster does not move it back")
+        if is_on_standby:
+            yield printable(f"{subject} is now {place}")
+        else:
+            yield printable(f"{subject} stays {place}: the cluster does not move it back")
 
 
 def _all_names(names: Iterable[str]) -> str:

@@ -31,7 +31,9 @@ property stonith-enabled=true no-quorum-policy=stop
 Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
@@ -43,7 +45,7 @@ from hadoctor.rule import Condition, Findings, rule
     depends_only_on=Reach.REPORTED_STATEMENTS,
     covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED,
 )
-def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
+def no_fencing_and_no_quorum(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     fencing_setting, policy = (
         pacemaker.fencing_enabled_setting,
         pacemaker.property("no-quorum-policy"),
@@ -54,6 +56,10 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
         return
     if pacemaker.is_complete and len(pacemaker.members) == 1:
         return  # There is nothing to split.
+    keeps_quorum = isinstance(corosync, Corosync) and (
+        corosync.votes.two_node_in_force or corosync.votes.device or len(corosync.nodes) > 2
+    )
+    two_node = "" if keeps_quorum else "with two nodes, set two_node: 1 in corosync.conf; "
     yield Finding(
         f"no protection against split-brain: {fencing_setting.name} is '{fencing_setting.value}' and no-quorum-policy is"
         f" '{policy.value}'",
@@ -61,8 +67,5 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
         notes=(Note(policy.at, "quorum is ignored"),),
         why="after a network split both halves run all resources: they write to the same data and use the"
         " same IP addresses",
-        fix=guided(
-            "set up and enable fencing; with two nodes, set two_node: 1 in corosync.conf; then remove"
-            " no-quorum-policy"
-        ),
+        fix=guided(f"set up and enable fencing; {two_node}then remove no-quorum-policy"),
     )

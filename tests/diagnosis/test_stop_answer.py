@@ -436,19 +436,19 @@ def test_a_move_begins_with_a_drill_on_the_node(ask):
     plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
     assert plan.stop_commands == (
         ("hadoctor drill --keep-standby n1", "n1"),
-        ("crm cluster stop", "n1"),
+        ("systemctl stop pacemaker corosync", "n1"),
     )
     assert document(plan)["drill"] == [
         {"command": "hadoctor drill --keep-standby --yes n1", "node": "n1"}
     ]
-    assert plan.return_commands[:-1] == (("crm cluster start", "n1"),)
+    assert plan.return_commands[:-1] == (("systemctl start pacemaker", "n1"),)
     assert "--wait" in plan.return_commands[-1].command
 
 
 def test_the_start_after_the_work_has_its_condition(ask):
     plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
     said = "".join(text for line in lines(plan, False) for _, text in line)
-    assert "with 'hadoctor diagnose --fix'):  $ crm cluster start" in said
+    assert "with 'hadoctor diagnose --fix'):  $ systemctl start pacemaker" in said
 
 
 ANSWERED, REFUSED, NOT_TRIED = Outcome

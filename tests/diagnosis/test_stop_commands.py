@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.diagnosis.stop.request_commands import may_be_printed
 from hadoctor.facts.node.cluster import ResourceState
+from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.services import read_catalogue, set_site_services
 from hadoctor.report.forecast.stop import document
 from tests.scheduler.plan.votes import cluster
@@ -36,7 +37,7 @@ def test_a_stop_needs_no_hadoctor_on_a_node(ask):
     assert wait == "crm_resource --wait --timeout=600s"
     assert "S_IDLE" in idle
     assert check == "crm_resource --locate --resource web --quiet | grep -vxF -e n1"
-    assert shutdown == "crm cluster stop"
+    assert shutdown == "systemctl stop pacemaker corosync"
 
 
 def test_the_way_back_ends_either_standby_and_empties_the_other_node(ask):
@@ -50,7 +51,7 @@ def test_the_way_back_ends_either_standby_and_empties_the_other_node(ask):
 
 def test_an_idle_node_is_only_stopped(ask):
     said = document(ask(cluster(3), "n1"))
-    assert commands(said["commands"]["stop"]) == ["crm cluster stop"]
+    assert commands(said["commands"]["stop"]) == ["systemctl stop pacemaker corosync"]
     assert said["if_refused"] == said["drill"] == []
 
 
@@ -72,7 +73,10 @@ def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_show
 def test_hadoctor_makes_a_request_without_a_floating_address(ask, resource, handover):
     set_request(resource, "try-shop")
     said = document(ask(cluster(3), "n1", crm=WEB, handover=handover))
-    assert commands(said["commands"]["stop"])[-2:] == [ASK_HADOCTOR, "crm cluster stop"]
+    assert commands(said["commands"]["stop"])[-2:] == [
+        ASK_HADOCTOR,
+        "systemctl stop pacemaker corosync",
+    ]
 
 
 @pytest.mark.real
@@ -115,3 +119,7 @@ def test_a_request_is_only_printed_without_a_password(harmless, secret):
 def test_a_script_is_printed_if_it_reads_the_password_from_a_file(password, is_shown):
     script = f"REDISCLI_AUTH={password} redis-cli -e -h $0 --user app DEL hadoctor"
     assert may_be_printed(["sh", "-c", script, "{address}"]) is is_shown
+
+
+def test_the_start_includes_the_quorum_device():
+    assert Shell.CRM.start_here(has_qdevice=True) == "systemctl start corosync-qdevice pacemaker"

@@ -19,6 +19,7 @@ from hadoctor.diagnosis.stop.standby_commands import (
 from hadoctor.facts.node.plugs import PlugState
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.finding import Severity
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import on_standby, predict_handover, with_stopped_offline
@@ -79,7 +80,11 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
         note = f"the drill will need --allow-down: {faults[0].text}"
         plan = plan._replace(notes=(*plan.notes, note))
     stops = [StopCommand(shell.stop_here, name) for name in plan.nodes]
-    starts = (StopCommand(shell.start_here, name) for name in plan.nodes)
+    corosync = cluster.facts.get(Corosync)
+    start = shell.start_here(
+        has_qdevice=isinstance(corosync, Corosync) and bool(corosync.votes.device)
+    )
+    starts = (StopCommand(start, name) for name in plan.nodes)
     # The standby of a drill ends with the stop. A peer ends any other, as a node that has only just started
     # may not have the current CIB yet.
     ends = (

@@ -212,19 +212,17 @@ class Shell(Enum):
 
     @property
     def stop_here(self) -> Command:
-        """Stops the cluster on the node where it is typed."""
-        return self._command(
-            crm="crm cluster stop",
-            pcs="pcs cluster stop",
-            tools="systemctl stop pacemaker corosync",
-        )
+        """Stops the cluster on the node where it is typed. `crm cluster stop` and `crm cluster start` are
+        avoided, because they need ssh for root even on their own node."""
+        return self._command(pcs="pcs cluster stop", tools="systemctl stop pacemaker corosync")
 
-    @property
-    def start_here(self) -> Command:
+    def start_here(self, *, has_qdevice: bool) -> Command:
         """Starts the cluster on the node where it is typed, unless it is running."""
-        return self._command(
-            crm="crm cluster start", pcs="pcs cluster start", tools="systemctl start pacemaker"
-        )
+        if has_qdevice:
+            return self._command(
+                pcs="pcs cluster start", tools="systemctl start corosync-qdevice pacemaker"
+            )
+        return self._command(pcs="pcs cluster start", tools="systemctl start pacemaker")
 
     def end_node_maintenance(self, node: str) -> Command:
         """Ends the maintenance of a node."""

@@ -66,9 +66,7 @@ def test_it_stays_on_standby_if_the_service_answers(trial):
     outcome = trial.run(confirm_working=pytest.fail)
     assert (trial.state, trial.calls) == (EMPTIED, ["begin", "keep"])
     assert outcome.way_back.endswith("hadoctor drill n2")
-    assert summary(outcome) == (
-        "drill passed: n1 stays on standby; app stays on n2 (was on n1): the cluster does not move it back"
-    )
+    assert summary(outcome) == ("drill passed: n1 stays on standby; app is now on n2 (was on n1)")
 
 
 def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
