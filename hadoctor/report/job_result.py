@@ -63,9 +63,12 @@ def _unconfirmed_start(result: JobResult) -> str:
     failed = [start.resource for start in result.starts if start.monitor is MonitorResult.FAILED]
     if failed:
         return f"done, but {listed(failed)} failed soon after the start"
-    start = next((item for item in result.starts if item.monitor is MonitorResult.PENDING), None)
+    unconfirmed = MonitorResult.PENDING, MonitorResult.NOT_SEEN
+    start = next((item for item in result.starts if item.monitor in unconfirmed), None)
     if start is None:
         return ""
+    if start.monitor is MonitorResult.NOT_SEEN:
+        return f"done; {start.resource} has started, but no monitor has confirmed that yet"
     if not start.interval:
         return f"done; {start.resource} has started, but no monitor is known that would check it"
     return f"done; {start.resource} has started, but its next monitor is up to {start.interval:g} s away"

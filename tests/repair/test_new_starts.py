@@ -17,7 +17,7 @@ from tests.repair.fake_clock import fake_clock
 from tests.repair.tables import table
 
 __all__ = ["fake_clock"]
-PENDING, PASSED, FAILED = MonitorResult
+PENDING, NOT_SEEN, PASSED, FAILED = MonitorResult
 APP = ResourceState("app", "ocf:heartbeat:Dummy", "Started", ("n1",))
 SITE, DEVICE = APP._replace(id="site"), APP._replace(agent="stonith:fence_dummy")
 PRIMARY = APP._replace(role="Promoted", parent_kind="clone", parents=("app-clone",))
@@ -93,6 +93,9 @@ def test_which_monitor_must_pass(before, now, operations, interval):
 HEALTHY = status(APP, SITE, failures=(START,))
 
 
+HANGING = HEALTHY._replace(pending_resources=("app",))
+
+
 def with_failure(resource):
     return HEALTHY._replace(failures=(START, MONITOR._replace(resource=resource)))
 
@@ -103,9 +106,10 @@ def with_failure(resource):
     "an instance of a clone fails": ({"app": 20}, with_failure("app:1"), [FAILED], 10),
     "another resource fails": ({"app": 10}, with_failure("site"), [PASSED], 15),
     "one of two fails": ({"app": 20, "site": 20}, with_failure("site"), [PENDING, FAILED], 10),
-    "it is stopped without a failure": ({"app": 10}, status(stopped(APP)), [PENDING], 15),
-    "Pacemaker no longer answers": ({"app": 10}, None, [PENDING], 15),
-    "the wait has a limit": ({"app": 30, "site": 5}, HEALTHY, [PENDING, PASSED], MAX_WATCH),
+    "it is stopped without a failure": ({"app": 10}, status(stopped(APP)), [NOT_SEEN], 15),
+    "its monitor hangs": ({"app": 10}, HANGING, [NOT_SEEN], 15),
+    "Pacemaker no longer answers": ({"app": 10}, None, [NOT_SEEN], 15),
+    "the wait has a limit": ({"app": 30, "site": 5}, HEALTHY, [NOT_SEEN, PASSED], MAX_WATCH),
     "one monitor is too far away": ({"app": 10, "site": 31}, HEALTHY, [PASSED, PENDING], 15),
     "one resource has no monitor": ({"app": 10, "site": 0}, HEALTHY, [PASSED, PENDING], 15),
 })  # fmt: skip
@@ -113,3 +117,4 @@ def test_what_the_wait_shows(clock, intervals, later, results, seconds):
     starts = [NewStart(*item) for item in intervals.items()]
     watched = watch_starts(starts, HEALTHY, lambda: HEALTHY if clock.elapsed < 7 else later)
     assert ([start.monitor for start in watched], clock.elapsed) == (results, seconds)
+    assert FAILED in results or not any(start.can_be_watched for start in watched)

@@ -27,7 +27,9 @@ _PAUSE = 1.0
 
 class MonitorResult(Enum):
     PENDING = auto()
-    """hadoctor has not seen the result of a monitor."""
+    """hadoctor has not waited for a monitor."""
+    NOT_SEEN = auto()
+    """The wait has ended without a result."""
     PASSED = auto()
     FAILED = auto()
 
@@ -124,8 +126,10 @@ def watch_starts(
             # If Pacemaker does not answer, nothing shows that a monitor has passed.
             resources = by_resource(state) if state else ()
             running = {resource.id for resource in resources if _healthy_places(resource)}
+            busy = set(map(without_instance_number, state.pending_resources if state else ()))
             monitored = {name for name in watched if watched[name] + _MONITOR_TIME <= MAX_WATCH}
-            return _with_result(starts, monitored & running, MonitorResult.PASSED)
+            waited = _with_result(starts, watched, MonitorResult.NOT_SEEN)
+            return _with_result(waited, (monitored & running) - busy, MonitorResult.PASSED)
         time.sleep(_PAUSE)
 
 
