@@ -34,7 +34,7 @@ from hadoctor.repair.gate.objections import (
     stop_objections,
     waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Concern, Join, Risk
+from hadoctor.repair.gate.prediction import Concern, Join, Risk, Unchecked
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.replication_ports import closed_replication_ports
@@ -241,6 +241,10 @@ def _join(context: EventContext) -> Iterator[Concern]:
     yield from _data_at_risk(pacemaker, unread)
     if pacemaker:
         yield from mounts_before_join(context.access, status, pacemaker)
+    if unread and context.starts_pacemaker and pacemaker is None:
+        names = listed(context.nodes)
+        text = f"not checked: whether the cluster has a fence device for {names}, whose own CIB is empty"
+        yield Unchecked(text, is_unread_node=True)
     if right and pacemaker:
         yield from _new_nodes(context, right, pacemaker)
         yield from _first_start(

@@ -77,3 +77,9 @@ def test_a_refused_node_does_not_join_at_its_next_boot(device, count):
     gate = with_n3(device).gate
     plan = repair_plan((), (), {"n3": Plan((at_boot, now), ())}, {}, gate, gate.rollout)
     assert len(plan.jobs) == count
+
+
+def test_a_new_node_without_ssh_says_that_its_device_was_not_checked():
+    gate = Gate(with_n3(PAIR).access, ["n3"])
+    prediction = gate.preconditions(start("3", (COROSYNC, PACEMAKER)))
+    assert any("a fence device for n3" in gap.text for gap in prediction.unchecked)
