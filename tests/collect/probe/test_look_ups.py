@@ -574,3 +574,13 @@ def test_a_change_next_to_the_data_does_not_make_an_error_old(observed):
     failure = START._replace(reason="Failed to access httpd status page.")
     seen = observed(NGINX, failure, read_settings=((changed,),))
     assert not any(item.is_outdated for item in seen)
+
+
+@pytest.mark.parametrize("state", ["active", "inactive"])
+def test_a_replica_that_systemd_has_started(observed, monkeypatch, state):
+    shown = {"redis.service": {"Id": "redis-server.service", "ActiveState": state}}
+    monkeypatch.setattr(look_ups, "show_units", lambda *_: shown)
+    seen = observed(REDIS, START, crm="clone replicas app meta promotable=true")
+    advice = [item.advice for item in seen if "outside the cluster" in item.text]
+    assert len(advice) == (state == "active")
+    assert all(text.index("back up") < text.index("systemctl stop redis-server") for text in advice)

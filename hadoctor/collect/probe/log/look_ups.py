@@ -44,7 +44,7 @@ from hadoctor.collect.probe.tasks.paths import (
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, Mounts, World
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.failed_actions import MAX_FAILURE_DELAY
 from hadoctor.facts.logs.headline import Headline
@@ -70,7 +70,7 @@ from hadoctor.facts.node.services import Service
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.services import service_of, service_units
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
 from hadoctor.util.masks import Masks
@@ -232,7 +232,7 @@ class _Inspector:
             # What the node shows now does not explain a failure from which the resource has recovered.
             seen = []
         else:
-            seen = [*self._unit_obstacles(), *self._missing_program()]
+            seen = [*self._unit_obstacles(), *self._missing_program(), *self._replica_in_unit()]
             seen = seen or ([] if failure.by_service else [*self._unwritable_logs()])
             seen = seen or self._retested(failure, test)
             if not seen:
@@ -344,6 +344,21 @@ class _Inspector:
             yield Observation(text, f"{self.here} meet that condition of {self.unit}, or remove it")
         else:
             yield from self._unit_needs()
+
+    def _replica_in_unit(self) -> Iterator[Observation]:
+        """Yields that systemd is running a replicated service, which its agent must start with its own
+        options."""
+        if self.unit or not (self.resource.promotable and self.service.processes):
+            return
+        shown = show_units(self.world, service_units(self.resource), ("ActiveState", "Id"))
+        units = () if isinstance(shown, Unknown) else shown.values()
+        if name := next((unit["Id"] for unit in units if unit.get("ActiveState") == "active"), ""):
+            advice = in_order(
+                f"{self.here} back up its data, because it may have the only copy of recent writes",
+                "only then",
+                sh("systemctl stop {}", name),
+            )
+            yield Observation(f"{name} is running it outside the cluster", advice, is_lasting=True)
 
     def _unit_needs(self) -> Iterator[Observation]:
         shown = self.world.on_node(read_units, [self.unit], self.hidden_folders)
