@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor import thing
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix
 from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of, cure_with_steps, needs_no_cleanup
@@ -36,10 +36,11 @@ from hadoctor.diagnosis.next_command import (
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import is_current_problem
-from hadoctor.diagnosis.without_ssh import pcs_command
+from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
@@ -125,6 +126,13 @@ class _End(NamedTuple):
         return self.run.diagnose_command("--fix")
 
     @property
+    def silent_nodes(self) -> tuple[str, ...]:
+        """Returns the nodes that did not answer on the network when the run tried SSH."""
+        unreachable = self.diagnosis.snapshots.unreachable
+        silent = (node.name for node in unreachable if node.kind is ConnectionFailure.OFF)
+        return self.outcome.silent_nodes or tuple(silent)
+
+    @property
     def has_fix(self) -> bool:
         return self.cause is not None and self.cause.finding.finding.fix is not None
 
@@ -154,6 +162,14 @@ class _End(NamedTuple):
     def declined_risks(self) -> list[Risk]:
         """Returns the risks of the jobs for the cause to which a person has said no."""
         return [risk for job in self.jobs(Reason.DECLINED) for risk in job.prediction.all_risks]
+
+    @property
+    def ways_around_risks(self) -> str:
+        """Returns what would take the risks out of the jobs for the cause that were not permitted."""
+        reasons = Reason.DECLINED, Reason.NOT_ALLOWED, Reason.NEEDS_REVIEW
+        jobs = (job for reason in reasons for job in self.jobs(reason))
+        risks = (risk for job in jobs for risk in job.prediction.all_risks)
+        return in_order(*dict.fromkeys(risk.way_out for risk in risks))
 
     @property
     def refusal(self) -> ManualWork | None:
@@ -243,6 +259,9 @@ def _use_saved_plan(end: _End) -> NextSteps | None:
     if command is None:
         return None
     step = _command_step(command, end.diagnosis)
+    if safer := _avoid_risk(end):
+        risky = step._replace(label="only if you accept that risk", has_condition=True)
+        return NextSteps((risky, *safer.steps))
     if with_ssh := _command_with_ssh(end):
         return NextSteps(
             (
@@ -261,12 +280,11 @@ def _look_at_harm(end: _End) -> NextSteps | None:
     return NextSteps((_new_diagnosis(end),)) if end.outcome.is_worse and not has_cause else None
 
 
-def _avoid_declined_risk(end: _End) -> NextSteps | None:
-    """Returns what would take the risk out of a change to which the person has said no."""
-    ways = dict.fromkeys(risk.way_out for risk in end.declined_risks if risk.way_out)
-    if end.refusal or not ways:
+def _avoid_risk(end: _End) -> NextSteps | None:
+    """Returns what would take the risk out of a change that was not permitted."""
+    if end.refusal or not end.ways_around_risks:
         return None
-    return NextSteps((NextStep(BY_HAND, f"{'; '.join(ways)}; then run this again"),))
+    return NextSteps((NextStep(BY_HAND, in_order(end.ways_around_risks, "then run this again")),))
 
 
 def _follow_steps_of_cause(end: _End) -> NextSteps | None:
@@ -294,10 +312,25 @@ def _follow_refusal(end: _End) -> NextSteps | None:
 
 
 def _examine_unread_nodes(end: _End) -> NextSteps | None:
-    """Returns a run with ssh, if the person has declined a risk that is due to a node that was not read."""
-    if end.outcome.ssh_failed or not any(risk.needs_ssh for risk in end.declined_risks):
+    """Returns how to reach the unread nodes, if the person has declined a risk because of them."""
+    if not any(risk.needs_ssh for risk in end.declined_risks):
+        return None
+    if silent := end.silent_nodes:
+        advice = f"{_check_hardware(silent)}, which did not answer SSH; then run this again"
+        return NextSteps((NextStep(BY_HAND, advice),))
+    if end.outcome.ssh_failed or end.diagnosis.snapshots.unreachable:
         return None
     return NextSteps((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
+
+
+def _start_pacemaker_on_peers(end: _End) -> NextSteps | None:
+    """Returns a run on the members whose Pacemaker this node waits for. No fix of a resource helps before."""
+    diagnosis = end.diagnosis
+    is_waiting = end.cause and end.is_about_resource and not failed_nodes(end.cause)
+    idle = peers_without_pacemaker(diagnosis.facts) if diagnosis.snapshots.is_local_only else ()
+    if not (is_waiting and idle) or end.open_jobs:
+        return None
+    return NextSteps((NextStep(f"next, on {listed(idle)}", "", (FIX_COMMAND,)),))
 
 
 def _cure_failed_resource(end: _End) -> NextSteps | None:
@@ -346,12 +379,14 @@ def _follow_procedure(end: _End) -> NextSteps | None:
 def _check_silent_nodes(end: _End) -> NextSteps | None:
     """Returns a look at the missing nodes, if ssh has got no answer from them. The fix of that cause would
     only be to run something there."""
-    nodes = end.outcome.silent_nodes
+    nodes = end.silent_nodes
     if not (nodes and end.cause and causal_role(end.cause.finding).shows == Condition.NODE_ABSENT):
         return None
-    return NextSteps(
-        (NextStep(BY_HAND, f"check the power, console and network of {listed(nodes)}"),)
-    )
+    return NextSteps((NextStep(BY_HAND, _check_hardware(nodes)),))
+
+
+def _check_hardware(nodes: Sequence[str]) -> str:
+    return f"check the power, console and network of {listed(nodes)}"
 
 
 def _follow_diagnosis(end: _End) -> NextSteps | None:
@@ -378,11 +413,12 @@ _IN_ORDER: tuple[Callable[[_End], NextSteps | None], ...] = (
     _use_saved_plan,
     _look_at_harm,
     # These are about the first cause.
-    _avoid_declined_risk,
+    _avoid_risk,
     _follow_steps_of_cause,
     _go_to_other_nodes,
     _follow_refusal,
     _examine_unread_nodes,
+    _start_pacemaker_on_peers,
     _cure_failed_resource,
     _accept_declined_job,
     _run_open_job,

@@ -236,6 +236,36 @@ def test_swapped_roles_are_refused(lab: Lab) -> None:
 
 
 @pytest.mark.exhaustive
+def test_a_manual_switchover_keeps_its_writes_if_the_old_primary_is_stopped(lab: Lab) -> None:
+    """The old primary still has the highest promotion score. At first, systemd has started it again."""
+    with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:
+        old, new = REDIS.active(cluster), REDIS.standby(cluster)
+        sh(old, BEGIN)
+        REDIS.ask(cluster, "REPLICAOF NO ONE", new)
+        REDIS.ask(cluster, "SHUTDOWN", old)
+        REDIS.ask(cluster, "SADD writes after-the-switchover", new)
+        sh(old, "systemctl start redis-server")
+        sh(old, f"crm_resource --refresh --force --resource={REDIS.resource}")
+        sh(old, "until crm_mon -1 | grep -q FAILED; do sleep 1; done")
+
+        session = in_person(old, *FIX, "--all", policy=no_to("."))
+        assert "systemctl stop redis-server.service" in commands_in(session.screen)
+        sh(old, "systemctl stop redis-server")
+        sh(old, f"crm_resource --cleanup --resource={REDIS.resource} --node={old.name}")
+        sh(old, "while crm_mon -1 | grep -q FAILED; do sleep 1; done")
+
+        for expected in ("crm_resource --refresh", "crm_attribute"):
+            session = in_person(old, *FIX, "--all", policy=no_to("lose writes"))
+            commands = commands_in(session.screen.rpartition("\nnext")[2])
+            assert commands[0].startswith(expected)
+            type_commands(cluster, old, commands)
+        in_person(old, *FIX, "--all", policy=no_to("lose writes"))
+        assert is_managed(cluster)
+        cluster.wait_sound(LIMIT)
+        assert "after-the-switchover" in REDIS.read(cluster)
+
+
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("database", [PGSQL, PAF], ids=str)
 def test_a_database_keeps_its_replication(lab: Lab, database: Replicated) -> None:
     lab.close()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.command import in_order, sh
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, examined_nodes
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.stop import ExaminedCluster
@@ -14,7 +15,7 @@ from hadoctor.facts import Facts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.listeners import Listener
-from hadoctor.facts.node.replication import replication_kind
+from hadoctor.facts.node.replication import replication_kind, score_attribute
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.model.pacemaker.bans import single_node_and_score
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
@@ -105,7 +106,27 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
         followers = offered.get(id_, set()).intersection(old.nodes)
         for name in places.get(id_, ActiveNodes()).promoted_instead_of(old):
             if name not in followers:
-                yield _lost_writes(pacemaker.resources[id_], name, pacemaker)
+                resource = pacemaker.resources[id_]
+                stays = [node for node in old.promoted if node in places[id_].nodes]
+                is_stale = stays and name not in old.nodes
+                way_out = _keep_primary(resource, stays[0], name) if is_stale else ""
+                yield _lost_writes(resource, name, pacemaker, way_out)
+
+
+def _keep_primary(resource: Resource, primary: str, stopped: str) -> str:
+    """Returns how to keep the primary, if a stopped instance still has the score from before a manual
+    switchover. The agent for Redis also lets each replica follow the node that it promoted last."""
+    commands = [
+        sh(
+            "crm_attribute --node={} --lifetime=reboot --name={} --delete",
+            stopped,
+            score_attribute(resource.id),
+        )
+    ]
+    if replication_kind(resource) == "redis":
+        record = "crm_attribute --set-name=redis_replication --name={} --update={}"
+        commands.append(sh(record, f"{resource.id}_REPL_INFO", primary))
+    return in_order(f"tell the cluster that {primary} is now the primary", *commands)
 
 
 def starts_without_primary(
@@ -170,20 +191,20 @@ def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:
     return Unchecked(text, harm=Harm.WRITES, subjects=(service.id,))
 
 
-def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker) -> Risk:
+def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker, way_out: str = "") -> Risk:
     danger = (
         f"{resource.id} may be promoted on {node}, whose data is not known to be current, so writes"
         " may be lost"
     )
-    constraints = _preferences(resource, node, pacemaker)
-    way_out = f"remove the constraint {listed(constraints)}" if constraints else ""
+    if constraints := _preferences(resource, node, pacemaker):
+        way_out = f"remove the constraint {listed(constraints)}"
     return Risk(
         f"{danger}; to avoid that, first remove any constraint that prefers {node}",
         is_failover=True,
         needs_person=True,
         harm=Harm.WRITES,
         subjects=(resource.id,),
-        sentence=f"{danger}; to avoid that, first {way_out}" if way_out else danger,
+        sentence=f"{danger}; to avoid that, first {way_out}" if constraints else danger,
         way_out=way_out,
     )
 

@@ -1,5 +1,6 @@
 """The last line of `diagnose --fix`, for each way in which a run can end."""
 
+from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
 from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
@@ -174,6 +175,11 @@ def with_risk(job, **fields):
         (PORT,),
         "ready: diagnose --fix",
     ),
+    "and that node has not answered": (
+        ended(jobs=(with_risk(OPEN, needs_ssh=True),), declined=True, silent_nodes=("n2",)),
+        (PORT,),
+        "network of n2, which did not answer SSH; then run this again",
+    ),
     "a resource has failed": (ended(), (failure(),), "on n1, create /srv; then run this again"),
     "on both nodes": (
         ended(), (failure(), failure("n2")), "on n1, create /srv; on n2, create /srv; then run this again",
@@ -268,6 +274,25 @@ def test_the_way_around_a_declined_risk_comes_before_the_other_nodes(monkeypatch
     monkeypatch.setattr(remainder, "_referral", lambda *_: remainder.Referral(("n2",)))
     outcome = ended(jobs=(with_risk(OPEN, way_out="open DRBD's port"),), declined=True)
     assert last_lines(outcome, (PORT,))[0].endswith("open DRBD's port; then run this again")
+
+
+def test_a_script_ends_with_the_way_around_a_risk():
+    job = with_risk(OPEN, way_out="keep the primary")
+    said, way = last_lines(ended(jobs=(job,), not_allowed=(job,)), (PORT,), Consent(yes=True))
+    assert said.startswith("only if you accept that risk: --fix --dry-run")
+    assert said.endswith("keep the primary; then run this again")
+    assert way.command.command.endswith("plan=repair.json")
+
+
+@table("idle, ending", {
+    "a member has no Pacemaker": (("n2",), "next, on n2: $ hadoctor diagnose --fix"),
+    "all have joined": ((), "remove the ban"),
+})  # fmt: skip
+def test_a_stopped_resource_waits_for_the_other_pacemakers(idle, ending, monkeypatch):
+    monkeypatch.setattr(next_steps, "peers_without_pacemaker", lambda _: idle)
+    monkeypatch.setattr(Snapshots, "is_local_only", True)
+    stopped = cause("RUN048", guided("remove the ban"), about=tuple(resources("db")))
+    assert last_lines(ended(results=done()), (stopped,))[0].endswith(ending)
 
 
 def test_a_no_ends_with_each_way_out():

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.diagnosis.stop import ResourceChange
 from hadoctor.diagnosis.stop.takeover import TakeoverJudge
-from hadoctor.repair.gate.handover import predict_takeover
+from hadoctor.repair.gate.handover import blind_promotions, predict_takeover
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers, with_equal_attributes
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.scheduler import cib_xml
@@ -33,6 +35,19 @@ def test_which_change_may_lose_writes(monkeypatch, agent, action, is_current, ne
     new = Cluster("12").running(database._replace(promoted="2"))
     prediction = predict_takeover(state_of(old), state_of(new), diagnosis_of(old.nodes["n2"]))
     assert prediction.needs_person is needs_person
+
+
+@pytest.mark.parametrize("is_stopped", [True, False])
+def test_the_way_around_a_promotion_by_a_stale_score(is_stopped):
+    redis = DATABASE._replace(agent="ocf:heartbeat:redis")
+    old = state_of(Cluster("12").running(redis).on("2", attributes={"master-db": "1001"}))
+    if is_stopped:
+        running = tuple(item for item in old.cluster.resources if "n2" not in item.nodes)
+        old = old._replace(cluster=old.cluster._replace(resources=running))
+    new = state_of(Cluster("12").running(redis._replace(promoted="2")))
+    (risk,) = blind_promotions(old, new)
+    assert ("--node=n2 --lifetime=reboot --name=master-db --delete" in risk.way_out) is is_stopped
+    assert ("--name=db_REPL_INFO --update=n1" in risk.way_out) is is_stopped
 
 
 @table("first, third, assumed", {
