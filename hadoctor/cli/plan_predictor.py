@@ -180,7 +180,7 @@ class Predictor:
             return b"", [data]
         if len(data) > SIZE_MAX:
             return b"", [Input(path, "unknown", too_large_message(data))]
-        if why := limit_exceeded_by(path, data):
+        if why := limit_exceeded_by(path, data, reads_status=True):
             return b"", [Input(path, "unknown", why)]
         name, read = (
             (self.options.stdin_name, subjects_in_text) if path == "-" else (path, subjects_at_path)

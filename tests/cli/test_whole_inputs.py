@@ -1,6 +1,7 @@
-"""`diagnose`, `why` and `history` recognise an input in each of its valid forms, or refuse all of it."""
+"""The commands recognise an input in each of its valid forms, or refuse all of it."""
 
 import json
+import tarfile
 from itertools import permutations
 from pathlib import Path
 
@@ -42,3 +43,13 @@ def test_a_status_with_too_many_attributes_is_refused(cli, monkeypatch, command)
     done = cli(command)
     assert done.code == 3
     assert "attributes in a CIB with its status; the limit is 5,000" in done.out + done.err
+
+
+def test_a_backup_with_too_many_entries_is_refused(cli):
+    with tarfile.open("backup.tar", "w") as backup:
+        backup.add(FIXTURES / "tutorial/corosync.conf", "corosync.conf")
+        for number in range(100):
+            backup.addfile(tarfile.TarInfo(f"uidgid.d/{number}"))
+    done = cli("check --no-config backup.tar")
+    assert done.code == 3
+    assert "more than 100 entries" in done.out + done.err

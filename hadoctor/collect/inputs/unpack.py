@@ -64,7 +64,11 @@ def _read_backup(data: bytes, limit: int) -> dict[str, bytes]:
     A backup has its files at the top level, except those in uidgid.d. A support bundle has them in a
     folder, so reading stops at the first entry in any other folder."""
     contents = {}
-    for entry in islice(entries(io.BytesIO(data), UnpackBudget(len(data))), _MAX_BACKUP_ENTRIES):
+    for number, entry in enumerate(entries(io.BytesIO(data), UnpackBudget(len(data)))):
+        if number >= _MAX_BACKUP_ENTRIES:
+            raise UnpackError(
+                f"an archive with more than {_MAX_BACKUP_ENTRIES} entries; unpack it first"
+            )
         if "/" in entry.name and not entry.name.startswith("uidgid.d/"):
             return {}
         if entry.kind == "file" and entry.name in _BACKUP_FILES:
