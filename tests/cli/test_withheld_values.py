@@ -331,8 +331,7 @@ def test_the_editor_repeats_no_secret():
 
 
 def test_a_saved_plan_repeats_no_secret():
-    Path("cib.xml").write_text(CIB)
-    report = hadoctor.check("cib.xml")
+    report = hadoctor.check(str(SECRETS / "a-masked-value-in-an-exit-reason/cib.xml"))
     subject = SimpleNamespace(report=report)
     assert report.findings
     text, hidden = "login with Hn52qMadeUp failed", "login with *********** failed"
