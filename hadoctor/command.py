@@ -60,7 +60,7 @@ class Instructions(str):
 
 def instruction(text: str, *commands: Command, condition: str = "", node: str = "") -> Instructions:
     """Returns a single step, e.g. `instruction("start it", sh("systemctl start {}", unit), node=name)`."""
-    return _instructions([Instruction(text, commands, condition, node)])
+    return from_steps([Instruction(text, commands, condition, node)])
 
 
 def in_order(*parts: str) -> Instructions:
@@ -70,37 +70,36 @@ def in_order(*parts: str) -> Instructions:
         in_order("read why", sh("journalctl -u sbd"), "correct that, then", sh("systemctl start sbd"))
     """
     steps: list[Instruction | Choice] = []
-    for part in filter(None, parts):
-        if isinstance(part, Instructions):
-            steps += part.steps
-        elif not isinstance(part, Command):
-            steps.append(Instruction(part))
-        elif steps and isinstance(steps[-1], Instruction):
-            steps[-1] = steps[-1]._replace(commands=(*steps[-1].commands, part))
+    for step in (step for part in parts for step in _steps_of(part)):
+        last = steps[-1] if steps else None
+        if isinstance(step, Instruction) and isinstance(last, Instruction) and not step.heading:
+            steps[-1] = last._replace(commands=last.commands + step.commands)
         else:
-            steps.append(Instruction("", (part,)))
-    return _instructions(steps)
+            steps.append(step)
+    return from_steps(steps)
+
+
+def _steps_of(text: str) -> Sequence[Instruction | Choice]:
+    if isinstance(text, Instructions):
+        return text.steps
+    if not text:
+        return ()
+    return [Instruction("", (text,)) if isinstance(text, Command) else Instruction(text)]
 
 
 def one_of(*ways: str) -> Instructions:
     """Returns a choice. Each way is a sentence, a command or other instructions."""
     if len(ways) == 1:
         return in_order(*ways)
-    return _instructions([Choice(tuple(map(in_order, ways)))])
+    return from_steps([Choice(tuple(map(in_order, ways)))])
 
 
 def prefixed(words: str, text: str) -> Instructions:
     """Returns instructions whose first sentence begins with further words, such as `on n1, `."""
-    first, *others = in_order(text).steps or (Instruction(""),)
-    if isinstance(first, Choice):
+    first, *others = _steps_of(text) or [Instruction("")]
+    if isinstance(first, Choice) or not first.heading:
         return in_order(words.rstrip(" ,;:"), text)
-    if not first.heading:
-        first = first._replace(text=words.rstrip(" ,;:"))
-    elif first.condition:
-        first = first._replace(condition=words + first.condition)
-    else:
-        first = first._replace(text=words + first.text if first.text else words.rstrip(" ,;:"))
-    return _instructions([first, *others])
+    return from_steps([Instruction(words + first.heading, first.commands), *others])
 
 
 def rewritten(text: str, change: Callable[[str], str]) -> str:
@@ -120,7 +119,7 @@ def rewritten(text: str, change: Callable[[str], str]) -> str:
         commands = tuple(Command(change(command)) for command in step.commands)
         return Instruction(change(step.text), commands, change(step.condition), change(step.node))
 
-    result = _instructions(list(map(changed, text.steps)))
+    result = from_steps(list(map(changed, text.steps)))
     return result if result == line else line
 
 
@@ -129,8 +128,7 @@ def line_parts(steps: Iterable[Instruction | Choice]) -> Iterator[str]:
     heading = None
     for step in steps:
         if heading is not None:
-            is_remark = isinstance(step, Instruction) and step.heading.startswith("(")
-            yield " " if is_remark or heading.endswith((".", ":")) else "; "
+            yield _separator(heading, step.heading if isinstance(step, Instruction) else "")
         heading = ""
         if isinstance(step, Choice):
             for number, way in enumerate(step.ways):
@@ -152,12 +150,19 @@ def line_parts(steps: Iterable[Instruction | Choice]) -> Iterator[str]:
                 yield from ("; " if number else "", command)
 
 
+def _separator(before: str, after: str) -> str:
+    if before.endswith((".", ":")) or after.startswith("("):
+        return " "
+    return ", " if after.startswith("and ") else "; "
+
+
 def commands_in(text: str) -> list[Command]:
     """Returns the commands of some instructions. Plain text has none."""
-    return [part for part in line_parts(in_order(text).steps) if isinstance(part, Command)]
+    return [part for part in line_parts(_steps_of(text)) if isinstance(part, Command)]
 
 
-def _instructions(steps: Sequence[Instruction | Choice]) -> Instructions:
+def from_steps(steps: Sequence[Instruction | Choice]) -> Instructions:
+    """Returns these steps together with their text."""
     result = Instructions("".join(line_parts(steps)))
     result.steps = tuple(steps)
     return result

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from enum import Enum, IntEnum
 from typing import NamedTuple
 
-from hadoctor.command import Choice, in_order, one_of
+from hadoctor.command import Choice, Command, commands_in, from_steps, in_order, one_of
 from hadoctor.condition import Condition
 from hadoctor.defect import Intent
 from hadoctor.source import Span
@@ -106,8 +106,8 @@ class Fix(NamedTuple):
     """The title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
     evidence: str = ""
     """What speaks for the edits of a guided fix, if they leave no value to fill in."""
-    cleanup_ending: str = ""
-    """The end of `title`, if that advises the cleanup of a resource."""
+    cleanup: str = ""
+    """The last command of `title`, if that is the cleanup of a resource."""
 
     @property
     def alternatives(self) -> tuple[str, ...]:
@@ -117,10 +117,10 @@ class Fix(NamedTuple):
 
     @property
     def before_cleanup(self) -> str:
-        """Returns what a person must do first, if `title` ends with the cleanup of a resource. It is cut
-        from the title, in which secrets get masked."""
-        has_cleanup = self.cleanup_ending and self.title.endswith(self.cleanup_ending)
-        return self.title.removesuffix(self.cleanup_ending) if has_cleanup else ""
+        """Returns what a person must do first, if `title` ends with the cleanup of a resource."""
+        steps = in_order(self.title).steps
+        has_cleanup = self.cleanup and commands_in(from_steps(steps[-1:])) == [self.cleanup]
+        return from_steps(steps[:-1]) if has_cleanup else ""
 
 
 def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
@@ -129,10 +129,9 @@ def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
     return Fix(title, tuple(edits), Applicability.GUIDED, evidence=evidence)
 
 
-def cure_and_cleanup(cure: str, cleanup: str) -> Fix:
+def cure_and_cleanup(cure: str, cleanup: Command) -> Fix:
     """Returns the fix of a failed resource. `diagnose --fix` offers the command `cleanup` by itself."""
-    ending = f"; then: {cleanup}"
-    return Fix(cure + ending, (), Applicability.GUIDED, cleanup_ending=ending)
+    return guided(cure, "then", cleanup)._replace(cleanup=cleanup)
 
 
 def guided_choice(*alternatives: str) -> Fix:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, instruction, sh
 
 REJECTED = "corosync rejects the whole file"
 IGNORED = "corosync accepts the key but ignores it"
@@ -21,10 +21,7 @@ FIX_COMMAND = sh("hadoctor diagnose --fix")
 WITH_FIX = f"with '{FIX_COMMAND}'"
 """Follows the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced
 or replace the CIB; the command checks first."""
-AFTER_PLAN = "after you have previewed the stop: hadoctor plan --stop NODE"
-"""Replaces `WITH_FIX` for the restart of a member, where hadoctor may have no repair."""
-PLAN_FIRST = "(first: hadoctor plan --stop NODE)"
-"""The same as a remark, for a text whose commands get no rows."""
+PLAN_STOP = sh("hadoctor plan --stop NODE")
 AFTER_PROBE = (
     "after you have refreshed each resource started or stopped by hand:"
     " crm_resource --refresh -r NAME"
@@ -35,6 +32,19 @@ PREDICTION_HEADING = "Pacemaker's scheduler predicts:"
 """The heading of the scheduler's prediction for a repair."""
 IF_WANTED = "If it should run, on this node:"
 """The heading of the commands that undo a state which may be intentional, such as a masked unit."""
+
+
+def after_plan(text: str) -> Instructions:
+    """Returns the advice to restart a member, where `FIX_COMMAND` may have no repair."""
+    return instruction(f"{text} after you have previewed the stop", PLAN_STOP)
+
+
+def after_probe(text: str) -> Instructions:
+    """Returns the advice to end maintenance. Without the refresh, a service that was moved by hand starts
+    twice. A refresh of all resources would also erase the history by which the cluster stops an edited or
+    deleted one."""
+    condition = "after you have refreshed each resource started or stopped by hand"
+    return instruction(f"{text} {condition}", sh("crm_resource --refresh -r NAME"))
 
 
 def did_you_mean(suggestion: str | None) -> str:

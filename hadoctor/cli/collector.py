@@ -17,7 +17,7 @@ from hadoctor.collect.awaited import AwaitedCommands
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.recent_log import with_recent_log
 from hadoctor.collect.sudo_user import sudo_user_if_root_lacks_keys
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.diagnosis.current_transition import with_transition
 from hadoctor.diagnosis.run import Diagnosis
 
@@ -106,9 +106,9 @@ class Collector:
         incident (`recent`), the `hadoctor history` command that shows the incident is appended to that
         line."""
         account = with_transition(diagnosis.report.account, diagnosis.snapshots)
-        command = sh("hadoctor history {}", self._node_options).strip()
+        command = sh("hadoctor history {}", self._node_options)
         # If files are diagnosed, the report shows their incidents in full, so the line is dropped.
-        recent = f"{account.recent}: {command}" if account.recent and not self.bundles else ""
+        recent = instruction(account.recent, command) if account.recent and not self.bundles else ""
         return diagnosis._replace(
             report=diagnosis.report._replace(account=account._replace(recent=recent))
         )

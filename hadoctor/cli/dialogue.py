@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from hadoctor.cli.exit import say
 from hadoctor.cli.output import use_color
+from hadoctor.command import rewritten
 from hadoctor.engine.withholding import without_values
 from hadoctor.model.public.messages import WithheldValues
 from hadoctor.report.terminal import print_text
@@ -35,14 +36,14 @@ class Dialogue:
 
     def warn(self, text: str) -> None:
         """Prints an error or a notice on standard error."""
-        say(self.withheld.mask(text))
+        say(rewritten(text, self.withheld.mask))
 
     def print_json(self, document: dict[str, Any]) -> None:
         print_json(without_values(document, self.withheld))
 
     def say(self, text: str) -> None:
         """Prints a message on standard output, or on standard error if the format is JSON."""
-        text = self.withheld.mask(text)
+        text = rewritten(text, self.withheld.mask)
         print_text(printable(text), sys.stdout if self.human else sys.stderr, flush=True)
 
     def show(self, lines: Iterator[list[Piece]]) -> None:

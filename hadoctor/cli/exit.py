@@ -6,6 +6,7 @@ import sys
 from collections.abc import Mapping
 from typing import NoReturn
 
+from hadoctor.command import Instructions, prefixed, rewritten
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
@@ -34,12 +35,16 @@ def say(message: str | list[str]) -> None:
     character: pass a list for several lines."""
     from hadoctor.util.secrets import mask_named_secrets
 
+    def masked(text: str) -> str:
+        data = mask_named_secrets(text.encode(errors="surrogateescape"))
+        return printable(data.decode(errors="surrogateescape"))
+
     # A message may repeat an argument, and that may be a command with a password.
-    lines = [
-        mask_named_secrets(line.encode(errors="surrogateescape")).decode(errors="surrogateescape")
-        for line in ([message] if isinstance(message, str) else message)
-    ]
-    print_text("hadoctor: " + "\n".join(map(printable, lines)), sys.stderr)
+    if isinstance(message, Instructions):
+        print_text(prefixed("hadoctor: ", rewritten(message, masked)), sys.stderr)
+    else:
+        lines = [message] if isinstance(message, str) else message
+        print_text("hadoctor: " + "\n".join(map(masked, lines)), sys.stderr)
 
 
 def fail(message: str | list[str], code: int) -> NoReturn:

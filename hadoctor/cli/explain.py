@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from hadoctor.cli.completion import complete_explain_words
+from hadoctor.command import instruction
 from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import HANG, Piece
 
@@ -33,7 +34,7 @@ def explain(
         from hadoctor.engine.registry import find_group, find_rule
 
         if find_rule(word) or find_group(word):
-            fail(f"{word!r} is a rule; run: " + sh("hadoctor rule {}", word), Exit.USAGE)
+            fail(instruction(f"{word!r} is a rule; run", sh("hadoctor rule {}", word)), Exit.USAGE)
         fail(f"unknown option or agent {word!r}{did_you_mean(suggest_word(word))}", Exit.USAGE)
     write_terminal(map(_with_hanging_indent, page.splitlines()), sys.stdout)
 

@@ -13,6 +13,7 @@ import typer
 from hadoctor.cli.completion import complete_codes
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import ConfigFile
+from hadoctor.command import instruction
 from hadoctor.engine.config import Config, ConfigError, find_config
 from hadoctor.engine.registry import SiteRule
 from hadoctor.engine.site_rules import load_rule_folders, load_site_rules
@@ -85,7 +86,9 @@ def _fail_unknown(word: str) -> NoReturn:
     from hadoctor.spelling import suggest
 
     if explain_text(word):
-        fail(f"{word!r} is not a rule; run: " + sh("hadoctor explain {}", word), Exit.USAGE)
+        fail(
+            instruction(f"{word!r} is not a rule; run", sh("hadoctor explain {}", word)), Exit.USAGE
+        )
     names = [text for known in all_rules() for text in (known.code, known.name)]
     near = suggest(word.upper(), names) or suggest(word.lower(), names)
     fail(f"unknown rule {word!r}{did_you_mean(near)}", Exit.USAGE)

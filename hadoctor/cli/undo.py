@@ -25,7 +25,7 @@ from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult, Survey
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.engine.withholding import withheld_values, without_values
 from hadoctor.facts import Facts
 from hadoctor.repair.apply.sessions import local_access, read_history
@@ -185,10 +185,8 @@ class _UndoDialogue(Dialogue):
         self.withheld = withheld_values((), stored_configurations(Machine()))
         for run in _local_runs():
             if run.is_unfinished and not run.rollout.peers:
-                self.warn(
-                    f"a change of the whole cluster may be unfinished: {run.title}; to undo it:"
-                )
-                self.warn(f"  {as_typed(sh('hadoctor undo --all {}', run.identity))}")
+                text = f"a change of the whole cluster may be unfinished: {run.title}; to undo it"
+                self.warn(instruction(text, sh("hadoctor undo --all {}", run.identity)))
 
     def begin_on_all_nodes(self) -> Survey:
         """Reads the configurations of the nodes, and learns from them which values to withhold."""

@@ -25,7 +25,7 @@ from hadoctor.cli.options import (
 from hadoctor.cli.output import use_color
 from hadoctor.cli.progress import showing_progress
 from hadoctor.collect.inputs.file_content import read_stdin
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.diagnosis.answer_from_findings import (
     explain_node_by_findings,
     explain_resource_by_findings,
@@ -111,8 +111,9 @@ def why(
 SCHEDULER_TIMEOUT = 60.0
 _NO_STATUS = "the input does not have the status of the CIB"
 _DAMAGED_LOGS = "some log lines were not understood; 'hadoctor history' has the details"
-_PACEMAKER_DOWN = (
-    "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
+_PACEMAKER_DOWN = instruction(
+    "Pacemaker does not answer, so the state of the cluster is unknown; run",
+    sh("hadoctor diagnose"),
 )
 
 
@@ -280,7 +281,7 @@ def _ending_lines(
             if query.inputs
             else sh("hadoctor diagnose {}", nodes)
         )
-        yield from report.remedy_lines(answer, NextCommand(command.strip()))
+        yield from report.remedy_lines(answer, NextCommand(command))
 
 
 def _with_dead_services(answer: WhyAnswer, cluster: ClusterInput) -> WhyAnswer:

@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 
 _SHELL_SYNTAX = re.compile(r"[&;|<>$`*(]|^(?:\w+=|cd |! )")
 
@@ -22,17 +22,17 @@ def sudo_account() -> pwd.struct_passwd | None:
     return account if os.geteuid() == 0 and account.pw_uid != 0 else None
 
 
-def as_typed(command: str) -> str:
+def as_typed(command: str) -> Command:
     """Returns a command with sudo, if the user has started hadoctor that way. It gets a shell of its own if
     the user's would do a part of its work, such as opening a file."""
     if sudo_account() is None or command.startswith("sudo "):
-        return command
+        return Command(command)
     code, mark, comment = command.partition("    # ")
     unquoted = re.sub(r"'[^']*'|\"[^\"$`]*\"", "Q", code)
     has_same_parts = unquoted.count(" && ") == code.count(" && ")
     if has_same_parts and not any(map(_SHELL_SYNTAX.search, unquoted.split(" && "))):
-        return f"sudo {code.replace(' && ', ' && sudo ')}{mark}{comment}"
-    return sh("sudo sh -c {}", str(code)) + mark + comment
+        return Command(f"sudo {code.replace(' && ', ' && sudo ')}{mark}{comment}")
+    return Command(sh("sudo sh -c {}", str(code)) + mark + comment)
 
 
 def without_sudo() -> dict[str, Any]:

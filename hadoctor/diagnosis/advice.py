@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.snapshots import Snapshots
-from hadoctor.command import sh
+from hadoctor.command import Command, in_order, instruction, joined, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import OBSERVED, UNOBSERVABLE, causal_role, prevents_fencing
 from hadoctor.engine import Cause
@@ -20,14 +20,15 @@ from hadoctor.hint import HintKind
 from hadoctor.phrase import listed
 from hadoctor.thing import ThingKind
 
+_COROSYNC_LOG = sh("journalctl -u corosync -n 50")
 NEXT_STEPS = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
-    Condition.NO_RING: "on {}: journalctl -u corosync -n 50",
-    Condition.NODE_ABSENT: "on {}: journalctl -u corosync -n 50",
-    Condition.NOT_JOINED: "on {}: journalctl -u pacemaker -n 50",
+    Condition.NO_RING: _COROSYNC_LOG,
+    Condition.NODE_ABSENT: _COROSYNC_LOG,
+    Condition.NOT_JOINED: sh("journalctl -u pacemaker -n 50"),
 }
-"""The next step for findings whose own advice is to examine the other nodes, once that has been done. `{}`
-is replaced by the nodes."""
+"""The next step for findings whose own advice is to examine the other nodes, once that has been done. A
+command is for the nodes of the finding."""
 MEASURABLE_SYMPTOMS = (
     Condition.LINK_DOWN
     | Condition.PACKETS_LOST
@@ -68,7 +69,10 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         and not (up_without_ssh or has_own_step)
         and (root.finding.about or condition is not Condition.NODE_ABSENT)
     ):
-        root = _with_fix(root, NEXT_STEPS[condition].format(listed(root.on)))
+        step = NEXT_STEPS[condition]
+        if isinstance(step, Command):
+            step = instruction("", step, node=listed(root.on))
+        root = _with_fix(root, step)
     if condition is Condition.NODE_ABSENT and not known_alive:
         root = _with_hardware_advice(root, snapshots)
     if condition in NEXT_STEPS and up_without_ssh and not has_own_step:
@@ -124,7 +128,7 @@ def _with_probe_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         return cause
     if isinstance(root.finding.data, PacketPath):
         return cause  # It already says where the packets stop.
-    title = f"{fix.title}; to measure the path: hadoctor diagnose --probe"
+    title = in_order(fix.title, "to measure the path", sh("hadoctor diagnose --probe"))
     finding = root.finding._replace(fix=fix._replace(title=title))
     return cause._replace(finding=root._replace(finding=finding))
 
@@ -168,9 +172,9 @@ def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
             f"check the cables and switch ports of {local_node}, which reaches no other node"
         )
         title = (
-            f"{local_advice}; then {title}"
+            in_order(local_advice, prefixed("then ", title))
             if len(unanswering) > 1
-            else f"{title}; then {local_advice}"
+            else in_order(title, prefixed("then ", local_advice))
         )
         if len(unanswering) > 1:
             # One broken cable is likelier than several dead nodes.
@@ -203,7 +207,10 @@ def _with_console_advice(reported: Reported, snapshots: Snapshots) -> Reported:
         for host in hosts
     )
     finding = reported.finding._replace(notes=(*reported.finding.notes, *ssh_notes))
-    title = f"ssh fails too, so run this on the console of {listed(reported.on)}: hadoctor diagnose"
+    title = in_order(
+        f"ssh fails too, so run this on the console of {listed(reported.on)}",
+        sh("hadoctor diagnose"),
+    )
     return _with_fix(reported._replace(finding=finding), title)
 
 
@@ -308,10 +315,12 @@ def with_fencing_way_out(cause: Cause) -> Cause:
     if not (lost := nodes_to_confirm(cause)):
         return cause
     finding, why = cause.finding.finding, blocked_recovery(lost)
-    way_out = f"{confirmation_warning(lost)}; only then: {' && '.join(map(confirmation, lost))}"
+    way_out = in_order(
+        confirmation_warning(lost), "only then", joined(" && ", map(confirmation, lost))
+    )
     if fencing_after_fix(cause):
         # That fix is the safe way, and stays the only one.
-        finding = finding._replace(why=f"{why}. To continue at once, {way_out}")
+        finding = finding._replace(why=prefixed(f"{why}. To continue at once, ", way_out))
     else:
         fix = guided_choice(way_out, finding.fix.title) if finding.fix else guided(way_out)
         finding = finding._replace(why=why, fix=fix)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.command import prefixed
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.services import Service, ServiceState, service_overview
 from hadoctor.facts.node.action_failures import FailedOn
@@ -141,4 +142,4 @@ def _details(reported: Reported) -> Iterator[str]:
     if finding.why:
         yield f"why: {finding.why}"
     if finding.fix:
-        yield f"fix: {finding.fix.title}"
+        yield prefixed("fix: ", finding.fix.title)

@@ -100,7 +100,7 @@ def with_predicted_cleanups(diagnosis: Diagnosis) -> Diagnosis:
     snapshots = diagnosis.snapshots
     if snapshots.pasted or not (snapshots.is_local_only or snapshots.ssh_results):
         return diagnosis
-    command = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+    command = sh("hadoctor diagnose --fix {}", diagnosis.node_options)
 
     def replaced(reported: Reported) -> Reported:
         fix = reported.finding.fix

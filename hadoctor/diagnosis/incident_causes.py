@@ -12,6 +12,7 @@ from enum import IntEnum, auto
 
 from hadoctor.collect.roster import Roster
 from hadoctor.collect.snapshots import Member, Snapshots
+from hadoctor.command import prefixed
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.current_transition import silent_members
 from hadoctor.diagnosis.graph import OBSERVED, causal_role
@@ -290,7 +291,7 @@ class _IncidentLinker:
                     message=f"{root.finding.message}; {self._sentence(incident)}"
                 )
             if advice and finding.fix and not finding.fix.edits:
-                return finding._replace(fix=guided(f"{finding.fix.title}; then {advice}"))
+                return finding._replace(fix=guided(finding.fix.title, prefixed("then ", advice)))
             return finding
         names = sorted(self.roster.nodes_about(root))
         if not frozenset() < self._canonical_names(names) <= went_down:
@@ -302,14 +303,16 @@ class _IncidentLinker:
         role = causal_role(root)
         if role.shows & Condition.FENCED and role.evidence == OBSERVED:
             return finding
-        later = f"; then {advice}" if advice else ""
+        later = prefixed("then ", advice) if advice else ""
         return finding._replace(
             guess="",
             by_exclusion=False,
             why=f"{listed(names)} {'have' if names[1:] else 'has'} not rejoined since",
             notes=tuple(self._notes(incident)),
             fix=guided(
-                f"to bring it back, boot {listed(names)} if needed, and run there: {FIX_COMMAND}{later}"
+                f"to bring it back, boot {listed(names)} if needed, and run there",
+                FIX_COMMAND,
+                later,
             ),
         )
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.collect.snapshots import Snapshots
+from hadoctor.command import instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.proxmox import has_proxmox
@@ -33,8 +34,8 @@ _SSH_WRONG_HOST_FAILURES = (
     ConnectionFailure.LOGIN,
 )
 """How ssh fails if another host answers at the node's address."""
-_FROZEN_FOLDER = (
-    "its /etc/pve may be frozen, where root's keys are; on its console: hadoctor diagnose"
+_FROZEN_FOLDER = instruction(
+    "its /etc/pve may be frozen, where root's keys are; on its console", sh("hadoctor diagnose")
 )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from hadoctor.command import commands_in, joined
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Finding, Reported, guided
 
@@ -24,9 +25,14 @@ def with_versions(best: Finding, reports: Iterable[Reported]) -> Finding:
     if len(versions) < 2 or not isinstance(best.data, FailedOn):
         return best
     news = [_corrected(finding) for node, finding in versions.items() if node != best.data.seen_on]
-    cleanups = (finding.fix.title for finding in versions.values() if finding.fix)
+    cleanups = (
+        command
+        for finding in versions.values()
+        if finding.fix
+        for command in commands_in(finding.fix.title)
+    )
     return best._replace(
-        fix=guided(" && ".join(cleanups)) if _corrected(best) and all(news) else best.fix,
+        fix=guided(joined(" && ", cleanups)) if _corrected(best) and all(news) else best.fix,
         message="; ".join(filter(None, (best.message, *news))),
         common=best.common or best.message,
         data=best.data._replace(versions=tuple(versions.values())),

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import Choice, Command, Instruction, Instructions, in_order, rewritten
+from hadoctor.command import Choice, Command, Instruction, Instructions, in_order
 from hadoctor.report.text import HANG, Advice, Lines, Piece, printable, width
 from hadoctor.report.wrap import COMMAND_IN_MESSAGE, PROGRAM, SHELL_WORD
 from hadoctor.util.secrets import mask_named_secrets
@@ -45,8 +45,8 @@ def instruction_lines(lines: Iterable[str], indent: int = 5) -> Lines:
     """Yields the lines of a procedure."""
     for line in lines:
         if isinstance(line, Instructions):
-            shown = in_order(rewritten(line, masked_command))
-            yield from instruction_rows([("plain", " " * indent)], shown)
+            for row in instruction_rows([("plain", " " * indent)], line):
+                yield [(style, masked_command(text)) for style, text in row]
             continue
         text = step_as_typed(printable(masked_command(line)))
         if isinstance(line, Command) and not line.startswith(("$", " ")):
@@ -96,6 +96,30 @@ def _merged_sentences(steps: Iterable[Instruction | Choice]) -> list[Instruction
         else:
             merged.append(step)
     return merged
+
+
+def with_instruction_rows(lines: Iterable[list[Piece]]) -> Lines:
+    """Yields the lines, with rows in place of each piece of `Instructions`."""
+    for line in lines:
+        for position, (style, text) in enumerate(line):
+            if isinstance(text, Instructions) and text:
+                *rows, last = instruction_rows(line[:position], text, style)
+                rest = line[position + 1 :]
+                if HANG not in last and any(part for _, part in rest):
+                    # Nothing may follow a command.
+                    margin = sum(width(part) for _, part in line[:position])
+                    rows.append(last)
+                    last = [("plain", " " * (margin - 1)), HANG]
+                yield from (*rows, [*last, *rest])
+                break
+        else:
+            yield line
+
+
+def text_rows(text: str) -> list[str]:
+    """Returns the rows of a message without styles. Each of its commands has a row of its own."""
+    rows = with_instruction_rows([[("plain", printable(text))]])
+    return ["".join(part for _, part in row) for row in rows]
 
 
 def with_command_rows(lines: Iterable[list[Piece]]) -> Lines:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from hadoctor.command import instruction
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import listed
 from hadoctor.repair.drill.drill_permission import DrillPlan
@@ -57,7 +58,7 @@ def _notes(plan: DrillPlan) -> Iterator[str]:
         yield f"the drill measures {listed(targets, len(targets))}"
     if _is_on_standby(plan):
         command = cluster.typed(cluster.end_of_standby(plan.node))
-        yield f"'{plan.node}' is on standby already; to end that: {command}"
+        yield instruction(f"'{plan.node}' is on standby already; to end that", command)
     else:
         yield from _safeguards(plan)
     yield f"the effects are a prediction by {plan.expected.program} (not guaranteed)"

@@ -7,13 +7,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.command import instruction, sh
 from hadoctor.engine.registry import HOST_TOPICS
 from hadoctor.engine.results import HostCheck
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
 from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.phrase import listed
-from hadoctor.report.text import HANG, Advice, Piece, printable
+from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.classify import Unread
@@ -89,16 +90,12 @@ def host_gap_lines(host: HostCheck, *, root_sees_more: bool) -> Iterator[list[Pi
         reasons.setdefault(HOST_TOPICS[skip.code], skip.why)
     if not reasons:
         return
-    step = "as root: hadoctor check" if root_sees_more else _step_to_diagnose(host)
+    where = "as root" if root_sees_more or host.is_examined else "on a node"
+    command = sh("hadoctor check") if root_sees_more else sh("hadoctor diagnose")
+    style, topics = "dim", ", ".join(reasons)
     if host.is_examined:
-        topics = ", ".join(f"{topic} ({printable(why)})" for topic, why in reasons.items())
-        yield [HANG, ("plain", Advice(f"not checked: {topics}; {step}"))]
-    else:
-        yield [HANG, ("dim", Advice(f"not checked: {', '.join(reasons)}; {step}"))]
-
-
-def _step_to_diagnose(host: HostCheck) -> str:
-    return "as root: hadoctor diagnose" if host.is_examined else "on a node: hadoctor diagnose"
+        style, topics = "plain", ", ".join(f"{topic} ({why})" for topic, why in reasons.items())
+    yield [HANG, (style, printable(instruction(f"not checked: {topics}; {where}", command)))]
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:

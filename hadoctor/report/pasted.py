@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.command import in_order
 from hadoctor.defect import KeptFromRunning, UnexplainedLines
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
@@ -21,7 +22,7 @@ from hadoctor.report.health import describe_verdict
 from hadoctor.report.next_step import more_lines, next_rows
 from hadoctor.report.services import services_line
 from hadoctor.report.summary import describe_targets
-from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
@@ -55,7 +56,7 @@ def describe_recognised(pasted: Pasted) -> str:
 
 def requests_for_output(diagnosis: Diagnosis) -> Iterator[str]:
     if commands := wanted_outputs(diagnosis):
-        yield f"without access to a node, ask for the output of: {'; '.join(commands)}"
+        yield in_order("without access to a node, ask for the output of", *commands)
 
 
 def describe_lines(pasted: Pasted, *, verbose: bool) -> list[str]:
@@ -90,7 +91,7 @@ def pasted_document(
         yield []
     yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
     if shows_leads:
-        yield from ([HANG, ("plain", Advice(text))] for text in requests_for_output(diagnosis))
+        yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
     if short.last_line:
         yield from next_rows(short.last_line)
 

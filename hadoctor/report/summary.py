@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.engine import Baselined
 from hadoctor.facts.subject import SETUP
 from hadoctor.finding import Applicability, Severity
@@ -179,17 +179,16 @@ def failed_actions(report: Report) -> Iterator[str]:
             f"{action.task} on {action.node}"
         )
     for path, resources in by_file.items():
-        from hadoctor.command import sh
-
         named = [
             f"{name} ({', '.join(actions[:_MAX_NAMES])})" for name, actions in resources.items()
         ]
         more = f" and {len(named) - _MAX_NAMES} more" if len(named) > _MAX_NAMES else ""
         command = sh("hadoctor diagnose {}", "-" if path == "<stdin>" else path)
-        yield printable(
+        text = (
             f"{path}: its status shows {plural(len(named), 'failed resource')}:"
-            f" {', '.join(named[:_MAX_NAMES])}{more}; for the cause, run: {command}"
+            f" {', '.join(named[:_MAX_NAMES])}{more}; for the cause, run"
         )
+        yield printable(instruction(text, command))
 
 
 def _counts(

@@ -4,8 +4,9 @@ sequences to the terminal."""
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
-from hadoctor.command import rewritten
+from hadoctor.command import Choice, Instructions, rewritten
 
 
 def printable(text: str) -> str:
@@ -69,6 +70,12 @@ class Advice(str):
     `command_rows` may take a command from it."""
 
     __slots__ = ()
+
+    def __new__(cls, text: str) -> Any:
+        is_data = isinstance(text, Instructions) and any(
+            isinstance(step, Choice) or step.commands for step in text.steps
+        )
+        return text if is_data else super().__new__(cls, text)
 
 
 def difference(

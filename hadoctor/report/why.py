@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.report.short_entry import is_in_live_cib
 from hadoctor.report.text import HANG, Piece, printable
@@ -62,7 +64,7 @@ def remedy_lines(answer: WhyAnswer, otherwise: NextCommand) -> Iterator[Line]:
         what = f"that {claim}" if answer.topics[1:] else "that"
         yield from _remedy_lines(explanation, what, answer.scheduler)
     if not (curable or answer.well):
-        yield from ([], next_line(otherwise))
+        yield from ([], next_line(otherwise._replace(command=as_typed(otherwise.command))))
 
 
 def incident_lines(past: PastIncident) -> Iterator[Line]:
@@ -151,7 +153,7 @@ def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> It
         yield _line(0, title, "note")
         for step in remedy.steps:
             yield _line(2, step.text)
-            yield from ([("fixed", f"    $ {printable(command)}")] for command in step.commands)
+            yield from instruction_lines(step.commands, indent=4)
         yield _line(2, _result(remedy), "dim" if not remedy.effects else "warning")
 
 
@@ -199,7 +201,10 @@ def _claim_object(explained_claim: ExplainedClaim) -> dict[str, Any]:
             for reason in reasons
         ],
         "remedies": [
-            {**remedy._asdict(), "steps": [step._asdict() for step in remedy.steps]}
+            {
+                **remedy._asdict(),
+                "steps": [{"text": step.text, "commands": step.commands} for step in remedy.steps],
+            }
             for remedy in remedies
         ],
         "limit": limit,

@@ -36,7 +36,7 @@ For `remote-tls-port`, if the port is open only for known hosts.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_attribute
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Findings, Trait, rule
 
 PORT_RISKS = {
@@ -67,7 +67,5 @@ def remote_cib_open(file: PacemakerFile) -> Findings:
                 cib.place(name),
                 why=why,
                 severity=severity,
-                fix=fix(
-                    f"remove it and restart Pacemaker {AFTER_PLAN}", remove_attribute(cib, name)
-                ),
+                fix=fix(after_plan("remove it and restart Pacemaker"), remove_attribute(cib, name)),
             )

@@ -39,7 +39,7 @@ property cluster-infrastructure=corosync
 * lib/pacemaker/pcmk_sched_location.c of Pacemaker 2.1.9
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
@@ -88,9 +88,9 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
                 else "Pacemaker before 3.0 would ban the resources from such a node",
                 severity=None if bans else Severity.INFO,
                 fix=fix(
-                    sh(
-                        "for each of these nodes: crm_attribute --node NODE --name {} --update 0",
-                        name,
+                    in_order(
+                        "for each of these nodes",
+                        sh("crm_attribute --node NODE --name {} --update 0", name),
                     )
                 ),
             )

@@ -50,6 +50,7 @@ totem {
 * Launchpad bug 1874719: the node `node1` in the CIB
 """
 
+from hadoctor.command import sh
 from hadoctor.finding import Finding, FindingKind, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
@@ -72,5 +73,5 @@ def packaged_stub_config(corosync: Corosync) -> Findings:
             "unchanged example from the package: the only node is 'node1' at 127.0.0.1",
             at=node.span,
             why="this host forms a cluster of its own",
-            fix=guided("copy the file of another node; for a new cluster: hadoctor generate"),
+            fix=guided("copy the file of another node; for a new cluster", sh("hadoctor generate")),
         )

@@ -41,6 +41,7 @@ SBD_WATCHDOG_TIMEOUT=5
 lib/common/watchdog.c of Pacemaker 2.1.5; sbd(8)
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Note, Severity
@@ -51,6 +52,7 @@ from hadoctor.model.pacemaker.fencing import watchdog_nodes
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
@@ -59,8 +61,11 @@ from hadoctor.thing import daemon, option
     "FEN006",
     severity=Severity.ERROR,
     causes=Condition.COROSYNC_DOWN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
-    advice="set up SBD on all nodes with a matching timeout, or delete the property; for steps that"
-    " work while Pacemaker is down: hadoctor diagnose --fix",
+    advice=in_order(
+        "set up SBD on all nodes with a matching timeout, or delete the property; for steps"
+        " that work while Pacemaker is down",
+        FIX_COMMAND,
+    ),
 )
 def watchdog_timeout_mismatch(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, sbd: SbdFile | Unknown

@@ -46,9 +46,9 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
                 evidence(sh("systemctl is-active -- {}", unit.name), "failed"),
                 why="this host accepts packets that the rules should block",
                 fix=guided(
-                    sh(
-                        "read why: journalctl -u {0}; correct the rules, then: systemctl restart -- {0}",
-                        unit.name,
-                    )
+                    "read why",
+                    sh("journalctl -u {}", unit.name),
+                    "correct the rules, then",
+                    sh("systemctl restart -- {}", unit.name),
                 ),
             )

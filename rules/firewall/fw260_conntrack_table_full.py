@@ -47,9 +47,8 @@ def conntrack_table_full(table: Conntrack) -> Findings:
             at=evidence("/proc/sys/net/netfilter/nf_conntrack_count", str(table.entries)),
             why="when it is full, the kernel drops new connections, also those of monitors and fence agents",
             fix=guided(
-                sh(
-                    "raise the limit: sysctl -w net.netfilter.nf_conntrack_max={}, and keep it in /etc/sysctl.d",
-                    2 * table.limit,
-                )
+                "raise the limit",
+                sh("sysctl -w net.netfilter.nf_conntrack_max={}", 2 * table.limit),
+                "and keep it in /etc/sysctl.d",
             ),
         )

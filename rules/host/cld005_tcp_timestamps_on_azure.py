@@ -73,11 +73,8 @@ def tcp_timestamps_on_azure(
             at=evidence(sh("sysctl {}", SYSCTL_NAME), f"{SYSCTL_NAME} = {value}"),
             why="according to Microsoft the probes can then fail, and clients no longer reach the address",
             fix=guided(
-                sh(
-                    "on all nodes, set it to 0 in /etc/sysctl.d and in saptune if you use it; for now:"
-                    " sysctl -w {}=0",
-                    SYSCTL_NAME,
-                )
+                "on all nodes, set it to 0 in /etc/sysctl.d and in saptune if you use it; for now",
+                sh("sysctl -w {}=0", SYSCTL_NAME),
             ),
             about=(option(SYSCTL_NAME),),
         )

@@ -44,7 +44,7 @@ If all nodes have permanent neighbour entries, and the other node is off.
 * the daemons, with each of these settings
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
@@ -110,12 +110,14 @@ def _find_interface_defect(
     if "BROADCAST" not in interface.flags:
         return None  # Tunnels need no ARP.
     if "NOARP" in interface.flags:
-        return f"ARP is switched off on {name}", sh("switch it on: ip link set {} arp on", name)
+        return f"ARP is switched off on {name}", in_order(
+            "switch it on", sh("ip link set {} arp on", name)
+        )
     # ARP is for IPv4 only. With arp_ignore=8 the kernel answers no request.
     if ":" not in route.source and sysctls.effective(name, "arp_ignore") == "8":
         settings = [f"net/ipv4/conf/{scope}/arp_ignore=0" for scope in ("all", name)]
-        return f"{name} answers no ARP request: arp_ignore is 8", sh(
-            "reset it: sysctl -- {}", settings
+        return f"{name} answers no ARP request: arp_ignore is 8", in_order(
+            "reset it", sh("sysctl -- {}", settings)
         )
     # A port of a VRF keeps its addresses, unlike one of a bridge or bond. A VRF device has the flag NOARP.
     vrf = master is not None and "NOARP" in master.flags
@@ -141,7 +143,7 @@ def _find_arp_filter(route: Route, firewall: Firewall | Unknown) -> tuple[str, s
                 place = f"{table.label} {chain.name}"
                 return (
                     f"the firewall drops ARP packets in {place}: {cause}",
-                    sh("correct that chain: nft -a list chain {}", place.split(" ", 2)),
+                    in_order("correct that chain", sh("nft -a list chain {}", place.split(" ", 2))),
                 )
     return None
 

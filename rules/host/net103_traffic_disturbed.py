@@ -83,6 +83,6 @@ def traffic_disturbed(
                 at=evidence("tc qdisc show", f"dev {qdisc.interface} {qdisc.parent}"),
                 why="packets to the other nodes arrive late or not at all",
                 severity=Severity.ERROR if qdisc.interface in dead else None,
-                fix=guided(sh("remove it: tc qdisc {}", change)),
+                fix=guided("remove it", sh("tc qdisc {}", change)),
                 about=links(*link_numbers),
             )

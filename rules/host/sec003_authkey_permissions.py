@@ -37,7 +37,7 @@ If nobody else can log in to this host, and no container can reach the file.
 * the daemon, which accepts a key with any mode
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.host_setup import HostSetup, KeyCopy, KeyStep
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
@@ -94,7 +94,7 @@ def _right_of_all(mode: int) -> str:
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.ls_line)
-    fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
+    fix = guided(sh("chown root:root -- {}", state.path), sh("chmod 0400 -- {}", state.path))
     access = _describe_access(state)
     if access:
         is_joined = isinstance(files, ClusterFiles) and files.pmxcfs and state.mode == 0o644
@@ -117,7 +117,9 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         return  # SEC014 reports a folder of the cluster.
     # 0o002: every user can write to the folder.
     if folder.owner != "root" or folder.mode & 0o002:
-        restrict = sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path)
+        restrict = in_order(
+            sh("chown root:root -- {}", folder.path), sh("chmod 0755 -- {}", folder.path)
+        )
         move = "move the key to /etc/corosync, and correct keyfile in corosync.conf"
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"

@@ -75,7 +75,7 @@ def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
             blocks=Blocks.LOAD if used and isinstance(corosync, Corosync) else None,
             severity=None if used else Severity.INFO,
             fix=guided(
-                "copy the key from another node, or create a new one for all: corosync-keygen"
+                "copy the key from another node, or create a new one for all", sh("corosync-keygen")
             ),
         )
     elif state.size > MAX_KEY_BYTES:

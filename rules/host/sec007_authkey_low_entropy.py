@@ -60,5 +60,7 @@ def authkey_low_entropy(key: Authkey) -> Findings:
         f" {'characters' if key.is_printable else 'bytes'}",
         at=evidence(sh("ls -l -- {}", key.file.path), key.file.ls_line),
         why="anyone who guesses the key can impersonate a cluster node",
-        fix=guided("create a key: corosync-keygen; then copy it to all nodes at the same time"),
+        fix=guided(
+            "create a key", sh("corosync-keygen"), "then copy it to all nodes at the same time"
+        ),
     )

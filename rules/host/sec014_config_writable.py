@@ -54,7 +54,9 @@ def config_writable(files: ClusterFiles) -> Findings:
                 f"{writer} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
                 at=evidence(sh("ls -ld -- {}", state.path), state.ls_line),
                 why="the daemons that read it run as root",
-                fix=guided(sh("chown root:root -- {0}; chmod go-w -- {0}", state.path))
+                fix=guided(
+                    sh("chown root:root -- {}", state.path), sh("chmod go-w -- {}", state.path)
+                )
                 if not state.path.startswith(SHARED_FOLDERS)
                 else guided(sh("chmod o-w -- {}", state.path)),
             )

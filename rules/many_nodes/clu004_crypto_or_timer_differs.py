@@ -40,10 +40,11 @@ During an upgrade, if the file sets the transport and the cipher.
 * the daemon: exec/totemconfig.c
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, rule
 
 from ._effective import (
@@ -117,8 +118,12 @@ def _remedy(name: str, peers: list[Peer]) -> str:
         if isinstance(cmap := peer.get(RunningMap), RunningMap) and cmap.nodes
     }
     if name not in SPLITTING_SETTINGS and len(sizes) > 1:
-        return f"it grows with the number of nodes, which differs: give all nodes the same nodelist, and reload it {WITH_FIX}"
+        return in_order(
+            "it grows with the number of nodes, which differs: give all nodes the same nodelist,"
+            " and reload it with",
+            FIX_COMMAND,
+        )
     if all(peer.corosync.entry(f"totem.{name}") for peer in peers):
         action = "restart" if name in SPLITTING_SETTINGS else "reload"
-        return f"apply the files on all nodes: {action} corosync {WITH_FIX}"
-    return f"set {name} in all files and reload them {WITH_FIX}"
+        return in_order(f"apply the files on all nodes: {action} corosync with", FIX_COMMAND)
+    return in_order(f"set {name} in all files and reload them with", FIX_COMMAND)

@@ -62,7 +62,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.defect import DifferingSettings
 from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
 from hadoctor.facts.node.service_files import ServiceConfigs
@@ -273,8 +273,8 @@ def _show_commands(lines: Sequence[_Line]) -> str:
         if _normal_name(line.setting) == _normal_name(lines[0].setting):
             number = line.setting.place.rpartition(":")[2]
             show = sh("sed -n {} {}", f"{number}p", line.path)
-            commands.setdefault(line.peer, f"on {line.peer.name}: {show}")
-    return "; ".join(list(commands.values())[:LINES_MAX])
+            commands.setdefault(line.peer, instruction("", show, node=line.peer.name))
+    return in_order(*list(commands.values())[:LINES_MAX])
 
 
 def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, ...]:
@@ -307,7 +307,8 @@ def _settings_finding(
         WHY,
         severity=Severity.INFO if difference.is_tuning else None,
         fix=guided(
-            f"give all nodes the correct settings; to see the line, {_show_commands(lines)}"
+            "give all nodes the correct settings",
+            prefixed("to see the line, ", _show_commands(lines)),
         ),
         about=tuple(resources(resource)),
         data=difference,

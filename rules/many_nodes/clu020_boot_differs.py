@@ -36,7 +36,7 @@ While a node is under repair.
 * systemctl(1): enable
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
@@ -86,7 +86,7 @@ def _boot_finding(groups: tuple[ValueGroup, ...], names: list[str]) -> Finding:
             lambda peer: peer.evidence(command, "enabled" if peer in enabled.peers else "disabled"),
         ),
         why=f"after a reboot the node {EFFECT_IF_NOT_STARTED[names[0]]} until somebody starts {listed(names)}",
-        fix=guided(f"on {disabled.names}: " + sh("systemctl enable -- {}", names)),
+        fix=guided(instruction("", sh("systemctl enable -- {}", names), node=disabled.names)),
         about=(*node_things(disabled.peers), *map(daemon, names)),
     )
 

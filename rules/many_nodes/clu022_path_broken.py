@@ -48,12 +48,12 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -190,17 +190,28 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
     if group and (strangers := _hosts_outside_nodelist(peers, running)):
         return (
             f"hosts outside the nodelist have used the multicast address {group}: {listed(strangers)}",
-            f"if they belong to another cluster, give one of the two another mcastaddr {WITH_FIX}",
+            instruction(
+                "give one of the two another mcastaddr with",
+                FIX_COMMAND,
+                condition="if they belong to another cluster",
+            ),
         )
     if answers and group:
         return (
             f"ping gets through; possibilities: another cluster uses the multicast address {group}; multicast or corosync's port is filtered",
-            sh("to see who sends and what arrives, on each end: tcpdump -n -i any host {}", group),
+            in_order(
+                "to see who sends and what arrives, on each end",
+                sh("tcpdump -n -i any host {}", group),
+            ),
         )
     if answers:
         return (
             "ping gets through; possibilities: a firewall or security group filters corosync's port; one end uses another address or port",
-            f"check the firewalls and security groups {failure.between_phrase}; to see what arrives, on each end: tcpdump -n -i any udp",
+            in_order(
+                f"check the firewalls and security groups {failure.between_phrase}; to see what"
+                " arrives, on each end",
+                sh("tcpdump -n -i any udp"),
+            ),
         )
     return (
         "corosync runs on both ends, so the packets are lost on the way",

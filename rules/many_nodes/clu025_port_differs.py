@@ -34,17 +34,18 @@ Never.
 * corosync.conf(5): mcastport
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.links import DEFAULT_PORT
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, option
 
 from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
-FIX = guided(f"set the same mcastport on all nodes, and apply it {WITH_FIX}")
+FIX = guided("set the same mcastport on all nodes, and apply it with", FIX_COMMAND)
 
 
 @rule(
@@ -72,7 +73,10 @@ def port_differs(peers: Peers) -> Findings:
             configured = {peer: _configured_port(peer, link) for peer in ports}
             stale = listed(peer.name for peer in ports if ports[peer] != configured[peer])
             files_agree = len(set(configured.values())) == 1 and all(configured.values())
-            restart = f"the files have the same port already: restart the cluster services on {stale} {WITH_FIX}"
+            restart = in_order(
+                f"the files have the same port already: restart the cluster services on {stale} with",
+                FIX_COMMAND,
+            )
             yield Finding(
                 f"corosync uses different ports on link {link}: {format_groups(groups)}",
                 *group_locations(groups, spans.__getitem__),

@@ -51,11 +51,12 @@ No packet has been rejected for a while:
 * the daemon, started with another key than its peers, which was then replaced by theirs
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 
@@ -91,7 +92,7 @@ def running_key_differs(peers: Peers) -> Findings:
                 f"corosync on {names} still runs with the old key: the key file is newer than the daemon",
                 _rejection(outdated[0], peers),
                 why="the packets arrive but are rejected; copying a key does not change a running daemon",
-                fix=guided(f"restart the cluster services on {names} {WITH_FIX}"),
+                fix=guided(f"restart the cluster services on {names} with", FIX_COMMAND),
                 about=node_things(outdated),
                 data=paths,
             )
@@ -101,7 +102,11 @@ def running_key_differs(peers: Peers) -> Findings:
             if failure.common_node
             else "the node that runs with the old ones"
         )
-        fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit} {WITH_FIX}"
+        fix = in_order(
+            "give all nodes the same key and settings, then restart the cluster services on"
+            f" {culprit} with",
+            FIX_COMMAND,
+        )
         yield Finding(
             f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"
             if failure.common_node

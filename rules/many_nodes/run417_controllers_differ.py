@@ -38,6 +38,7 @@ For a few seconds after a split has healed, until the election is over.
 * Pacemaker Explained; crm_mon(8)
 """
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts.invariants_across_nodes import conflicting_controllers
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
@@ -50,7 +51,11 @@ from hadoctor.rule import Condition, Findings, When, rule
     since="0.3",
     when=When.NOW,
     shows=Condition.NO_DC,
-    advice="if it lasts, read the log of each controller: journalctl -u pacemaker -n 50",
+    advice=instruction(
+        "read the log of each controller",
+        sh("journalctl -u pacemaker -n 50"),
+        condition="if it lasts",
+    ),
 )
 def controllers_differ(peers: Peers) -> Findings:
     if conflict := conflicting_controllers(peers):

@@ -57,6 +57,7 @@ totem {
 
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -188,7 +189,7 @@ def _compare_with_pasted_text(
         f"bindnetaddr '{bind.address}' is not in any network that is shown ({others})",
         at=bind.at,
         why="without an interface in that network, corosync 2 binds to loopback",
-        fix=guided("compare it with all addresses of the host: ip addr"),
+        fix=guided("compare it with all addresses of the host", sh("ip addr")),
         severity=Severity.WARNING,
         causes=bind.outage,
     )

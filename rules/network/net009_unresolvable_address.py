@@ -46,7 +46,7 @@ nodelist {
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import prefixed, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
@@ -139,7 +139,7 @@ def _resolver_advice(answer: Answer, resolver: Names, name: str, *, in_hosts: bo
         return USE_FILES
     hosts = _hosts_advice(name)
     if answer.unanswered and resolver.sources:
-        return guided(f"{hosts.title}; or {resolver.server_advice}")
+        return guided(hosts.title, prefixed("or ", resolver.server_advice))
     return hosts
 
 

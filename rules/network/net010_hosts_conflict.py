@@ -133,11 +133,10 @@ def hosts_conflict(
                         why="one of them is wrong or outdated, unless the node has both",
                         severity=Severity.WARNING,
                         fix=guided(
-                            sh(
-                                "check which one answers: ping -- {}; ping -- {}; then correct the other one on every node",
-                                str(first.literal),
-                                str(nodelist_address),
-                            )
+                            "check which one answers",
+                            sh("ping -- {}", str(first.literal)),
+                            sh("ping -- {}", str(nodelist_address)),
+                            "then correct the other one on every node",
                         ),
                         data=WrongHosts((text,)),
                     )

@@ -2,16 +2,20 @@
 
 from collections.abc import Callable, Hashable, Iterator
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPath, PacketPaths
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node
 
 COMPARE_FIX = guided(
-    "compare corosync.conf on the nodes: hadoctor diagnose --all",
-    with_all_nodes=f"give all nodes the same corosync.conf, and apply it {WITH_FIX}",
+    "compare corosync.conf on the nodes",
+    sh("hadoctor diagnose --all"),
+    with_all_nodes=in_order(
+        "give all nodes the same corosync.conf, and apply it with", FIX_COMMAND
+    ),
 )
 
 

@@ -44,7 +44,7 @@ Never.
 * the daemon, behind tc filters, firewall rules and the reverse path filter
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPaths
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -162,18 +162,24 @@ def _cause_and_remedy(path: PacketPath, paths: PacketPaths, interface: str) -> t
     if path.dropped and _counter_grew(paths, "TcpExtIPReversePathFilter"):
         return (
             f"the reverse path filter drops them: the route to {path.route.peer} does not use {interface}",
-            sh("correct the route or the cabling; check: ip route get {}", path.route.peer),
+            in_order(
+                "correct the route or the cabling; check", sh("ip route get {}", path.route.peer)
+            ),
         )
     if path.dropped and _counter_grew(paths, "IpReasmFails", "Ip6ReasmFails"):
         return "their fragments cannot be put together", "compare the MTU of all nodes and switches"
     if path.dropped:
         return (
             "a firewall rule, tc filter or BPF program on this node drops or redirects them",
-            sh("look for it: nft list ruleset; tc filter show dev {} ingress", interface),
+            in_order(
+                "look for it",
+                sh("nft list ruleset"),
+                sh("tc filter show dev {} ingress", interface),
+            ),
         )
     if _counter_grew(paths, "UdpRcvbufErrors", "Udp6RcvbufErrors"):
         return "corosync's socket is full", "find out what floods the port, or slows corosync down"
     return (
         "corosync's socket drops them, as it does for IPAddressDeny= or another BPF filter",
-        "look for it: systemctl cat corosync",
+        in_order("look for it", sh("systemctl cat corosync")),
     )

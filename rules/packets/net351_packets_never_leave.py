@@ -66,7 +66,9 @@ def packets_never_leave(paths: PacketPaths) -> Findings:
             why="a firewall rule, tc filter, queue or BPF program on this node drops or redirects them",
             severity=group.severity,
             fix=guided(
-                sh("look for it: nft list ruleset; tc filter show dev {} egress", route.interface)
+                "look for it",
+                sh("nft list ruleset"),
+                sh("tc filter show dev {} egress", route.interface),
             ),
             about=group.about,
             data=group.first,

@@ -41,6 +41,7 @@ Never.
 * the daemon, with other crypto settings, transports and node IDs than its peers
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
@@ -48,7 +49,7 @@ from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPath
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._shared import COMPARE_FIX, group_paths
@@ -107,9 +108,12 @@ def packets_not_accepted(
             why=_rejection_reason(path, running, key),
             severity=group.severity,
             fix=guided(
-                "compare the keys and corosync.conf of the nodes: hadoctor diagnose --all",
-                with_all_nodes="give all nodes the same authkey and corosync.conf,"
-                f" and apply them {WITH_FIX}",
+                "compare the keys and corosync.conf of the nodes",
+                sh("hadoctor diagnose --all"),
+                with_all_nodes=in_order(
+                    "give all nodes the same authkey and corosync.conf, and apply them with",
+                    FIX_COMMAND,
+                ),
             ),
             about=group.about,
             data=group.first,

@@ -76,7 +76,7 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 
 def _qdevice_fix() -> Fix:
-    return guided(f"add a third vote while both nodes run: {QDEVICE_SETUP}")
+    return guided("add a third vote while both nodes run", QDEVICE_SETUP)
 
 
 def _two_node_fix(corosync: Corosync) -> Fix | None:

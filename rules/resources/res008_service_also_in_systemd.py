@@ -87,6 +87,6 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
             ),
             why="after a reboot it runs here, even if the cluster runs it on another node",
             severity=Severity.WARNING if resource.clone else None,
-            fix=guided(sh("on every node: systemctl disable -- {} (without --now)", starters)),
+            fix=guided("on every node", sh("systemctl disable -- {}", starters), "(without --now)"),
             about=resources(resource.id),
         )

@@ -143,7 +143,7 @@ def _advice(vip: FloatingAddress, interfaces: Interfaces) -> Fix:
     if not is_plain(vip.resource.id):
         return guided(advice)  # XML changes the white space in such an ID.
     remove = sh("crm_resource --resource={} --delete-parameter=nic", vip.resource.id)
-    return guided(f"{advice}; this restarts the address if it runs: {remove}")
+    return guided(advice, "this restarts the address if it runs", remove)
 
 
 def _networks_of(interfaces: Interfaces) -> NetworkRoutes:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hadoctor.command import sh
+from hadoctor.command import Command, in_order, prefixed, sh
 from hadoctor.facts.logs.agent_output import informative_reason
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
 from hadoctor.facts.logs.headline import Headline
@@ -98,11 +98,12 @@ def trouble_finding(
     if is_corrected(trouble.failures):
         # The cause may still be there on the other nodes.
         corrected = f"on {seen_on}, {listed(seen.text for seen in observations(trouble.failures))}"
-        fix = guided(cleanup + sh(" --node={}", seen_on))
+        fix = guided(sh("{} --node={}", cleanup, seen_on))
     else:
-        place = sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""
+        if len(nodes) == 1:
+            cleanup = sh("{} --node={}", cleanup, next(iter(nodes)))
         correction = unless_outdated(_correction(trouble), observations(trouble.failures))
-        fix = cure_and_cleanup(correction, cleanup + place)
+        fix = cure_and_cleanup(correction, cleanup)
     lead = leading_failure(trouble.failures)
     headline = _headline(trouble)
     explanation = headline.meaning if headline else None
@@ -143,7 +144,7 @@ def trouble_finding(
     return finding
 
 
-def failure_fix(failure: Failure, instances: Instances, cleanup: str) -> Fix:
+def failure_fix(failure: Failure, instances: Instances, cleanup: Command) -> Fix:
     """Returns the correction of one failure, followed by the command that clears it."""
     correction = correction_of(failure, instances, instances.first.agent)
     return cure_and_cleanup(correction, cleanup) if correction else guided(cleanup)
@@ -182,10 +183,12 @@ def _correction(trouble: ResourceTrouble) -> str:
             if other.node != lead.node and other.task == lead.task != "monitor"
         )
         if nodes_failing_alike and (lead.logged or seen):
-            return f"{advice}, and check the same on {listed(nodes_failing_alike)}"
+            return in_order(advice, f"and check the same on {listed(nodes_failing_alike)}")
         return advice
     if lead is None:
-        history = "the cause is not known; to see the failures in the logs: hadoctor history"
+        history = in_order(
+            "the cause is not known; to see the failures in the logs", sh("hadoctor history")
+        )
         return _CORRECT_DEVICE if trouble.instances.is_fencing else history
     unknown = advice_without_cause(lead, name)
     if (
@@ -195,7 +198,11 @@ def _correction(trouble: ResourceTrouble) -> str:
         and not trouble.instances.is_fencing
     ):
         by_agent = headline_of(lead._replace(logged=(), by_service=False, ending=""))
-        return f"{unknown}; or else {by_agent.advice}" if by_agent and by_agent.advice else unknown
+        return (
+            in_order(unknown, prefixed("or else ", by_agent.advice))
+            if by_agent and by_agent.advice
+            else unknown
+        )
     if nodes_without_agent := [
         failure.node for failure in trouble.failures if lacks_agent(failure)
     ]:
@@ -216,5 +223,5 @@ def _correction(trouble: ResourceTrouble) -> str:
         path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
         return f"on {trouble.failures[0].node}, correct the mode and owner of {path} or its files"
     if timed_out(lead) and agent[0] != "systemd":
-        return f"{unknown}; if it only needs more time, raise its {lead.task} timeout"
+        return in_order(unknown, f"if it only needs more time, raise its {lead.task} timeout")
     return unknown

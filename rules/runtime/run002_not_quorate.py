@@ -35,6 +35,7 @@ can lose its last writes.
 
 from collections.abc import Iterator
 
+from hadoctor.command import in_order, sh
 from hadoctor.defect import AloneOfTwo
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.absent_nodes import WaitsForAll
@@ -44,14 +45,17 @@ from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 COMMAND = "corosync-quorumtool -s"
-ADVICE = "bring the missing nodes back; on each: hadoctor diagnose"
+ADVICE = in_order("bring the missing nodes back; on each", sh("hadoctor diagnose"))
 FIX = guided(
-    ADVICE, with_all_nodes="bring the missing nodes back; on each: systemctl status corosync"
+    ADVICE,
+    with_all_nodes=in_order(
+        "bring the missing nodes back; on each", sh("systemctl status corosync")
+    ),
 )
 ONE_OF_TWO = (
     "this node has no quorum: one of two nodes needs two_node or a quorum device, and with two_node"
@@ -140,16 +144,19 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
 def _wait_for_all_advice(missing: list[str], group: str, pacemaker: Pacemaker | Unknown) -> str:
     names = listed(missing) if missing else "the missing nodes"
     multicast = (
-        f"; if it already runs there, the network may drop multicast to {group}" if group else ""
+        f"if it already runs there, the network may drop multicast to {group}" if group else ""
     )
     risks = "fencing may follow"
     if not isinstance(pacemaker, Unknown) and any(
         service.promotable for service in pacemaker.services
     ):
         risks += ", and a promoted replica may lack the last writes"
-    return (
-        f"start the cluster on {names} {WITH_FIX}{multicast}; or, only after making sure that nothing runs there"
-        f" ({risks}): corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+    return in_order(
+        f"start the cluster on {names} with",
+        FIX_COMMAND,
+        multicast,
+        f"or, only after making sure that nothing runs there ({risks})",
+        sh("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"),
     )
 
 

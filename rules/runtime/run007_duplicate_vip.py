@@ -61,7 +61,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the agent ocf:heartbeat:IPaddr2
 """
 
-from hadoctor.command import is_plain, sh
+from hadoctor.command import in_order, is_plain, prefixed, sh
 from hadoctor.facts.gratuitous_arp import announce_command, can_announce
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.instances import by_resource
@@ -109,10 +109,12 @@ def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemake
         remove = sh(
             "ip addr del {}/{} dev {}", str(local.literal), local.prefix_length, local.interface
         )
-        advice = str(remove)
+        advice = in_order(remove)
         if instances.nodes and can_announce(vip.resource) and is_plain(vip.resource.id):
             announce = sh("{}", announce_command(vip, local))
-            advice += f"; then, on {instances.nodes[0]}, so that clients find it: {announce}"
+            advice = in_order(
+                remove, f"then, on {instances.nodes[0]}, so that clients find it", announce
+            )
         finding = Finding(
             f"this node has the address {local.literal}, but the cluster runs '{instances.id}' {where}",
             at=evidence("ip -j addr", str(local)),
@@ -121,7 +123,7 @@ def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemake
             if instances.nodes
             else "the address was left behind: it collides when the resource starts elsewhere",
             severity=Severity.ERROR if instances.nodes else Severity.WARNING,
-            fix=guided(f"if no service here uses it: {advice}"),
+            fix=guided(prefixed("if no service here uses it: ", advice)),
             about=resources(instances.id),
         )
         if not status.witnesses:
@@ -131,6 +133,7 @@ def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemake
                 message=f"{own_name} and {instances.nodes[0]} both have the address {local.literal},"
                 f" but the cluster runs '{instances.id}' only {where}",
                 fix=guided(
-                    f"stop the services that use it on {own_name}; then, on {own_name}: {advice}"
+                    f"stop the services that use it on {own_name}",
+                    prefixed(f"then, on {own_name}: ", advice),
                 ),
             )

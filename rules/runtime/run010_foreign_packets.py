@@ -38,6 +38,7 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 * the daemon, started with another key and with another cipher than its peers
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.absent_nodes import absent_nodes
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -83,6 +84,8 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         else f"{name} is missing, and this node receives packets that it cannot authenticate",
         at=evidence(symptom.origin, symptom.line),
         why="the nodes have different keys or crypto settings",
-        fix=guided("compare the keys and crypto settings of the nodes: hadoctor diagnose --all"),
+        fix=guided(
+            "compare the keys and crypto settings of the nodes", sh("hadoctor diagnose --all")
+        ),
         about=(node(name),),
     )

@@ -41,7 +41,7 @@ Never.
 * the daemon, with a smaller MTU on one interface, and with a switch that drops long packets
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.defect import FailedWhileCutOff
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -49,7 +49,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 MIN_REPEATS = 10
@@ -89,10 +89,12 @@ def message_never_arrives(
         netmtu = parse_unsigned(running.keys.get("totem.netmtu"))
     mtu = min((interface.mtu for interface in by_link.values() if interface.mtu), default=netmtu)
     fragments = f"netmtu is {netmtu} with an MTU of {mtu}, and the network loses the fragments"
-    test = sh(
-        "compare the MTU on all nodes (ip link) and of the switch. To test it: ping -M do -s {} PEER",
-        # The payload of the ping is the MTU minus 28 bytes for the IPv4 and ICMP headers.
-        max((interface.mtu for interface in by_link.values()), default=1500) - 28,
+    test = in_order(
+        "compare the MTU on all nodes (ip link) and of the switch. To test it",
+        sh(
+            "ping -M do -s {} PEER",
+            max((interface.mtu for interface in by_link.values()), default=1500) - 28,
+        ),
     )
     finding = Finding(
         f"corosync repeated message {stuck.message} {stuck.times} times{duration}, but a member still lacks it",
@@ -101,7 +103,7 @@ def message_never_arrives(
         + (f" ({mtus})" if mtus else "")
         + "; all later messages wait for it",
         fix=guided(
-            f"lower netmtu to {mtu} on all nodes, and restart corosync {WITH_FIX}"
+            in_order(f"lower netmtu to {mtu} on all nodes, and restart corosync with", FIX_COMMAND)
             if netmtu > mtu
             else test
         ),
@@ -112,7 +114,7 @@ def message_never_arrives(
             why="a firewall can pass the token and drop the messages, and so can a small MTU"
             + (f" ({mtus})" if mtus else "")
             + "; all later messages wait",
-            fix=guided(f"check the firewalls of the other nodes; then {test}"),
+            fix=guided("check the firewalls of the other nodes", prefixed("then ", test)),
             guess="the firewall of another node drops it, or else that large packets are lost",
             data=FailedWhileCutOff("corosync"),
         )

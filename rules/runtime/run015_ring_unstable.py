@@ -38,6 +38,7 @@ Never. A single bad link of several does no harm like this: RUN005.
 * the daemon, with a third of the packets lost on its only link
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.unstable_links import PAUSE_ADVICE, PAUSE_REASON, was_paused_at
@@ -58,7 +59,10 @@ back."""
     shows=Condition.RING_UNSTABLE,
     causes=Condition.CUT_OFF,
     explains=Condition.VIP_USED_TWICE,
-    advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
+    advice=in_order(
+        "look for packet loss and overloaded nodes; with corosync 3",
+        sh("corosync-cmapctl -m stats"),
+    ),
 )
 def ring_unstable(log: Log) -> Findings:
     frequent = {symptom.kind: symptom for symptom in log.symptoms if _is_frequent(symptom)}

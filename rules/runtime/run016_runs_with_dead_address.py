@@ -39,6 +39,7 @@ Never.
 * the daemon, started with 127.0.1.1 for its name and then reloaded: "Internal value was NOT changed"
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
@@ -50,7 +51,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -62,7 +63,10 @@ from hadoctor.thing import links
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice=f"correct the address in /etc/hosts or corosync.conf, then restart corosync here {WITH_FIX}",
+    advice=in_order(
+        "correct the address in /etc/hosts or corosync.conf, then restart corosync here with",
+        FIX_COMMAND,
+    ),
 )
 def runs_with_dead_address(
     running: RunningMap,
@@ -102,6 +106,8 @@ def runs_with_dead_address(
             why=f"it resolved its name when it started; now the name points to {current.literal}"
             if current
             else "the other nodes cannot reach this node",
-            fix=guided(f"restart corosync, on this node only, {WITH_FIX}") if current else None,
+            fix=guided("restart corosync, on this node only, with", FIX_COMMAND)
+            if current
+            else None,
             about=links(link),
         )

@@ -50,7 +50,7 @@ primitive web ocf:heartbeat:apache
 * Pacemaker 2.1.5, with a `cib.xml` that was edited on all nodes
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.discarded_cibs import DiscardedCibs
 from hadoctor.facts.node.log import Log
@@ -94,7 +94,7 @@ def configuration_discarded(
         ),
         why="the checksum of cib.xml was wrong when Pacemaker started, and there was no usable backup",
         fix=guided(
-            f"read {newest.path}, then load it on one node: {load}"
+            instruction(f"read {newest.path}, then load it on one node", load)
             if newest.complete
             else f"{newest.path} is incomplete: complete it, or look for one on the other nodes"
         ),

@@ -32,7 +32,7 @@ If the resource is never probed on this node (`resource-discovery=never`).
 * execve(2): EACCES, ENOENT
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.installed_agents import BrokenAgent, InstalledAgents
@@ -73,8 +73,12 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
 def _cause_and_remedy(broken: BrokenAgent) -> tuple[str, str]:
     """Returns what is wrong with the agent's file, and what to do about it."""
     if broken.interpreter.endswith("\r"):
-        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' -- {}", broken.path)
+        return "has Windows line endings", in_order(
+            "convert it", sh("sed -i 's/\\r$//' -- {}", broken.path)
+        )
     if broken.interpreter:
         missing = f"needs {broken.interpreter}, which does not exist"
         return missing, f"install {broken.interpreter}, or correct the first line of the agent"
-    return f"has mode {broken.mode:04o}", sh("make it executable: chmod 755 -- {}", broken.path)
+    return f"has mode {broken.mode:04o}", in_order(
+        "make it executable", sh("chmod 755 -- {}", broken.path)
+    )

@@ -29,14 +29,14 @@ While you add or remove a node.
 * corosync-quorumtool(8), votequorum(5)
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 VOTE_KEYS = ("quorum.expected_votes", "quorum.device.")
@@ -62,7 +62,11 @@ def too_many_votes_expected(
     nodelist_votes = sum(node.votes for node in running.nodes)
     # Lowering the number is only safe while no node is missing.
     if 0 < nodelist_votes == quorum.total < quorum.expected:
-        step = sh("if all nodes have the same nodelist: corosync-quorumtool -e {}", nodelist_votes)
+        step = instruction(
+            "",
+            sh("corosync-quorumtool -e {}", nodelist_votes),
+            condition="if all nodes have the same nodelist",
+        )
         yield Finding(
             f"the cluster expects {quorum.expected} votes, but its nodes have {nodelist_votes}",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
@@ -88,7 +92,9 @@ def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Finding
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
             fix=guided(
-                f"{first_step}take the removed node out of corosync.conf on all nodes, and reload it {WITH_FIX}"
+                f"{first_step}take the removed node out of corosync.conf on all nodes, and reload it"
+                " with",
+                FIX_COMMAND,
             ),
             severity=Severity.ERROR if costs_quorum else None,
             causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if costs_quorum else Condition.NONE,

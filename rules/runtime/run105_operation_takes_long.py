@@ -32,6 +32,7 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.node.action_failures import FailedOn
@@ -55,7 +56,12 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
         # The operations of a lost node stay pending until it is fenced.
         if operation.seconds > LONG_SECONDS and operation.node in cluster.online_names:
             name = without_instance_number(operation.resource)
-            step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
+            step: str = instruction(
+                "see what it waits for",
+                sh("ps axf"),
+                sh("systemctl list-jobs"),
+                node=operation.node,
+            )
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
             message, notes = f"{unfinished} after {operation.seconds} s", []
             if operation.awaited:

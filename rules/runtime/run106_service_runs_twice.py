@@ -30,7 +30,7 @@ If the service may run on several nodes. A clone says so to the cluster.
 * crm_mon of 2.1.5, after `systemctl start` on the passive node
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.resource_units import UnitFiles
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -66,7 +66,9 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
             and unit in units.active
             and unit not in expected
         ):
-            step = sh("if nothing here needs it: systemctl stop -- {}", unit)
+            step = instruction(
+                "", sh("systemctl stop -- {}", unit), condition="if nothing here needs it"
+            )
             yield Finding(
                 f"{unit} is active on this node, but the cluster runs '{resource.id}' on {resource.nodes[0]}",
                 at=evidence("systemctl list-units", f"{unit} active"),

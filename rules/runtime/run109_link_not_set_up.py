@@ -30,15 +30,20 @@ If you have corrected the link and reloaded corosync since, and the other node i
 * corosync 3.1.7, with SCTP on a kernel without it
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.absent_nodes import absent_nodes
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Condition, Findings, When, rule
 
-SCTP_ADVICE = f"use knet_transport: udp, or load the driver on all nodes: modprobe sctp; then restart corosync {AFTER_PLAN}"
+SCTP_ADVICE = in_order(
+    "use knet_transport: udp, or load the driver on all nodes",
+    sh("modprobe sctp"),
+    after_plan("then restart corosync"),
+)
 
 
 @rule(
@@ -47,7 +52,7 @@ SCTP_ADVICE = f"use knet_transport: udp, or load the driver on all nodes: modpro
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice=f"correct what the message names; then restart corosync on this node {AFTER_PLAN}",
+    advice=after_plan("correct what the message names; then restart corosync on this node"),
 )
 def link_not_set_up(running: RunningMap, log: Log) -> Findings:
     sctp = any(

@@ -32,6 +32,7 @@ In a cluster of one node.
 * corosync-cfgtool(8), corosync.conf(5)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import RingAddresses
@@ -40,7 +41,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -52,7 +53,9 @@ from hadoctor.thing import links
     when=When.NOW,
     causes=Condition.CUT_OFF,
     explains=Condition.STALE_SETTINGS | Condition.NODE_UNKNOWN | Condition.NODE_NOT_IN_CIB,
-    advice="look for the node's name in /etc/hosts, and compare corosync.conf with: ip addr",
+    advice=in_order(
+        "look for the node's name in /etc/hosts, and compare corosync.conf with:", sh("ip addr")
+    ),
 )
 def ring_on_loopback(
     rings: RingAddresses,
@@ -66,7 +69,7 @@ def ring_on_loopback(
             "corosync still runs with the package's sample file, not with corosync.conf as it is now",
             at=evidence("corosync-cmapctl", running.line("nodelist.node.0.ring0_addr")),
             why="it was started before the file was written, so this node is a cluster of its own",
-            fix=guided(f"on each such node, restart the cluster {WITH_FIX}"),
+            fix=guided("on each such node, restart the cluster with", FIX_COMMAND),
             layer="corosync",
         )
         return

@@ -31,6 +31,7 @@ While you shut the node down.
 * crm_mon of Pacemaker 2.1.5
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -43,7 +44,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="pacemaker",
     when=When.NOW,
     shows=Condition.NOT_JOINED,
-    advice="on that node: journalctl -u pacemaker -u pacemaker_remote -n 50",
+    advice=in_order("on that node", sh("journalctl -u pacemaker -u pacemaker_remote -n 50")),
 )
 def node_not_in_service(health: Health) -> Findings:
     yield from health.findings(Invariant.MEMBERS, "no resource can fail over to such a node")

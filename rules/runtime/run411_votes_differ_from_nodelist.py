@@ -31,6 +31,7 @@ While you are certain that the missing nodes are off, and cannot start without y
 * votequorum(5), corosync-quorumtool(8); corosync 3.1.7
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -42,7 +43,10 @@ from hadoctor.rule import Findings, When, rule
     since="0.3",
     layer="quorum",
     when=When.NOW,
-    advice="make sure that any missing node is off, or reconnect it; compare: corosync-quorumtool -s",
+    advice=in_order(
+        "make sure that any missing node is off, or reconnect it; compare",
+        sh("corosync-quorumtool -s"),
+    ),
 )
 def votes_differ_from_nodelist(health: Health) -> Findings:
     yield from health.findings(

@@ -30,6 +30,7 @@ While you add or remove the link.
 * corosync-cfgtool(8), cmap_keys(7)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -42,7 +43,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
-    advice="look for errors about that link: journalctl -u corosync | grep -i link",
+    advice=in_order("look for errors about that link", sh("journalctl -u corosync | grep -i link")),
 )
 def link_not_up(health: Health) -> Findings:
     yield from health.findings(

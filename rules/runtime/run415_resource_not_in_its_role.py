@@ -48,6 +48,7 @@ property cluster-infrastructure=corosync stonith-enabled=false
 * Pacemaker Explained, "Clones"; crm_mon of Pacemaker 2.1.5
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -60,7 +61,9 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_STOPPED,
-    advice="see what the scheduler makes of it: crm_simulate --live-check --show-scores",
+    advice=in_order(
+        "see what the scheduler makes of it", sh("crm_simulate --live-check --show-scores")
+    ),
 )
 def resource_not_in_its_role(health: Health) -> Findings:
     yield from health.findings(

@@ -37,6 +37,7 @@ If you have just corrected the cause.
 * Pacemaker Explained, "Failure Response"; the log of Pacemaker 2.1.5
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.invariants import Health, Invariant
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -48,7 +49,7 @@ from hadoctor.rule import Findings, When, rule
     since="0.3",
     layer="resources",
     when=When.NOW,
-    advice="see what happened each time: hadoctor history",
+    advice=in_order("see what happened each time", sh("hadoctor history")),
 )
 def repeated_failures(health: Health) -> Findings:
     yield from health.findings(

@@ -34,7 +34,7 @@ If the next monitor is only seconds away. To work on a service by hand, put its 
 * systemctl(1): unit states
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
@@ -99,10 +99,10 @@ def _advice(service: RunningService, readiness: Readiness | Unknown) -> str:
     refresh = sh("crm_resource --refresh --resource={}", service.resource)
     needs = () if isinstance(readiness, Unknown) else readiness.needs.get(service.resource, ())
     if any(need.problem and need.prevents_start for need in needs):
-        return (
-            f"first correct what keeps it from starting; then let the cluster recover it: {refresh}"
+        return instruction(
+            "first correct what keeps it from starting; then let the cluster recover it", refresh
         )
-    return f"let the cluster check and recover it now: {refresh}"
+    return instruction("let the cluster check and recover it now", refresh)
 
 
 def _evidence(service: RunningService) -> Span:

@@ -68,7 +68,7 @@ clone dbs db meta promotable=true
 
 import re
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -151,7 +151,7 @@ def _leftover_fence(replication: Replication, identity: Identity | Unknown) -> F
         f"location '{fence}' is left over, although DRBD is connected and all disks are up to date",
         evidence("cibadmin --query", f'id="{fence}"'),
         why=f"if {primaries} fails, no node that it bars is promoted" if primaries else "",
-        fix=guided(f"check DRBD's unfence handler, and remove the constraint: {removal}"),
+        fix=guided("check DRBD's unfence handler, and remove the constraint", removal),
         about=resources(replication.resource),
     )
 
@@ -241,13 +241,19 @@ def _cure(replication: Replication, error: ReplicaReport, clone: str) -> str:
     instance = sh("--resource={} --node={}", clone, error.node)
     if _NO_PRIMARY_KNOWN in error.line:
         restart = sh("crm_resource --restart {}", instance)
-        return f"make sure that '{clone}' has notify=true; then restart the replica: {restart}"
+        return in_order(
+            f"make sure that '{clone}' has notify=true",
+            prefixed("then restart the replica: ", restart),
+        )
     if _LACKS_HISTORY.search(error.line):
         stop, start = sh("crm_resource --ban {}", instance), sh("crm_resource --clear {}", instance)
-        return (
-            f"rebuild the replica: {stop}; then, when it has stopped, move its data directory aside, as it"
-            f" may have writes of its own, and copy that of {listed(replication.primaries)} (pg_basebackup);"
-            f" then: {start}"
+        return in_order(
+            "rebuild the replica",
+            stop,
+            "then, when it has stopped, move its data directory"
+            " aside, as it may have writes of its own, and copy that of"
+            f" {listed(replication.primaries)} (pg_basebackup); then",
+            start,
         )
     return ""
 

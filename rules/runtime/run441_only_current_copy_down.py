@@ -47,7 +47,7 @@ clone dbs db meta promotable=true
 * the agent pgsql of resource-agents 4.12, and pgsqlms of PAF 2.3
 """
 
-from hadoctor.command import sh
+from hadoctor.command import prefixed, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
@@ -107,6 +107,9 @@ def only_current_copy_down(
                 for copy in stale
             ),
             why=f"promoting {others}, or rebuilding {newest} from it, loses the latest writes",
-            fix=guided(f"keep the data on {newest}, and {first}; then, on {newest}: {steps}"),
+            fix=guided(
+                prefixed(f"keep the data on {newest}, and ", first),
+                prefixed(f"then, on {newest}: ", steps),
+            ),
             about=resources(name, *instances.first.parents),
         )

@@ -64,6 +64,6 @@ def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
                     ),
                     why="; ".join(dict.fromkeys(lost.why for lost in down[:3])),
                     severity=None if severity is Severity.WARNING else severity,
-                    fix=guided(sh("see what keeps it off the others: hadoctor why {}", names[0])),
+                    fix=guided("see what keeps it off the others", sh("hadoctor why {}", names[0])),
                     about=resources(*names),
                 )

@@ -46,7 +46,7 @@ primitive ers SAPInstance params InstanceName=EN2_ERS10_ers
 
 import re
 
-from hadoctor.command import joined, sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.routing import GuestAgent
@@ -88,7 +88,7 @@ def guest_agent_keeps_address(
     if routes:
         # The guest agent marks its routes with the protocol number 66.
         delete = (sh("ip route del table local {} dev {} proto 66", *route) for route in routes)
-        steps.append(sh("delete the routes: {}", joined("; ", delete)))
+        steps.append(instruction(f"{'then ' if steps else ''}delete the routes", *delete))
     if steps:
         yield Finding(
             f"Google's guest agent has made {', '.join(route.network for route in routes)} local on this node"
@@ -98,6 +98,6 @@ def guest_agent_keeps_address(
             if guest_agent.forwards
             else evidence("ip route show table local", f"local {routes[0].network} proto 66"),
             why=f"'{ascs.id}' and '{ers.id}' cannot reach each other, so the locks have no copy",
-            fix=guided("; then ".join(steps)),
+            fix=guided(*steps),
             about=resources(ascs.id, ers.id),
         )

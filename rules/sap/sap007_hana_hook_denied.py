@@ -82,10 +82,11 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
                 ),
                 why=RISK,
                 fix=guided(
+                    "on both sites",
                     sh(
-                        "on both sites: echo {} | EDITOR='tee -a' visudo -f /etc/sudoers.d/SAPHanaSR",
+                        "echo {} | EDITOR='tee -a' visudo -f /etc/sudoers.d/SAPHanaSR",
                         SUDOERS_ENTRY.format(sid, sid),
-                    )
+                    ),
                 ),
                 about=resources(resource.id),
             )

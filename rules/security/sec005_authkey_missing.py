@@ -46,6 +46,7 @@ quorum {
 * the daemon, `corosync -t`
 """
 
+from hadoctor.command import prefixed
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.input_facts import AuthkeyFile
 from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles
@@ -77,7 +78,7 @@ def authkey_missing(
         if keyfile is None:
             return  # A repair checks the corrected text, while `key` still describes the old path.
         fix = proposed(
-            f"remove keyfile to use {AUTHKEY}, or {fix.title}",
+            prefixed(f"remove keyfile to use {AUTHKEY}, or ", fix.title),
             remove_keys(corosync, "totem.keyfile"),
             f"{AUTHKEY} exists",
         )

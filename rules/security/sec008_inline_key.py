@@ -45,6 +45,7 @@ quorum {
 * corosync.conf(5), cmap_keys(7): totem.key
 """
 
+from hadoctor.command import sh
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule
@@ -59,5 +60,5 @@ def inline_key(corosync: CorosyncFile) -> Findings:
             f"line {key.span.line} contains the cluster key itself",
             at=key.section.head_span,
             why="corosync.conf is usually world-readable, and gets copied",
-            fix=guided("create a new key: corosync-keygen; then remove the line"),
+            fix=guided("create a new key", sh("corosync-keygen"), "then remove the line"),
         )

@@ -46,6 +46,7 @@ quorum {
 * the daemon, `corosync -t`: `key is too short`, `key is too long`
 """
 
+from hadoctor.command import sh
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED
@@ -69,5 +70,5 @@ def inline_key_length(corosync: Corosync) -> Findings:
             at=key.section.head_span,
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=guided("use a key file instead; to create one: corosync-keygen"),
+            fix=guided("use a key file instead; to create one", sh("corosync-keygen")),
         )

@@ -30,6 +30,7 @@ START=yes
 
 import re
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
@@ -44,6 +45,8 @@ def sysv_leftover(defaults: DefaultsFile) -> Findings:
         yield Finding(
             f"START='{match[1]}' has no effect: only old init scripts read it",
             at=defaults.source.span(match.start(), match.end()),
-            why="to see whether corosync starts at boot: systemctl is-enabled corosync",
+            why=in_order(
+                "to see whether corosync starts at boot", sh("systemctl is-enabled corosync")
+            ),
             fix=guided("remove the line"),
         )

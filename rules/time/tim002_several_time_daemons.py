@@ -36,7 +36,7 @@ If one of them only serves the time and does not set the clock (`chronyd -x`).
 * systemd-timesyncd.service(8), systemd.unit(5): Conflicts
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts.node.time_sync import Clock, TimeDaemon
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -58,8 +58,12 @@ def several_time_daemons(clock: Clock) -> Findings:
             at=evidence("/proc/*/comm", " ".join(running)),
             why="they work against each other, and the clock jumps",
             fix=guided(
-                f"keep {best}; when it has synchronised the clock: "
-                + sh("systemctl disable --now -- {}", others)
+                f"keep {best}",
+                instruction(
+                    "",
+                    sh("systemctl disable --now -- {}", others),
+                    condition="when it has synchronised the clock",
+                ),
             ),
         )
     elif len(enabled) > 1 and not _exclude_each_other(enabled):

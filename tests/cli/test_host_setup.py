@@ -147,7 +147,7 @@ def test_what_is_said_about_the_key_beside_a_file(cli, write, folder, mode, find
     (root / folder / "authkey").chmod(mode)
     report = cli(f"check {folder} --count all").out
     assert finding in report
-    assert f"fix: chmod 0400 {folder}/authkey" in report
+    assert f"fix:\n           chmod 0400 {folder}/authkey\n" in report
 
 
 @pytest.mark.parametrize(

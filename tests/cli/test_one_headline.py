@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from hadoctor.facts.logs.executions import FAILED_RESULT
-from hadoctor.report.command_rows import split_at_commands
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 PASTED = FIXTURES / "pasted"
@@ -213,10 +212,11 @@ def test_history_gives_a_line_the_meaning_and_advice_of_diagnose(cli, line):
     finding = json.loads(cli("diagnose post.txt --format json").out)["findings"][0]
     (lead,) = json.loads(cli("history post.txt --format json").out)["leads"]
     assert lead["cause"] == finding["message"]
-    rows = " ".join(filter(None, split_at_commands(lead["advice"])))
-    assert f"fix: {rows}" in first_cause(cli, "post.txt")
+    # A command on a row of its own loses the punctuation around it.
+    bare = str.maketrans("", "", ":;,'")
+    assert f"fix: {lead['advice']}".translate(bare) in first_cause(cli, "post.txt").translate(bare)
     out = words(cli("history post.txt").out)
-    assert f"cause: {lead['cause']} next: {lead['advice']}" in out
+    assert f"cause: {lead['cause']} next: {lead['advice']}".translate(bare) in out.translate(bare)
     assert not re.search("cannot explain|no known message", out)
 
 

@@ -13,6 +13,8 @@ from tests.test_architecture import FILES, ROOT, RULE_FILES, tree_of
 _COMMAND = re.compile(rf"(?:{PROGRAM}(?: (?!on |with )[^\s,;:`']+)*? |^\$ .*?)[^\s,;]*\{{\}}")
 NOT_PRINTED = (
     "hadoctor/command.py",
+    # Adds sudo to a command that is complete.
+    "hadoctor/collect/sudo_user.py",
     # Run without being shown, or matched against what a bundle contains.
     "hadoctor/collect/remote/route.py",
     "hadoctor/repair/on_node/install.py",

@@ -2,6 +2,7 @@
 
 import pytest
 
+from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.harm import outages_first
 from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState
@@ -61,7 +62,7 @@ def as_seen_on(name, *, is_gone):
     """Returns the failure on both nodes, as one of them reports it."""
     state = "/a exists now" if is_gone else "/a is still missing"
     data = FailedOn(("n1", "n2"), (), name, f"on {name}, {state}" if is_gone else "")
-    fix = guided(f"clear {name}" if is_gone else f"create /a on {name}")
+    fix = guided(sh("clear {}", name) if is_gone else f"create /a on {name}")
     message = f"failed; on {name}, {state}"
     return changed(failure(), message=message, common="failed", data=data, fix=fix)
 

@@ -87,7 +87,7 @@ def test_an_incident_that_is_over_needs_verbose(state, options, monkeypatch, cap
         return ended.value.code, capsys.readouterr().out
 
     (usual, without), (code, text) = run(more=["-v"]), run(FENCED, more=["-v"])
-    line = f"n2 was fenced 40 min ago: hadoctor history{options}\n"
+    line = f"n2 was fenced 40 min ago:\n  hadoctor history{options}\n"
     assert (code, line in text, line in without) == (usual, True, False)
     short = run(FENCED)[1]
     assert ("was fenced" in short, "past incidents" in short) == (False, True)

@@ -203,7 +203,9 @@ def test_diagnose_points_to_the_fencing(cluster, truths):
     assert "was fenced" not in cluster["n1"].hadoctor("diagnose", *options).out
     ran = cluster["n1"].hadoctor("diagnose", "-v", *options)
     assert ran.code == 0, ran
-    assert len(re.findall(f"{truths[-1].node} was fenced .*: hadoctor history", ran.out)) == 1, ran
+    assert len(re.findall(f"{truths[-1].node} was fenced .*:\n  hadoctor history", ran.out)) == 1, (
+        ran
+    )
 
 
 @pytest.mark.debian13

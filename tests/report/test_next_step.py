@@ -11,7 +11,7 @@ from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.edit import Edit
 from hadoctor.facts.logs.catalogue import message_kinds
 from hadoctor.finding import Applicability, Fix, guided
-from hadoctor.phrase import AFTER_PROBE, WITH_FIX
+from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.report.next_step import with_next_step
 from rules.runtime.run001_stack_down import start_command
@@ -46,4 +46,4 @@ def test_no_log_message_advises_a_bare_start() -> None:
     )
     steps = [kind.next_step for kind in message_kinds().values() if start.search(kind.next_step)]
     assert steps
-    assert [step for step in steps if WITH_FIX not in step] == []
+    assert [step for step in steps if f"`{FIX_COMMAND}`" not in step] == []

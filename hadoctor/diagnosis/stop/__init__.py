@@ -80,7 +80,7 @@ class StopAnswer(IntEnum):
 
 
 class StopCommand(NamedTuple):
-    command: str
+    command: Command
     node: str = ""
     """The node on which to type it; empty for any member."""
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Protocol
 
+from hadoctor.command import instruction
 from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
@@ -381,7 +382,7 @@ class _StopJudge:
         for node in self.members:
             if node.name in self.leaving and node.standby:
                 command = self.cluster.end_of_standby(node.name)
-                yield f"{node.name} is already on standby; to end that: {command}"
+                yield instruction(f"{node.name} is already on standby; to end that", command)
             elif node.online and (node.standby or node.maintenance):
                 state = "on standby" if node.standby else "in maintenance"
                 yield f"{node.name} is {state}, and takes no resources"

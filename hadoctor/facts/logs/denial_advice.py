@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts.logs.denials import Denial
 
 
@@ -83,13 +83,13 @@ def advice_for_denial(denial: Denial) -> str:
     )
     policy = _POLICIES.get(domain, _Policy(()))
     if boolean := _boolean(denial, domain, policy):
-        return f"allow it on every node: {sh('setsebool -P {} on', boolean)}"
+        return in_order("allow it on every node", sh("setsebool -P {} on", boolean))
     if denial.port and "name_bind" in denial.access:
         return _port_advice(denial, policy)
     if denial.object_class in _FILE_CLASSES and not denial.label.startswith(_FIXED_LABELS):
         return _label_advice(denial, policy)
-    search = "ausearch -m avc,user_avc | audit2why"
-    return f"see which boolean or rule allows it, and add that on every node: {search}"
+    search = sh("ausearch -m avc,user_avc | audit2why")
+    return in_order("see which boolean or rule allows it, and add that on every node", search)
 
 
 def _boolean(denial: Denial, domain: str, policy: _Policy) -> str:
@@ -113,8 +113,10 @@ def _port_advice(denial: Denial, policy: _Policy) -> str:
         "udp" if denial.object_class == "udp_socket" else "tcp",
         denial.port,
     )
-    listing = "" if policy.port_type else "list the types: semanage port -l; then "
-    return f"{listing}give the port the service's type on every node: {command}"
+    step = instruction("give the port the service's type on every node", command)
+    if policy.port_type:
+        return step
+    return in_order("list the types", sh("semanage port -l"), prefixed("then ", step))
 
 
 def _label_advice(denial: Denial, policy: _Policy) -> str:
@@ -122,8 +124,14 @@ def _label_advice(denial: Denial, policy: _Policy) -> str:
         is_written = not {"write", "create", "add_name", "append"}.isdisjoint(denial.access)
         is_web_data = is_written and policy.data_type == "httpd_sys_content_t"
         label = "httpd_sys_rw_content_t" if is_web_data else policy.data_type
-        command = sh("semanage fcontext -a -t {} 'FOLDER(/.*)?'; restorecon -Rv FOLDER", label)
-        return f"label the service's folder, on every node and while it is mounted: {command}"
+        command = sh("semanage fcontext -a -t {} 'FOLDER(/.*)?'", label)
+        return in_order(
+            "label the service's folder, on every node and while it is mounted",
+            command,
+            sh("restorecon -Rv FOLDER"),
+        )
     # The kernel often logs only the last part of a path.
     command = sh("restorecon -Rv {}", denial.name if denial.name.startswith("/") else "PATH")
-    return f"restore its label: {command}; if the label stays, assign one with semanage fcontext"
+    return in_order(
+        "restore its label", command, "if the label stays, assign one with semanage fcontext"
+    )

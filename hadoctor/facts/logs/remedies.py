@@ -6,16 +6,18 @@ from __future__ import annotations
 import posixpath
 import re
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.facts.logs.denial_advice import advice_for_denial
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
 
 SYSTEM_ERRORS = {
-    "Read-only file system": "find out why it is read-only: dmesg; findmnt; then mount it writable",
-    "No space left on device": "free space or inodes: df -h; df -i",
+    "Read-only file system": in_order(
+        "find out why it is read-only", sh("dmesg"), sh("findmnt"), "then mount it writable"
+    ),
+    "No space left on device": in_order("free space or inodes", sh("df -h"), sh("df -i")),
     "Disk quota exceeded": "free space, or raise the quota",
-    "Input/output error": "check the disk and its paths: dmesg",
+    "Input/output error": in_order("check the disk and its paths", sh("dmesg")),
     "Too many open files": "raise the limit of open files, or find what keeps them open",
     "Cannot allocate memory": "free memory, or raise the memory limit",
 }
@@ -43,17 +45,20 @@ _SETTINGS = (
 _NETWORK_REMEDIES = {
     # A Unix socket has no port.
     r"(?i)^(?!.*(?:unix|\.sock\b)).*address (?:already|is) in use": (
-        "find the process that uses the port: ss -tlnp;"
-        " a service that the cluster manages must be stopped and disabled in systemd"
+        in_order(
+            "find the process that uses the port",
+            sh("ss -tlnp"),
+            "a service that the cluster manages must be stopped and disabled in systemd",
+        )
     ),
     r"(?i)cannot assign requested address": (
-        "check that the address is up before the service starts: ip addr"
+        in_order("check that the address is up before the service starts", sh("ip addr"))
     ),
     r"(?i)network is unreachable|no route to host": (
-        "check the route to that address, and the firewalls on the way: ip route"
+        in_order("check the route to that address, and the firewalls on the way", sh("ip route"))
     ),
     r"(?i)name or service not known|failure in name resolution|(?:not|n't|to) resolve (?:host|addr)": (
-        "check that the name resolves: getent hosts NAME"
+        in_order("check that the name resolves", sh("getent hosts NAME"))
     ),
 }
 _MISSING = re.compile(r"(?i)no such file|(?:does not|doesn't) exist|(?:errno|errcode):? 2\b")
@@ -91,19 +96,22 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
         return advice_for_denial(denial)
     place = f"on {node}, " if node else ""
     if error := system_error_in(line):
-        return place + SYSTEM_ERRORS[error]
+        return prefixed(place, SYSTEM_ERRORS[error])
     setting, remedy = named_setting(line), _remedy_on_host(line)
     if usual and not setting:
         return usual
     if remedy:
-        return place + remedy
+        return prefixed(place, remedy)
     if setting:
         where = f"line {setting['line']} of {setting['path']}"
         if any(re.search(rf"[\"']{re.escape(path)}", line) for path in _paths(line)):
             return f"{place}check the file that {where} refers to, or correct that line"
         return f"{place}correct {where}"
     if ending == CRASHED:
-        return f"it is not known why the service died; to see more, {place}run: journalctl -p warning -n 50"
+        return in_order(
+            f"it is not known why the service died; to see more, {place}run",
+            sh("journalctl -p warning -n 50"),
+        )
     return ""
 
 
@@ -139,17 +147,19 @@ def _remedy_on_host(line: str) -> str:
     if module := re.search(r"No module named '?([\w.]{1,100})", line):
         return f"install the Python module {module[1]} for the interpreter that the service uses"
     if program := re.search(r"(?<!\S)([\w./+-]{1,100}): command not found$", line):
-        return sh("install the program {}, or correct the path to it", program[1])
+        return f"install the program {program[1]}, or correct the path to it"
     if path := missing_path(line):
         if not _CREATES.search(line):
-            return sh("check why {} is missing", path)
+            return f"check why {path} is missing"
         if f"{path}/".startswith(("/run/", "/var/run/")):
-            return sh(
-                "check that the folder {} exists; /run is emptied at boot, so let tmpfiles.d create it",
-                path,
+            return (
+                f"check that the folder {path} exists;"
+                " /run is emptied at boot, so let tmpfiles.d create it"
             )
-        return sh("check that the folder {} exists", path)
+        return f"check that the folder {path} exists"
     if _DENIED.search(line):
-        listing = sh(": namei -l {}", path) if (path := denied_path(line)) else ""
-        return f"look for denials of SELinux or AppArmor, and check the permissions{listing}"
+        listing = sh("namei -l {}", path) if (path := denied_path(line)) else ""
+        return in_order(
+            "look for denials of SELinux or AppArmor, and check the permissions", listing
+        )
     return next((text for words, text in _NETWORK_REMEDIES.items() if re.search(words, line)), "")

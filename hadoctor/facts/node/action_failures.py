@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
 from hadoctor.facts.logs.remedies import named_setting
@@ -149,11 +149,11 @@ def advice_without_cause(failure: Failure, agent: str) -> str:
     else:
         output = f"{name}_{failure.task.replace('probe', 'monitor')}_{failure.interval}["
         command = sh("grep -F -e {} -e {} /var/log/pacemaker/pacemaker.log", f"({name})", output)
-    more = f"to see more, on {failure.node}: {command}"
+    more = instruction("to see more", command, node=failure.node)
     if not (headline and headline.is_specific):
-        return f"the cause is not known; {more}"
-    reminder = "; if you change a setting, do so on every node" if failure.by_service else ""
-    return f"hadoctor has no fix for this error; {more}{reminder}"
+        return in_order("the cause is not known", more)
+    reminder = "if you change a setting, do so on every node" if failure.by_service else ""
+    return in_order("hadoctor has no fix for this error", more, reminder)
 
 
 def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
@@ -168,7 +168,7 @@ def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
 def unless_outdated(advice: str, observed: Iterable[Observation]) -> str:
     """Returns the advice with a condition, if the service's files have changed since its error."""
     is_outdated = any(item.is_outdated for item in observed)
-    return f"unless that change was the correction, {advice}" if is_outdated else advice
+    return prefixed("unless that change was the correction, ", advice) if is_outdated else advice
 
 
 def leading_failure(failures: Iterable[Failure]) -> Failure | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.command import joined, sh
+from hadoctor.command import instruction, joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.drbd_status import Drbd, DrbdLink
@@ -88,4 +88,4 @@ def _how_to_open(obstacle: FirewallObstacle, rules: RuleSet, units: FirewallUnit
             openings += new
     commands = joined(" && ", dict.fromkeys(sh("{}", rule.add_command) for rule in openings))
     saving = "" if any(rule.permanent for rule in openings) else ", also in the rules for a reboot"
-    return f"open the port for DRBD's peer alone{saving}: {commands}"
+    return instruction(f"open the port for DRBD's peer alone{saving}", commands)

@@ -7,6 +7,7 @@ import re
 from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.files import ClusterFiles
@@ -24,7 +25,7 @@ INSTALL_LOCAL_CONF = f"cp {LOCAL_CONF} {PROXMOX_CONF}.new && mv {PROXMOX_CONF}.n
 """Makes this node's copy that of the cluster. pmxcfs would pass on a file that is half written."""
 RELOAD_LOCAL_CONF = f"{INSTALL_LOCAL_CONF} && sleep 2 && corosync-cfgtool -R"
 """The same for a running corosync. pmxcfs does not reload it, as this node's copy does not change."""
-QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
+QDEVICE_SETUP = sh("pvecm qdevice setup ADDRESS")
 PAUSE_HA = (
     "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"
     " disarm-ha freeze' instead, and wait until it is disarmed): otherwise the HA watchdog resets nodes"

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import (
     NOT_COMPARED,
@@ -255,10 +255,9 @@ class Service(NamedTuple):
     @property
     def repair_advice(self) -> str:
         """Returns the advice for a unit that systemd cannot load."""
-        return sh(
-            "find the mistake: systemd-analyze verify -- {}.service; correct it; then:"
-            " systemctl daemon-reload",
-            self.name,
+        verify = sh("systemd-analyze verify -- {}.service", self.name)
+        return in_order(
+            "find the mistake", verify, "correct it; then", sh("systemctl daemon-reload")
         )
 
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from operator import methodcaller
 
 from hadoctor.collect.inputs.withheld_parts import withhold
+from hadoctor.command import instruction, rewritten, sh
 from hadoctor.facts.node.config_drift import RUNNING_SOURCE
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
-from hadoctor.phrase import PLAN_FIRST, listed
+from hadoctor.phrase import after_plan, listed
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.masking import masked
 from hadoctor.report.text import HANG, Piece, plural, printable
@@ -47,9 +49,12 @@ STEPS = {
     CorosyncAction.COPY_KEY: "Make sure that the same key is on {}.",
     CorosyncAction.COPY: "Copy the new file to {}.",
     CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
-    CorosyncAction.RELOAD: "If the keys are equal, run corosync-cfgtool -R on one node. It reloads {}.",
-    CorosyncAction.RESTART: f"Restart corosync and Pacemaker on {{}} {PLAN_FIRST}."
-    " Wait for each to rejoin before the next.",
+    CorosyncAction.RELOAD: instruction(
+        "reload {} from one node", sh("corosync-cfgtool -R"), condition="If the keys are equal"
+    ),
+    CorosyncAction.RESTART: after_plan(
+        "Restart corosync and Pacemaker on {}, and wait for each to rejoin. Restart a node only"
+    ),
     CorosyncAction.START: "Start corosync on {}. Start Pacemaker once corosync sees all nodes.",
     CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
     CorosyncAction.START_DEVICE: "Start corosync-qdevice on {}.",
@@ -74,10 +79,6 @@ _PAUSE_HA = (
 _PAUSE_HA_WITHOUT_QUORUM = (
     "If other nodes have quorum, stop pve-ha-lrm on all of those, and then pve-ha-crm."
     " Otherwise the HA watchdog resets them."
-)
-_LOWER_VOTES = (
-    "Switch {} off, and check that at the machine. Only then, on a node that stays:"
-    " pvecm expected {}"
 )
 _RESUME_HA = "When all nodes have quorum, start pve-ha-crm and pve-ha-lrm on them."
 _SHARE_FILE = (
@@ -235,13 +236,12 @@ def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum |
     if plan.must_pause_ha:
         yield _PAUSE_HA_WITHOUT_QUORUM if is_read_only else _PAUSE_HA, None
     for step in plan.steps:
-        yield (
-            texts[step.action].format(_format_nodes(step.nodes, quote) or "all nodes"),
-            step.quorum,
-        )
+        nodes = _format_nodes(step.nodes, quote) or "all nodes"
+        yield rewritten(texts[step.action], methodcaller("format", nodes)), step.quorum
         is_stop = step.action is CorosyncAction.STOP
         if plan.proxmox and is_stop and step.quorum and not step.quorum.holds:
-            yield _LOWER_VOTES.format(_format_nodes(step.nodes, quote), step.quorum.votes), None
+            text = f"Switch {nodes} off, and check that at the machine. Only then, on a node that stays"
+            yield instruction(text, sh("pvecm expected {}", step.quorum.votes)), None
     if is_read_only and plan.steps:
         yield _SHARE_FILE, None
     if plan.must_pause_ha:

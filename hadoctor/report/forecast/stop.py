@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.command import Command, instruction, sh
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.facts.node.plugs import PlugState
-from hadoctor.phrase import WITH_FIX, listed, quoted
+from hadoctor.phrase import FIX_COMMAND, listed, quoted
+from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.fencing import plugs_field
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, printable
@@ -16,9 +18,10 @@ MAX_LISTED = 5
 """How many reasons, or names in a row, are shown without -v."""
 Row = tuple[str, str, str]
 """A label, a style and a text."""
-_RETURN_CONDITION = (
-    "if the network, a firewall, corosync's files or the stopped node's CIB have"
-    f" changed, first start the node {WITH_FIX}"
+_RETURN_CONDITION = instruction(
+    "first start the node with",
+    FIX_COMMAND,
+    condition="if the network, a firewall, corosync's files or the stopped node's CIB have changed",
 )
 _RETURN_TITLE = f"after the work ({_RETURN_CONDITION}):"
 _ACTIONS = {
@@ -48,8 +51,7 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
     for title, commands in _procedures(plan):
         yield []
         yield [HANG, ("path", printable(title))]
-        for command in commands:
-            yield [("", f"  $ {printable(_command_line(command))}")]
+        yield from instruction_lines(map(_command_line, commands), indent=2)
 
 
 def markdown(plan: StopPlan) -> Iterator[str]:
@@ -280,5 +282,5 @@ def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
         yield "next:", [plan.next_command]
 
 
-def _command_line(command: StopCommand) -> str:
-    return f"{command.command}    # on {command.node}" if command.node else command.command
+def _command_line(step: StopCommand) -> Command:
+    return sh("{}    # on {}", step.command, step.node) if step.node else step.command

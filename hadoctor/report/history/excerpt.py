@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.recent_incidents import bundle_paths, main_incident
 from hadoctor.diagnosis.urgency import is_current_problem
@@ -78,7 +78,7 @@ def _how_to_see_more(
     has_several = len(history.incidents) > 1
     if paths and not is_short:
         what = f"all {words.incident_count(history)}" if has_several else "evidence and next steps"
-        return f"{what}: " + sh("hadoctor history -- {}", paths)
+        return instruction(what, sh("hadoctor history -- {}", paths))
     # Pasted text has no path to give to `hadoctor history`.
     if not paths and has_several and not verbose:
         return f"-v shows all {words.incident_count(history)}"

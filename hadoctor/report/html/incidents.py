@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor import __version__
+from hadoctor.command import prefixed
 from hadoctor.diagnosis.recent_incidents import main_incident
 from hadoctor.facts.logs.incidents import History, Incident, Line
 from hadoctor.phrase import listed
@@ -50,7 +51,10 @@ def document(report: HistoryReport) -> str:
         bullets(
             [
                 *report.gaps,
-                *(prose(f"{label}: {text}") for label, text in words.explain_leads(history)),
+                *(
+                    prose(prefixed(f"{label}: ", text))
+                    for label, text in words.explain_leads(history)
+                ),
                 *words.describe_leads(history),
                 *map(words.describe_skew, history.skews),
             ],

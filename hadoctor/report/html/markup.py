@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from hashlib import sha256
 from html import escape
 
+from hadoctor.command import Command, in_order, line_parts
 from hadoctor.report.text import Piece, printable
-from hadoctor.report.wrap import command_ranges
 from hadoctor.util.package_files import read_text
 
 VOID_ELEMENTS = ("input", "meta", "link")
@@ -44,12 +44,8 @@ def code(command: str) -> Html:
 
 def prose(text: str) -> Html:
     """Returns a sentence, with its commands set as code."""
-    parts: list[str] = []
-    position = 0
-    for start, end in command_ranges(text):
-        parts += text[position:start], code(text[start:end])
-        position = end
-    return join(*parts, text[position:])
+    parts = line_parts(in_order(text).steps)
+    return join(*(code(part) if isinstance(part, Command) else part for part in parts))
 
 
 def bullets(items: Iterable[str], style: str = "") -> Html:

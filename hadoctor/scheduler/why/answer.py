@@ -8,7 +8,7 @@ from __future__ import annotations
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
 
-from hadoctor.command import Command
+from hadoctor.command import Instruction
 from hadoctor.source import Span
 
 
@@ -111,18 +111,10 @@ class FactorChain(NamedTuple):
     """The factors, beginning at the resource of the goal."""
 
 
-class RemedyStep(NamedTuple):
-    """One thing for the user to do."""
-
-    text: str
-    commands: tuple[Command, ...] = ()
-    """Empty if no command can do it, e.g. repair a network."""
-
-
 class Remedy(NamedTuple):
     """Steps that together reach a goal in a simulation."""
 
-    steps: tuple[RemedyStep, ...]
+    steps: tuple[Instruction, ...]
     result: str
     """The state after the steps, such as `'web' runs on alpha`."""
     effects: tuple[str, ...] = ()

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.command import Instruction
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.phrase import listed
@@ -16,7 +17,6 @@ from hadoctor.scheduler.why.answer import (
     Goal,
     GoalExplanation,
     Remedy,
-    RemedyStep,
 )
 from hadoctor.scheduler.why.goals import describe_placement, is_placed
 from hadoctor.scheduler.why.simulator import CibSimulator
@@ -40,7 +40,7 @@ def with_failed_fencing(
     factor = Factor(
         FactorKind.FENCING_FAILED, text, node=nodes[0], details=(*stopped, blocked_recovery(nodes))
     )
-    step = RemedyStep(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
+    step = Instruction(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
     if explanation.is_reached:
         after = simulator.outcome((), settled=True).after
         resource = simulator.cluster.pacemaker.resources[goal.resource]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.phrase import quoted
@@ -80,7 +80,11 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
         if name in (entry.destination, entry.node)
     ]
     if goals[1:]:
-        notes.append(sh("for one resource, with commands: hadoctor why RESOURCE --not-on {}", name))
+        notes.append(
+            in_order(
+                "for one resource, with commands", sh("hadoctor why RESOURCE --not-on {}", name)
+            )
+        )
     partial_answer = WhyAnswer(
         name=name,
         kind="node",

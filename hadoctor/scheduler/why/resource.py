@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.fencing import blocked_recovery
 from hadoctor.model.pacemaker import values
@@ -238,4 +238,4 @@ class _ResourceQuestion:
         if len(goals) <= 1:
             return answer
         command = sh("hadoctor why {} --not-on NODE", self.resource.id)
-        return answer._replace(notes=(f"for one node, with commands: {command}",))
+        return answer._replace(notes=(in_order("for one node, with commands", command),))

@@ -63,6 +63,7 @@ nodelist {
 """
 
 from hadoctor import thing
+from hadoctor.command import instruction
 from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -101,7 +102,11 @@ def node_not_in_corosync(
             if pacemaker.is_fencing_enabled is False
             else "the cluster waits for this node and fences it",
             fix=guided(
-                f"if the node is gone, remove it: {shell_of(identity).forget_node(node.name)}"
+                instruction(
+                    "remove it",
+                    shell_of(identity).forget_node(node.name),
+                    condition="if the node is gone",
+                )
             ),
             about=(thing.node(node.name),),
             data=ForgottenNode(node.name),

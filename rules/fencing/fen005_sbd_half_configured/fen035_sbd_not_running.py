@@ -42,7 +42,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Condition, Findings, rule
 
 from . import sbd_devices
@@ -52,7 +52,7 @@ from . import sbd_devices
     "FEN035",
     severity=Severity.ERROR,
     causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN | Condition.NOT_JOINED,
-    advice=f"enable sbd, then restart the cluster services on this node {AFTER_PLAN}",
+    advice=after_plan("enable sbd, then restart the cluster services on this node"),
 )
 def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findings:
     devices = sbd_devices(pacemaker)

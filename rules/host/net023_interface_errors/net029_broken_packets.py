@@ -35,6 +35,7 @@ While someone is working on the network.
 * Documentation/networking/statistics.rst of the kernel
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.interface_health import Carrier, Carriers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -48,7 +49,9 @@ ERROR_COUNTERS = {"rx_errors": "received", "tx_errors": "sent"}
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
-    advice="check the cable and the switch port; to see the kinds of errors: ip -s -s link",
+    advice=in_order(
+        "check the cable and the switch port; to see the kinds of errors", sh("ip -s -s link")
+    ),
 )
 def broken_packets(carriers: Carriers) -> Findings:
     for carrier in carriers.carriers:

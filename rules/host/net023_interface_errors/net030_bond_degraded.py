@@ -31,6 +31,7 @@ While someone is working on the network.
 * Documentation/networking/bonding.rst of the kernel
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.interface_health import Carriers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -43,7 +44,9 @@ from hadoctor.rule import Condition, Findings, When, rule
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
-    advice="check the cable and the switch port; for details: cat /proc/net/bonding/*",
+    advice=in_order(
+        "check the cable and the switch port; for details", sh("cat /proc/net/bonding/*")
+    ),
 )
 def bond_degraded(carriers: Carriers) -> Findings:
     for bond in carriers.bonds:

@@ -64,7 +64,9 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
             why="anyone with the key can run commands as root on the remote nodes"
             if public
             else "Pacemaker connects to the remote nodes as hacluster",
-            fix=guided(sh("chown root:haclient -- {0}; chmod 0640 -- {0}", state.path)),
+            fix=guided(
+                sh("chown root:haclient -- {}", state.path), sh("chmod 0640 -- {}", state.path)
+            ),
         )
 
 

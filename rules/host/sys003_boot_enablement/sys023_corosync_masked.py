@@ -35,6 +35,7 @@ Never.
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -60,6 +61,6 @@ def corosync_masked(services: Services) -> Findings:
             else "corosync is masked, but pacemaker starts at boot and needs it",
             at=evidence(f"{is_enabled_command(services)} corosync", corosync.unit_file_state),
             why="after a reboot this node does not rejoin the cluster",
-            fix=guided("systemctl unmask corosync"),
+            fix=guided(sh("systemctl unmask corosync")),
             about=(thing.unit("corosync"),),
         )

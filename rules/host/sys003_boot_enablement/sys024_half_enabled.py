@@ -33,6 +33,7 @@ If the node only votes and never runs resources.
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
@@ -56,7 +57,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             f"corosync starts at boot, but pacemaker is {state}",
             at=evidence(f"{is_enabled_command(services)} corosync pacemaker", f"enabled {state}"),
             why="after a reboot this node is a member of the cluster, but cannot run resources",
-            fix=guided("enable both or none of them: systemctl enable pacemaker"),
+            fix=guided("enable both or none of them", sh("systemctl enable pacemaker")),
             about=(thing.unit("pacemaker"),),
         )
     # Pacemaker's systemd unit starts corosync, but its init script does not.

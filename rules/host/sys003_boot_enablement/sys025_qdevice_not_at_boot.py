@@ -54,6 +54,7 @@ quorum {
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -74,6 +75,6 @@ def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
             at=evidence(f"{is_enabled_command(services)} corosync-qdevice", "disabled"),
             why="after a reboot this node does not get the vote of the device",
-            fix=guided("systemctl enable corosync-qdevice"),
+            fix=guided(sh("systemctl enable corosync-qdevice")),
             about=(thing.unit("corosync-qdevice"),),
         )

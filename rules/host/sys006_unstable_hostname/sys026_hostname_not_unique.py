@@ -29,6 +29,7 @@ If every node has a name in the nodelist, and no agent uses the host name.
 * uname(1)
 """
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.wording import evidence
@@ -51,5 +52,11 @@ def hostname_not_unique(identity: Identity, corosync: Corosync | Unknown) -> Fin
             at=evidence("uname -n", name),
             why=why,
             severity=severity,
-            fix=guided("hostnamectl set-hostname NAME, while the cluster is stopped on this node"),
+            fix=guided(
+                instruction(
+                    "",
+                    sh("hostnamectl set-hostname NAME"),
+                    condition="while the cluster is stopped on this node",
+                )
+            ),
         )

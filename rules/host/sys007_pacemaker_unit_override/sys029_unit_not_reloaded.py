@@ -34,6 +34,7 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 * systemctl(1): daemon-reload
 """
 
+from hadoctor.command import sh
 from hadoctor.defect import StaleUnit
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
@@ -51,6 +52,6 @@ def unit_not_reloaded(services: Services) -> Findings:
                 f"systemd has not loaded the changed files of {unit.name}.service",
                 at=evidence(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the changes take effect only after a daemon-reload or a reboot",
-                fix=guided("systemctl daemon-reload"),
+                fix=guided(sh("systemctl daemon-reload")),
                 data=StaleUnit(unit.name),
             )

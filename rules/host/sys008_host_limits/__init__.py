@@ -3,7 +3,7 @@
 The cluster's daemons lack something on this host: free space, memory, a folder, an account or access.
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.files import FileState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -26,7 +26,11 @@ def access_denied_finding(
         at=evidence(sh("ls -ld -- {}", state.path), state.ls_line),
         why=why,
         severity=severity,
-        fix=guided(sh("chown {0} -- {1}; chmod {2} -- {1}", owner, state.path, mode)),
+        fix=guided(
+            in_order(
+                sh("chown {} -- {}", owner, state.path), sh("chmod {} -- {}", mode, state.path)
+            )
+        ),
         about=(file(state.path),),
     )
 

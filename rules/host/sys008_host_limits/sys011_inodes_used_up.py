@@ -34,7 +34,7 @@ If the number of files does not change.
 * the daemons, on full file systems
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -52,7 +52,11 @@ from . import NEEDED_FOLDERS
     | Condition.PACEMAKER_DOWN
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
-    advice="find the folders with the most files: du --inodes -x; then delete those you don't need",
+    advice=in_order(
+        "find the folders with the most files",
+        sh("du --inodes -x"),
+        "then delete those you don't need",
+    ),
 )
 def inodes_used_up(storage: Storage) -> Findings:
     for space in storage.file_systems:

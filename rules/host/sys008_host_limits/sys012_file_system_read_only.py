@@ -31,6 +31,7 @@ Never.
 * the daemons, on a read-only file system
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -48,7 +49,7 @@ from . import NEEDED_FOLDERS
     | Condition.PACEMAKER_DOWN
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
-    advice="look for disk errors before you remount it: journalctl -k -p err",
+    advice=in_order("look for disk errors before you remount it", sh("journalctl -k -p err")),
 )
 def file_system_read_only(storage: Storage) -> Findings:
     for space in storage.file_systems:

@@ -27,6 +27,7 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.capacity import Memory
 from hadoctor.facts.node.wording import evidence, format_bytes
 from hadoctor.finding import Finding, Severity
@@ -38,7 +39,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=Condition.RESOURCE_DOWN | Condition.DAEMON_KILLED,
-    advice="find out what uses it: ps -eo rss,pid,comm --sort=-rss | head",
+    advice=in_order("find out what uses it", sh("ps -eo rss,pid,comm --sort=-rss | head")),
 )
 def memory_short(memory: Memory) -> Findings:
     # Less than 2% is reported.

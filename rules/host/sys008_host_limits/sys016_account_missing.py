@@ -32,9 +32,11 @@ Never.
 * the daemons, without their account
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import PACEMAKER_STATE_FOLDER
@@ -46,7 +48,7 @@ from . import PACEMAKER_STATE_FOLDER
     when=When.NOW,
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
     explains=Condition.ACCESS_DENIED,
-    advice="create them as Pacemaker's package does; for the commands: hadoctor diagnose --fix",
+    advice=in_order("create them as Pacemaker's package does; for the commands", FIX_COMMAND),
 )
 def account_missing(files: ClusterFiles) -> Findings:
     # An account that is not in the local files may come from LDAP, so it is reported only if it owns none

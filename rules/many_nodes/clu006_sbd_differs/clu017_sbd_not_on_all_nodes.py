@@ -34,10 +34,11 @@ If a node without SBD never runs resources.
 * sbd(8)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Findings, rule
 
 from .._sides import format_groups, group_by_value, group_locations
@@ -46,7 +47,11 @@ from .._sides import format_groups, group_by_value, group_locations
 @rule(
     "CLU017",
     severity=Severity.ERROR,
-    advice=f"on the other nodes: systemctl enable sbd; then restart the cluster services there {AFTER_PLAN}",
+    advice=in_order(
+        "on the other nodes",
+        sh("systemctl enable sbd"),
+        after_plan("then restart the cluster services there"),
+    ),
 )
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
     units = [(peer, services.get("sbd")) for peer, services in peers.with_fact(Services)]

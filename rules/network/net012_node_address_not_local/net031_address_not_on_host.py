@@ -53,7 +53,7 @@ totem {
 * the daemon, started: its search for itself
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces
@@ -224,8 +224,8 @@ def _why_not_applied(stored: UnappliedAddress, interfaces: Interfaces) -> tuple[
     if device and "NO-CARRIER" in device.flags:
         return f"its interface {name} has no carrier", "check the cable and the switch"
     if stored.unit_state == "failed":
-        return f"{stored.unit}, which sets it up, has failed", sh(
-            "see why: journalctl -u {} -n 20", stored.unit
+        return f"{stored.unit}, which sets it up, has failed", in_order(
+            "see why", sh("journalctl -u {} -n 20", stored.unit)
         )
     if device is None:
         return f"it is set in {stored.path}, but not in effect", "apply that file again"

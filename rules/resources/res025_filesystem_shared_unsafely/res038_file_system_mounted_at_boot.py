@@ -42,7 +42,7 @@ property stonith-enabled=false
 * fstab(5), systemd.mount(5)
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.facts.node.next_boot import BootMounts
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -57,7 +57,7 @@ def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findi
     for conflict in double_mounts(pacemaker, boot.mounts):
         unit = conflict.mount.unit
         remedy = (
-            sh("systemctl disable -- {} (without --now)", unit)
+            in_order(sh("systemctl disable -- {}", unit), "(without --now)")
             if unit
             else "add noauto in /etc/fstab"
         )
@@ -67,6 +67,6 @@ def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findi
             (Note(evidence(unit or FSTAB, conflict.mount.text), "mounts it at boot"),),
             "a booting node mounts it even if another node has it mounted",
             severity=Severity.WARNING if conflict.resource.clone else None,
-            fix=guided(f"on every node: {remedy}"),
+            fix=guided(prefixed("on every node: ", remedy)),
             data=conflict,
         )

@@ -7,7 +7,7 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import STOP_INTENTS, FailedWhileCutOff
 from hadoctor.facts import Unknown
@@ -129,7 +129,7 @@ def _drop_in_notes(unit: Service) -> Iterator[Note]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
-def start_command(unit: str) -> str:
+def start_command(unit: str) -> Command:
     """Returns the command that starts a unit. corosync and Pacemaker join, which needs a check."""
     if unit in ("corosync", "pacemaker"):
         return FIX_COMMAND
@@ -140,66 +140,65 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     """Returns the advice for a daemon that another unit keeps from starting."""
     unit = blocker.unit
     if queued:
-        return sh(
-            "the start continues when that job ends; see why it hangs: systemctl status -- {}", unit
+        return in_order(
+            "the start continues when that job ends; see why it hangs",
+            sh("systemctl status -- {}", unit),
         )
     first = {
-        "failed": sh("see why it has failed: journalctl -u {} -n 20", unit),
-        "masked": sh("find out who masked it, and run: systemctl unmask -- {}", unit),
+        "failed": in_order("see why it has failed", sh("journalctl -u {} -n 20", unit)),
+        "masked": in_order("find out who masked it, and run", sh("systemctl unmask -- {}", unit)),
         "not-found": "install that unit, or remove the requirement",
         "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
-    }.get(blocker.state, sh("find the mistake: systemd-analyze verify -- {}; correct it", unit))
-    return f"{first}; then: {start_command(start)}"
+    }.get(
+        blocker.state,
+        in_order("find the mistake", sh("systemd-analyze verify -- {}", unit), "correct it"),
+    )
+    return in_order(first, "then", start_command(start))
 
 
 def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
     """Returns the advice for a daemon whose logged reason was tested again."""
     command = start_command(start)
     if unit.result == "start-limit-hit":
-        command = sh("systemctl reset-failed -- {}", unit.name) + f" && {command}"
+        command = sh("systemctl reset-failed -- {} && {}", unit.name, command)
     if retest.holds is False:
-        return f"a start is all that is needed: {command}"
+        return in_order("a start is all that is needed", command)
     if retest.holds:
-        return f"correct that first, as a start would fail again; then: {command}"
-    return f"correct what it logged, unless that is done; then: {command}"
+        return in_order("correct that first, as a start would fail again; then", command)
+    return in_order("correct what it logged, unless that is done; then", command)
 
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
-    program = "pacemakerd" if name == "pacemaker" else name
-    then_start = f"; then: {start_command(start)}"
-    if unit is not None and unit.has_bad_setting:
-        return unit.repair_advice + then_start
-    if unit is not None and unit.masked:
-        return sh("find out who masked it, and run: systemctl unmask -- {}", name) + then_start
-    if unit is not None and unit.loader_error:
-        return f"reinstall the package of that library{then_start}"
-    if unit is not None and unit.blockers:
+    log = sh("journalctl -u {} -n 20", name)
+    first: str = instruction("see why it has failed", log)
+    if unit is None:
+        return in_order(first, "then", start_command(start))
+    if unit.has_bad_setting:
+        first = unit.repair_advice
+    elif unit.masked:
+        first = instruction("find out who masked it, and run", sh("systemctl unmask -- {}", name))
+    elif unit.loader_error:
+        first = "reinstall the package of that library"
+    elif unit.blockers:
         return _blocker_advice(unit.blockers[-1], start, queued=unit.queued)
-    if unit is not None and unit.unmet_condition:
-        return f"meet the condition or remove it{then_start}"
-    if unit is not None and unit.result == "start-limit-hit":
-        return (
-            sh(
-                "see why it keeps failing: journalctl -u {0} -n 20; systemctl reset-failed -- {0}",
-                name,
-            )
-            + then_start
+    elif unit.unmet_condition:
+        first = "meet the condition or remove it"
+    elif unit.result == "start-limit-hit":
+        first = instruction(
+            "see why it keeps failing", log, sh("systemctl reset-failed -- {}", name)
         )
-    if unit is not None and unit.crashed:
-        return sh("keep the core dump (coredumpctl info -- {})", program) + then_start
-    if unit is not None and unit.out_of_memory:
-        advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
-        return advice + then_start
-    if unit is not None and unit.active_state == "activating" and unit.sub_state != "auto-restart":
-        return sh("wait, or see what it is doing: systemctl status -- {}", name)
-    if unit is not None and error_lines(unit.last_lines):
-        return (
-            sh("correct what it logged (not tested again; more: journalctl -u {} -n 20)", name)
-            + then_start
-        )
-    if unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
-        return f"start it: {start_command(start)}"
-    return sh("see why it has failed: journalctl -u {} -n 20", name) + then_start
+    elif unit.crashed:
+        program = "pacemakerd" if name == "pacemaker" else name
+        first = instruction("keep the core dump", sh("coredumpctl info -- {}", program))
+    elif unit.out_of_memory:
+        first = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
+    elif unit.active_state == "activating" and unit.sub_state != "auto-restart":
+        return instruction("wait, or see what it is doing", sh("systemctl status -- {}", name))
+    elif error_lines(unit.last_lines):
+        first = instruction("correct what it logged (not tested again); to see more", log)
+    elif unit.active_state == "inactive" and not unit.exited_fatally:
+        return instruction("start it", start_command(start))
+    return in_order(first, "then", start_command(start))
 
 
 def _describe_state(unit: Service, *, cause_logged: bool) -> str:

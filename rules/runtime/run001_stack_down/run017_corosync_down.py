@@ -48,6 +48,7 @@ done with sudo. After such a stop, a repair starts the daemon only if you select
 import re
 from collections.abc import Iterator
 
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
@@ -69,9 +70,11 @@ from hadoctor.thing import daemon, file
 from . import not_running_finding, reported_down_finding, start_command
 
 ALREADY_RUNNING = 18
-END_THE_OTHER = (
-    "find it with pgrep -a corosync; stop Pacemaker if it runs, and end that process;"
-    f" then: {FIX_COMMAND}"
+END_THE_OTHER = in_order(
+    "find it",
+    sh("pgrep -a corosync"),
+    "stop Pacemaker if it runs, and end that process; then",
+    FIX_COMMAND,
 )
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
@@ -145,14 +148,15 @@ def _with_rejection(finding: Finding, error: str, unit: Service | None, start: s
     meaning = explain_message(error)
     step = advice_for_service_error(error, "", "", meaning.next_step if meaning else "")
     objection = f"'corosync -t' fails: {quote_line(error)}"
-    message, then = f"corosync is not running: {objection}", f"then: {start_command(start)}"
+    message = f"corosync is not running: {objection}"
+    then: str = instruction("then", start_command(start))
     is_held = unit and (
         unit.masked or unit.has_bad_setting or unit.blockers or unit.unmet_condition
     )
     if is_held and finding.fix:
         # systemd does not even try, which is a second fault.
         message, then = f"{finding.message}; also, {objection}", finding.fix.title
-    return finding._replace(message=message, fix=guided(f"{step or 'correct that'}; {then}"))
+    return finding._replace(message=message, fix=guided(step or "correct that", then))
 
 
 def _without_earlier_exit(log: Log | Unknown, unit: Service | None) -> Log | Unknown:
@@ -183,7 +187,8 @@ def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, star
                 common=finding.common or finding.message,
                 notes=(*finding.notes, Note(evidence(defaults.source.name, path), f"in {name}")),
                 fix=guided(
-                    f"correct {name} in {source}, or the file that it names; then: {start_command(start)}"
+                    f"correct {name} in {source}, or the file that it names; then",
+                    start_command(start),
                 ),
             )
     return finding

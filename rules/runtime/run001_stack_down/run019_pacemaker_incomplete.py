@@ -38,6 +38,7 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services, unit_of
@@ -53,7 +54,7 @@ from hadoctor.thing import daemon
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.PACEMAKER_FAILING,
-    advice="find out why they ended: journalctl -u pacemaker -n 50",
+    advice=in_order("find out why they ended", sh("journalctl -u pacemaker -n 50")),
 )
 def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings:
     if stack.has_corosync_conf and stack.corosync is not None and stack.missing_daemons:

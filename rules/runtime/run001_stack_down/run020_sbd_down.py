@@ -39,20 +39,25 @@ Never, while SBD is enabled.
 * the daemon, killed
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Severity
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running_finding
 
-RESTART = f"it starts only with corosync: restart corosync and pacemaker {WITH_FIX}"
+RESTART = in_order("it starts only with corosync: restart corosync and pacemaker with", FIX_COMMAND)
 """The unit of sbd refuses a manual start."""
-AFTER_FAILURE = (
-    "correct what made it exit; test each disk: sbd -d DEVICE dump; then the watchdog: sbd query-watchdog;"
-    f" only then start the cluster here {WITH_FIX}"
+AFTER_FAILURE = in_order(
+    "correct what made it exit; test each disk",
+    sh("sbd -d DEVICE dump"),
+    "then the watchdog",
+    sh("sbd query-watchdog"),
+    "only then start the cluster here with",
+    FIX_COMMAND,
 )
 """The advice if the disks and the watchdog could not be examined, so that no other rule reports them."""
 

@@ -66,6 +66,7 @@ quorum {
 * the daemon, started without its certificates
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import NSSDB, Stack, lacks_certificates
 from hadoctor.facts.node.services import Services
@@ -95,6 +96,9 @@ def qdevice_without_certificates(
             services,
             "the quorum device gives this node no vote",
             message_suffix=f"; there are no certificates in {NSSDB}",
-            remedy="get the certificates: corosync-qdevice-net-certutil -Q, or copy the folder from"
-            " another node",
+            remedy=in_order(
+                "get the certificates",
+                sh("corosync-qdevice-net-certutil -Q"),
+                "or copy the folder from another node",
+            ),
         )

@@ -29,7 +29,7 @@ While you debug it.
 * the daemons, suspended one by one
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import OTHER_CLUSTER_PROGRAMS, Stack
 from hadoctor.facts.node.services import Services
@@ -54,8 +54,9 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
         for unit in services.services:
             if unit.frozen:
                 at = evidence(unit.origin, "FreezerState=frozen")
-                advice = sh(
-                    "find out who froze it; to let it continue: systemctl thaw -- {}", unit.name
+                advice = in_order(
+                    "find out who froze it; to let it continue",
+                    sh("systemctl thaw -- {}", unit.name),
                 )
                 yield _finding(unit.name, "is frozen by systemd", at, advice)
     if not stack.has_corosync_conf:
@@ -71,7 +72,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             name,
             f"is suspended by a signal (process {', '.join(numbers)})",
             evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
-            sh("find out who suspended it; to let it continue: kill -CONT {}", numbers),
+            in_order("find out who suspended it; to let it continue", sh("kill -CONT {}", numbers)),
         )
 
 

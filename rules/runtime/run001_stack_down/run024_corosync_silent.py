@@ -37,6 +37,7 @@ In the first seconds after it was started.
 
 import re
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -44,7 +45,7 @@ from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -58,7 +59,7 @@ PRIVATE_NETWORK = re.compile(r"PrivateNetwork=(yes|true|on|1)")
     when=When.NOW,
     shows=Condition.COROSYNC_SILENT,
     causes=Condition.COROSYNC_HANGS,
-    advice="read its last messages: journalctl -u corosync -n 50",
+    advice=in_order("read its last messages", sh("journalctl -u corosync -n 50")),
 )
 def corosync_silent(
     stack: Stack, running: RunningMap | Unknown, services: Services | Unknown
@@ -78,7 +79,10 @@ def corosync_silent(
             at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
             fix=guided(
-                f"remove that line, and run: systemctl daemon-reload; then restart corosync {WITH_FIX}"
+                "remove that line, and run",
+                sh("systemctl daemon-reload"),
+                "then restart corosync with",
+                FIX_COMMAND,
             ),
             about=(daemon("corosync"),),
         )

@@ -40,6 +40,7 @@ In the first seconds after Pacemaker was started.
 * the subdaemons, suspended
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.processes import Stack
@@ -56,7 +57,7 @@ from hadoctor.thing import daemon
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.PACEMAKER_FAILING,
-    advice="read their last messages: journalctl -u pacemaker -n 50",
+    advice=in_order("read their last messages", sh("journalctl -u pacemaker -n 50")),
 )
 def pacemaker_silent(
     stack: Stack, cluster: ClusterState | Unknown, services: Services | Unknown

@@ -34,11 +34,12 @@ While you test something.
 * corosync.service
 """
 
+from hadoctor.command import in_order
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -48,7 +49,9 @@ from hadoctor.thing import daemon
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    advice=f"put the node in standby and stop the daemon {AFTER_PLAN}; then start it with systemctl",
+    advice=in_order(
+        after_plan("put the node in standby and stop the daemon"), "then start it with systemctl"
+    ),
 )
 def started_by_hand(stack: Stack, services: Services) -> Findings:
     corosync, unit = stack.corosync, services.get("corosync")
@@ -64,7 +67,7 @@ def started_by_hand(stack: Stack, services: Services) -> Findings:
             # A standby needs Pacemaker.
             fix=None
             if stack.pacemaker
-            else guided(f"stop the daemon {AFTER_PLAN}; then start it with systemctl"),
+            else guided(after_plan("stop the daemon"), "then start it with systemctl"),
             about=(daemon("corosync"), daemon("pacemaker")),
             # Pacemaker's unit requires that of corosync. That unit fails while the daemon that was started
             # by hand runs, so Pacemaker cannot start.

@@ -28,6 +28,7 @@ If the cluster was stopped on purpose.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0, and pcs
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import NoCluster
 from hadoctor.facts.node.daemon_status import Daemons
@@ -43,7 +44,11 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="pacemaker",
     when=When.NOW,
     shows=Condition.PACEMAKER_DOWN | Condition.COROSYNC_DOWN,
-    advice="see why: systemctl status corosync pacemaker; journalctl -b -u corosync -u pacemaker -n 50",
+    advice=in_order(
+        "see why",
+        sh("systemctl status corosync pacemaker"),
+        sh("journalctl -b -u corosync -u pacemaker -n 50"),
+    ),
 )
 def status_refused(
     refusal: NoCluster, quorum: QuorumState | Unknown, daemons: Daemons | Unknown

@@ -33,6 +33,7 @@ While you test something.
 * corosync(8)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.config_drift import differences
 from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -51,7 +52,10 @@ from . import is_alone
     layer="corosync",
     shows=Condition.STALE_SETTINGS,
     may_cause=Condition.CUT_OFF | Condition.PACKETS_REJECTED,
-    advice="find the option that names the other file, in the unit or its EnvironmentFile: systemctl cat corosync",
+    advice=in_order(
+        "find the option that names the other file, in the unit or its EnvironmentFile",
+        sh("systemctl cat corosync"),
+    ),
 )
 def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -> Findings:
     process = stack.corosync

@@ -44,6 +44,7 @@ totem {
 * the daemon, with a changed file and after a reload
 """
 
+from hadoctor.command import in_order, instruction, prefixed
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference, differences
@@ -55,7 +56,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 from hadoctor.thing import node
@@ -171,17 +172,20 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
         if proxmox.present
         else "copy it to all nodes"
     )
-    reload = f"if the file is right, {distribute}, then reload it {WITH_FIX}"
+    reload = instruction(
+        f"{distribute}, then reload it with", FIX_COMMAND, condition="if the file is right"
+    )
     if required_action is Requires.DEVICE_RESTART:
-        return f"{reload}, and restart corosync-qdevice on each"
+        return in_order(reload, "and restart corosync-qdevice on each")
     if required_action < Requires.DEVICE_RESTART:
         return reload
-    how = f", {WITH_FIX}"
-    if proxmox.present:
-        how = f"; before that, {PAUSE_HA}" if may_use_ha(ha_status) else ""
     restart = (
         "restart the cluster software on one node after the other"
         if required_action is Requires.ROLLING_RESTART
         else "stop corosync on all and start it again"
     )
-    return f"if the file is right, {distribute}, then {restart}{how}"
+    step, condition = f"{distribute}, then {restart}", "if the file is right"
+    if not proxmox.present:
+        return instruction(f"{step} with", FIX_COMMAND, condition=condition)
+    pause = prefixed("before that, ", PAUSE_HA) if may_use_ha(ha_status) else ""
+    return in_order(instruction(step, condition=condition), pause)

@@ -29,11 +29,12 @@ Never.
 * the daemon, with a file that it rejects
 """
 
+from hadoctor.command import sh
 from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import CMAPCTL
@@ -60,6 +61,8 @@ def reload_rejected(running: RunningMap) -> Findings:
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
         at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
         why="it keeps the old settings, but cannot start with this file",
-        fix=guided(f"see what is wrong: corosync -t; then correct it, and reload {WITH_FIX}"),
+        fix=guided(
+            "see what is wrong", sh("corosync -t"), "then correct it, and reload with", FIX_COMMAND
+        ),
         data=RefusedReload(),
     )

@@ -36,7 +36,7 @@ While you roll out a change.
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import CMAPCTL
@@ -59,5 +59,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
             f"the nodes have read files with different config_version: {versions}",
             at=evidence(CMAPCTL, "runtime.members.*.config_version"),
             why="a node with a lower version than the others stops at its next start",
-            fix=guided(f"copy the right corosync.conf to all nodes, then reload it {WITH_FIX}"),
+            fix=guided(
+                "copy the right corosync.conf to all nodes, then reload it with", FIX_COMMAND
+            ),
         )

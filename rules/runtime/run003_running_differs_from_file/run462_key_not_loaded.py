@@ -72,7 +72,8 @@ def key_not_loaded(key: UnloadedKey) -> Findings:
         at=at,
         why="if the nodes now have different keys, the next restart or reload splits the cluster",
         fix=guided(
-            "compare the keys with 'hadoctor diagnose --all'; let corosync read a new key only"
-            " if all nodes have it, and on all at once"
+            "compare the keys with",
+            sh("hadoctor diagnose --all"),
+            "let corosync read a new key only if all nodes have it, and on all at once",
         ),
     )

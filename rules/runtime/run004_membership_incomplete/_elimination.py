@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from hadoctor.command import in_order, rewritten, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
@@ -40,9 +41,11 @@ NOTE_WIDTH = 108
 """The maximum width of a note, including its origin."""
 MAX_ALTERNATIVES = 2
 """The number of causes that are named after the first one."""
-DECIDING_STEP = f"to find out, on {{node}}: hadoctor diagnose; or from here: {DIAGNOSE_ALL}"
+DECIDING_STEP = in_order(
+    "to find out, on {node}", sh("hadoctor diagnose"), "or from here", DIAGNOSE_ALL
+)
 """The next step if no cause has any evidence."""
-PROBE_HINT = "to rule out more: hadoctor diagnose --probe"
+PROBE_HINT = in_order("to rule out more", sh("hadoctor diagnose --probe"))
 
 
 class AbsenceReason(NamedTuple):
@@ -109,7 +112,10 @@ def fencing_reason(
         )
     return AbsenceReason(
         f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",
-        f"see whether {absent.name} has started corosync since; then look for the reason: {DIAGNOSE_ALL}",
+        in_order(
+            f"see whether {absent.name} has started corosync since; then look for the reason",
+            DIAGNOSE_ALL,
+        ),
     )
 
 
@@ -199,10 +205,11 @@ class MissingNodeFacts(NamedTuple):
             notes.append(Note(evidence(listed(other_names)), text))
         alive = tuple(peer.name for peer in absent if self.evidence_for(peer).alive)
         weight = best.weight(signs)
-        step = (best.step if weight >= HINTED_WEIGHT else DECIDING_STEP).format(node=listed(names))
+        template = best.step if weight >= HINTED_WEIGHT else DECIDING_STEP
+        step = rewritten(template, lambda text: text.format(node=listed(names)))
         return AbsenceReason(
             why=_describe_causes(signs, names),
-            step=f"{step}; {PROBE_HINT}" if self._probe_helps(result, signs) else step,
+            step=in_order(step, PROBE_HINT) if self._probe_helps(result, signs) else step,
             notes=tuple(notes),
             alive=Alive(alive) if len(alive) == len(absent) else None,
             guess=_describe_cause(best, signs, names) if weight >= SUPPORTED_WEIGHT else "",

@@ -4,11 +4,12 @@ ranking."""
 from collections.abc import Callable
 from typing import NamedTuple
 
-from hadoctor.phrase import WITH_FIX
+from hadoctor.command import in_order, instruction, sh
+from hadoctor.phrase import FIX_COMMAND
 
 from ._evidence import PeerEvidence
 
-DIAGNOSE_ALL = "hadoctor diagnose --all"
+DIAGNOSE_ALL = sh("hadoctor diagnose --all")
 SUPPORTED_WEIGHT = 50
 """The weight from which a cause counts as supported by evidence."""
 HINTED_WEIGHT = 40
@@ -99,7 +100,10 @@ CAUSES = (
     MissingNodeCause(
         "",
         "this node's nodeid has changed {own_id_change}, but not in the nodelist of {node}",
-        f"give this node the same nodeid in corosync.conf on all nodes, and apply it {WITH_FIX}",
+        in_order(
+            "give this node the same nodeid in corosync.conf on all nodes, and apply it with",
+            FIX_COMMAND,
+        ),
         lambda signs: signs.answers or signs.peer_down,
         lambda signs: 0 if not signs.own_id_change else 78 if signs.corosync_runs else 44,
         is_local=True,
@@ -107,7 +111,9 @@ CAUSES = (
     MissingNodeCause(
         "",
         "packets are lost in one direction only, from this node to corosync on {node}",
-        "to find out where, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
+        in_order(
+            "to find out where, on {node}", sh("hadoctor diagnose"), "or from here", DIAGNOSE_ALL
+        ),
         lambda signs: "",
         lambda signs: 60 if _is_lost_one_way(signs) else 0,
         is_symptom=True,
@@ -115,7 +121,9 @@ CAUSES = (
     MissingNodeCause(
         "",
         "ARP replies arrive from {node}, but no IP packets",
-        "to find out why, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
+        in_order(
+            "to find out why, on {node}", sh("hadoctor diagnose"), "or from here", DIAGNOSE_ALL
+        ),
         lambda signs: "",
         lambda signs: 50 if _only_answers_arp(signs) else 0,
         is_symptom=True,
@@ -130,7 +138,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "{node} has a wrong ARP entry or route for this node",
-        "on {node}: ip neigh; ip route",
+        in_order("on {node}", sh("ip neigh"), sh("ip route")),
         lambda signs: "",
         lambda signs: 42 if _only_answers_arp(signs) else 0,
     ),
@@ -145,7 +153,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "only the path between this node and {node} is broken",
-        "test the paths between all nodes: " + DIAGNOSE_ALL,
+        in_order("test the paths between all nodes", DIAGNOSE_ALL),
         lambda signs: "",
         # If the peer were off, the nodes that we are connected to would form a ring with us.
         lambda signs: 77 if signs.connected_outsiders else 0,
@@ -160,8 +168,10 @@ CAUSES = (
     MissingNodeCause(
         "",
         "the network filters UDP to this node, or the others do not have it in their nodelist",
-        "check security groups and the other nodes' firewalls; compare the running nodelists: "
-        + DIAGNOSE_ALL,
+        in_order(
+            "check security groups and the other nodes' firewalls; compare the running nodelists",
+            DIAGNOSE_ALL,
+        ),
         lambda signs: signs.peer_down,
         lambda signs: (
             65
@@ -174,8 +184,10 @@ CAUSES = (
     MissingNodeCause(
         "power or cable",
         "{node} {are} off or cut off from this node",
-        "check the power and network of {node}; if it is up, compare the addresses: "
-        + DIAGNOSE_ALL,
+        in_order(
+            "check the power and network of {node}",
+            instruction("compare the addresses", DIAGNOSE_ALL, condition="if it is up"),
+        ),
         lambda signs: signs.alive,
         _power_weight,
         measurable=True,
@@ -223,7 +235,7 @@ CAUSES = (
     MissingNodeCause(
         "a stopped corosync",
         "corosync is not running on {node}, or not for this cluster",
-        "find out why, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
+        in_order("find out why, on {node}", sh("hadoctor diagnose"), "or from here", DIAGNOSE_ALL),
         lambda signs: signs.corosync_runs or signs.host_unreachable,
         # Without corosync, the peer's host would report a closed port. Silence makes this cause less
         # likely, but a firewall may suppress that report.
@@ -232,7 +244,10 @@ CAUSES = (
     MissingNodeCause(
         "a filter here",
         "a firewall or filter on this node drops the packets",
-        "check the firewall of this node; to see where they are dropped, as root: hadoctor diagnose",
+        in_order(
+            "check the firewall of this node; to see where they are dropped, as root",
+            sh("hadoctor diagnose"),
+        ),
         lambda signs: (
             "" if signs.dropped_here else signs.answers or signs.peer_down or signs.not_dropped_here
         ),
@@ -241,7 +256,7 @@ CAUSES = (
     MissingNodeCause(
         "a filter elsewhere",
         "a firewall on {node} or the network drops corosync's packets",
-        "compare the firewalls of the nodes: " + DIAGNOSE_ALL,
+        in_order("compare the firewalls of the nodes", DIAGNOSE_ALL),
         lambda signs: signs.answers or signs.host_unreachable,
         # If the peer answers, the weight is 0, so that this cause is not listed as ruled out: a filter may
         # still drop some packets, which is a separate cause below.
@@ -252,7 +267,9 @@ CAUSES = (
     MissingNodeCause(
         "a multicast filter",
         "a firewall or a switch may filter the multicast address {multicast_group} (IGMP snooping without a querier)",
-        "compare the daemons, multicast addresses and firewalls of the nodes: " + DIAGNOSE_ALL,
+        in_order(
+            "compare the daemons, multicast addresses and firewalls of the nodes", DIAGNOSE_ALL
+        ),
         lambda signs: signs.peer_down,
         _multicast_weight,
     ),
@@ -272,21 +289,21 @@ CAUSES = (
     MissingNodeCause(
         "different keys",
         "the nodes have different keys, crypto settings or transports",
-        "compare the keys and files of the nodes: " + DIAGNOSE_ALL,
+        in_order("compare the keys and files of the nodes", DIAGNOSE_ALL),
         lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
         lambda signs: 55 if signs.rejected else 40 if signs.packets_arrive else 11,
     ),
     MissingNodeCause(
         "different keys",
         "this node has an authkey but does not use it, while {node} does",
-        "compare the crypto settings of the nodes: " + DIAGNOSE_ALL,
+        in_order("compare the crypto settings of the nodes", DIAGNOSE_ALL),
         lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
         lambda signs: 56 if signs.unused_key else 0,
     ),
     MissingNodeCause(
         "different ports",
         "the nodes use different ports or multicast addresses",
-        "compare corosync.conf on the nodes: " + DIAGNOSE_ALL,
+        in_order("compare corosync.conf on the nodes", DIAGNOSE_ALL),
         lambda signs: (
             signs.answers
             or signs.accepted
@@ -299,7 +316,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "the nodelist on {node} differs",
-        "compare corosync.conf on the nodes: " + DIAGNOSE_ALL,
+        in_order("compare corosync.conf on the nodes", DIAGNOSE_ALL),
         # A closed port does not rule this out: a corosync that is bound to another address leaves the port
         # closed on this one.
         lambda signs: signs.host_unreachable,
@@ -315,7 +332,7 @@ CAUSES = (
     MissingNodeCause(
         "general loss or delay",
         "the network delays or loses packets, or drops large ones",
-        "test the paths between all nodes: " + DIAGNOSE_ALL,
+        in_order("test the paths between all nodes", DIAGNOSE_ALL),
         lambda signs: signs.pings_clean or signs.peer_down,
         _loss_weight,
         measurable=True,
@@ -323,7 +340,7 @@ CAUSES = (
     MissingNodeCause(
         "general loss or delay",
         "the path to {node} is congested or too slow: knet's pings are answered too late",
-        "look for bulk traffic, a rate limit or a detour; test all paths: " + DIAGNOSE_ALL,
+        in_order("look for bulk traffic, a rate limit or a detour; test all paths", DIAGNOSE_ALL),
         lambda signs: signs.pings_clean or signs.peer_down,
         lambda signs: (
             86
@@ -335,7 +352,7 @@ CAUSES = (
     MissingNodeCause(
         "general loss or delay",
         "this node's connection is congested or too slow: knet's pings are answered too late",
-        "look for bulk traffic, a rate limit or a detour; test all paths: " + DIAGNOSE_ALL,
+        in_order("look for bulk traffic, a rate limit or a detour; test all paths", DIAGNOSE_ALL),
         lambda signs: signs.pings_clean or signs.peer_down,
         lambda signs: (
             86 if signs.answers_late and signs.all_fail_alike and not signs.only_udp_affected else 0
@@ -345,7 +362,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "packets are lost between {node} and {members}, while this node reaches both",
-        "test the paths between all nodes: " + DIAGNOSE_ALL,
+        in_order("test the paths between all nodes", DIAGNOSE_ALL),
         lambda signs: "",
         lambda signs: (
             0 if not (signs.answers and signs.members) else 20 if signs.answers_late else 60
@@ -354,7 +371,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "a filter or rate limit drops some of corosync's packets",
-        "test the paths between all nodes: " + DIAGNOSE_ALL,
+        in_order("test the paths between all nodes", DIAGNOSE_ALL),
         lambda signs: "",
         lambda signs: (
             86
@@ -369,14 +386,14 @@ CAUSES = (
     MissingNodeCause(
         "",
         "corosync on {node} hangs or is overloaded",
-        "on {node}: hadoctor diagnose",
+        in_order("on {node}", sh("hadoctor diagnose")),
         lambda signs: signs.peer_down,
         lambda signs: 46 if signs.answers else 20 if signs.silent else 2,
     ),
     MissingNodeCause(
         "",
         "another host has the address of {node}",
-        "find that host by its hardware address: ip neigh",
+        in_order("find that host by its hardware address", sh("ip neigh")),
         lambda signs: signs.single_mac or signs.host_unreachable,
         lambda signs: (
             95 if signs.several_macs else 40 if signs.port_closed and signs.corosync_runs else 2
@@ -386,7 +403,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "another host has the address of this node",
-        "on {node}: hadoctor diagnose --probe",
+        in_order("on {node}", sh("hadoctor diagnose --probe")),
         lambda signs: (
             signs.answers
             or signs.accepted

@@ -54,6 +54,7 @@ While a node is down on purpose.
 * the daemons, with nodes cut off, stopped and killed
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
@@ -155,7 +156,10 @@ def node_missing(
             why="a node is off or cut off, or corosync is down there; a node that was removed, or a"
             " quorum device that does not run, may also still count",
             fix=guided(
-                "compare the members with the nodelist; on the missing node: hadoctor diagnose",
-                with_all_nodes="compare the members with the nodelist: corosync-quorumtool -s",
+                "compare the members with the nodelist; on the missing node",
+                sh("hadoctor diagnose"),
+                with_all_nodes=in_order(
+                    "compare the members with the nodelist", sh("corosync-quorumtool -s")
+                ),
             ),
         )

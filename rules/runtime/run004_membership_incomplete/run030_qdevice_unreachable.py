@@ -42,7 +42,7 @@ While the server of the quorum device is being restarted.
 * the daemon, without its server
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, rewritten, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.explanations import explain_message
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line
@@ -60,21 +60,21 @@ from hadoctor.facts.node.votequorum import (
 )
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port
 
-ADVICE = "on the server, check its firewall and: systemctl status corosync-qnetd"
+ADVICE = in_order("on the server, check its firewall and", sh("systemctl status corosync-qnetd"))
 CONNECTION_FAILURES = {
     "connecting": (
         "the server neither answers nor refuses the connection",
         "a firewall drops the packets, or the server's host is down",
-        "allow tcp/{port} on the server and on the way; to test it: {test}",
+        in_order("allow tcp/{port} on the server and on the way; to test it"),
     ),
     "connect failed": (
         "the connection is refused, or there is no route",
         "corosync-qnetd is not running, its host is down, or a firewall rejects the connection",
-        "on the server: systemctl status corosync-qnetd; to test it from here: {test}",
+        in_order("on the server", sh("systemctl status corosync-qnetd"), "to test it from here"),
     ),
 }
 """For each state of corosync-qdevice: what it means, the possible reasons, and the next step."""
@@ -133,18 +133,19 @@ def qdevice_unreachable(
                 f"{name} has no quorum device: {voter.device}",
                 at=evidence("corosync-quorumtool -s", voter.device),
                 why="corosync-qdevice is not running there, or cannot reach its server",
-                fix=guided(f"on {name}: systemctl status corosync-qdevice"),
+                fix=guided(instruction("", sh("systemctl status corosync-qdevice"), node=name)),
                 about=(daemon("corosync-qdevice"), node(name)),
             )
 
 
 def _as_cause_of_outage(finding: Finding) -> Finding:
     """A restart can lose no vote, and is the only way to load new certificates or settings."""
-    restart = f"restart corosync-qdevice {WITH_FIX}"
+    restart = in_order("restart corosync-qdevice with", FIX_COMMAND)
     return finding._replace(
         severity=Severity.ERROR,
         fix=guided(
-            f"{restart}; if that does not help, {finding.fix.title if finding.fix else ADVICE}"
+            restart,
+            prefixed("if that does not help, ", finding.fix.title if finding.fix else ADVICE),
         ),
         data=DecisiveVote(),
     )
@@ -178,7 +179,7 @@ def _unconnected_finding(
         reason, possibilities, step = CONNECTION_FAILURES[reason]
         why = f"{possibilities}; {why}"
         test = sh("nc -vz -w 5 -- {} {}", server.strip("[]"), str(server_port))
-        step = step.format(port=server_port, test=test)
+        step = in_order(rewritten(step, lambda text: text.format(port=server_port)), test)
     state = "is not connected, but its last vote still counts" if has_vote else "gives no vote"
     finding = Finding(
         f"the quorum device {device.host} {state}: {reason}",

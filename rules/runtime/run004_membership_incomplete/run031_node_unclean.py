@@ -39,6 +39,7 @@ Never. While fencing is under way it passes by itself.
 * the daemons, killed
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -52,7 +53,7 @@ from .._status_evidence import crm_mon_evidence
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.NODE_UNCLEAN,
-    advice="see whether fencing makes progress: stonith_admin --history '*'",
+    advice=in_order("see whether fencing makes progress", sh("stonith_admin --history '*'")),
 )
 def node_unclean(cluster: ClusterState) -> Findings:
     # Without quorum every other node counts as unclean, which says nothing about it.

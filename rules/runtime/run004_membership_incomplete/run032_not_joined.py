@@ -43,6 +43,7 @@ In the first half minute after the node was started.
 * the daemons, stopped and killed
 """
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -82,4 +83,4 @@ def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings
 
 def _diagnose_on_node(name: str) -> Fix:
     """Returns the advice to run a diagnosis on the node itself, as only that can tell more."""
-    return guided(f"on {name}: hadoctor diagnose")
+    return guided(instruction("", sh("hadoctor diagnose"), node=name))

@@ -29,6 +29,7 @@ elects one. That is only a warning.
 * the daemons, started
 """
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.services import Services, unit_of
@@ -46,7 +47,11 @@ NO_DC_LINE = '<current_dc present="false"/>'
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.NO_DC,
-    advice="if the election takes more than a minute: journalctl -u pacemaker -n 50",
+    advice=instruction(
+        "",
+        sh("journalctl -u pacemaker -n 50"),
+        condition="if the election takes more than a minute",
+    ),
 )
 def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
     if cluster.starting:

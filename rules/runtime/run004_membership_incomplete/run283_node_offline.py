@@ -33,7 +33,7 @@ If the node was stopped on purpose.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, OtherPartitions
 from hadoctor.facts.node.membership import Membership
@@ -78,9 +78,12 @@ def node_offline(
             at=crm_mon_evidence(f'name="{member.name}" online="false"'),
             why="that entry is left from another node ID",
             fix=guided(
-                sh("remove it by its ID: crm_node --force --remove {}", member.id)
+                in_order("remove it by its ID", sh("crm_node --force --remove {}", member.id))
                 if member.id.isdecimal()
-                else "compare the IDs of both entries with the nodelist: crm_mon -1 --show-detail"
+                else in_order(
+                    "compare the IDs of both entries with the nodelist",
+                    sh("crm_mon -1 --show-detail"),
+                )
             ),
             about=(node(member.name),),
             causes=Condition.NODE_UNCLEAN,
@@ -107,7 +110,12 @@ def node_offline(
             at=crm_mon_evidence(f'name="{absent[0]}" online="false"'),
             why="the status does not show whether it is off, stopped or cut off",
             fix=guided(
-                f"on {absent[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"
+                instruction(
+                    "",
+                    sh("systemctl status corosync pacemaker"),
+                    sh("corosync-quorumtool -s"),
+                    node=absent[0],
+                )
             ),
             severity=Severity.WARNING if harmless else None,
             about=tuple(map(node, absent)),
@@ -122,7 +130,7 @@ def _separate_partitions(partitions: OtherPartitions) -> Finding:
         at=evidence("the lists of members"),
         why="the usual reasons are a firewall that blocks UDP port 5405, a name that resolves to a loopback"
         " address in /etc/hosts, and different files /etc/corosync/authkey",
-        fix=guided(f"on {first[0]} and {second[0]}: journalctl -u corosync -n 50"),
+        fix=guided(f"on {first[0]} and {second[0]}", sh("journalctl -u corosync -n 50")),
         layer="corosync",
         about=tuple(map(node, (*first, *second))),
     )

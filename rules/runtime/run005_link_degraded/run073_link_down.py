@@ -38,7 +38,7 @@ While somebody works on the network.
 * the daemon, with interfaces taken down
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.pings import Ping, Pings
@@ -53,7 +53,9 @@ from . import STATS, address_suffix
 
 CHECK_LINK = "check the cables and switch of that link"
 LINK_FIX = guided(
-    f"{CHECK_LINK}, and run this on the other node: hadoctor diagnose", with_all_nodes=CHECK_LINK
+    f"{CHECK_LINK}, and run this on the other node",
+    sh("hadoctor diagnose"),
+    with_all_nodes=CHECK_LINK,
 )
 
 
@@ -176,7 +178,10 @@ def _faulty_ring_finding(ring_number: int, health: LinkHealth, unanswered: list[
         fix=guided(
             f"check the cables and switch ports of that ring at {', '.join(names)} and here"
             if names
-            else "check the cables and switch of that ring; to find the node: hadoctor diagnose --probe"
+            else in_order(
+                "check the cables and switch of that ring; to find the node",
+                sh("hadoctor diagnose --probe"),
+            )
         ),
         about=(*links(ring_number), *map(node, names)),
         layer="network",

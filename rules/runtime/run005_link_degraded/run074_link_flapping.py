@@ -40,6 +40,7 @@ While somebody works on the network.
 * the daemon, with packets lost in a switch
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.interface_health import Carriers
@@ -61,7 +62,7 @@ from . import address_suffix
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
-    advice="check the cables and switch of that link; to see errors: ip -s link",
+    advice=in_order("check the cables and switch of that link; to see errors", sh("ip -s link")),
 )
 def link_flapping(
     running: RunningMap,

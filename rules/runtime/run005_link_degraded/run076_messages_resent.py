@@ -29,6 +29,7 @@ A few repeated messages are normal when a node joins.
 * the daemon, with packets lost in a switch
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -46,7 +47,7 @@ MIN_RETRANSMITS = 2
     layer="corosync",
     when=When.NOW,
     shows=Condition.PACKETS_LOST,
-    advice="look for dropped packets on all nodes: ip -s link",
+    advice=in_order("look for dropped packets on all nodes", sh("ip -s link")),
 )
 def messages_resent(ring: Ring) -> Findings:
     if ring.recently_retransmitted >= MIN_RETRANSMITS:

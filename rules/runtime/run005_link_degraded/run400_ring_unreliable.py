@@ -31,6 +31,7 @@ While somebody works on the network, and for ten minutes afterwards.
 * corosync 2.4.6, with packets lost in one direction
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth, RingAddress
 from hadoctor.facts.node.log import Log
@@ -51,7 +52,9 @@ from . import address_suffix
     layer="network",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
-    advice="check the cables, switch and firewalls of that ring; to see errors: ip -s link",
+    advice=in_order(
+        "check the cables, switch and firewalls of that ring; to see errors", sh("ip -s link")
+    ),
 )
 def ring_unreliable(health: LinkHealth, log: Log | Unknown) -> Findings:
     # Pasted lines are reported by RUN300.

@@ -150,5 +150,5 @@ def why_command_fix(reasons: Reasons, name: str) -> Fix | None:
     if not reasons.answers:
         return None
     return guided(
-        sh("see which commands would help: hadoctor why {}", (name, *reasons.why_arguments))
+        "see which commands would help", sh("hadoctor why {}", (name, *reasons.why_arguments))
     )

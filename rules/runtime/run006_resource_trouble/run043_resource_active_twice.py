@@ -32,7 +32,7 @@ Never.
 * Pacemaker Explained: multiple-active
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -48,7 +48,10 @@ from .._trouble_wording import trouble_finding
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh -r NAME",
+    advice=in_order(
+        "stop the copy that the cluster did not start, and disable its start at boot; then",
+        sh("crm_resource --refresh -r NAME"),
+    ),
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.ACTIVE_ON_SEVERAL_NODES):
@@ -64,8 +67,8 @@ def resource_active_twice(cluster: ClusterState) -> Findings:
         )
         if not trouble.instances.first.managed:
             probe = sh("crm_resource --refresh --resource={}", trouble.instances.id)
-            advice = (
-                f"it is unmanaged, so one place may be out of date; before you stop a copy: {probe}"
+            advice = instruction(
+                "it is unmanaged, so one place may be out of date; before you stop a copy", probe
             )
             finding = finding._replace(fix=guided(advice))
         yield finding

@@ -44,7 +44,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon and crm_simulate of 2.1.5
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.action_failures import (
@@ -74,7 +74,9 @@ INTENDED = "this may be on purpose"
     when=When.NOW,
     always_in_overview=True,
     shows=Condition.RESOURCE_STOPPED,
-    advice="see what keeps it from running: crm_simulate --live-check --show-scores",
+    advice=in_order(
+        "see what keeps it from running", sh("crm_simulate --live-check --show-scores")
+    ),
 )
 def resource_not_started(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> Findings:
     # Resources that wait for the same resource share one finding.

@@ -60,7 +60,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the agent ocf:heartbeat:IPaddr2
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.defect import AwaitsRecovery
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -71,7 +71,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import recurring_monitors
-from hadoctor.phrase import AFTER_PROBE
+from hadoctor.phrase import after_probe
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -105,11 +105,11 @@ def floating_address_missing(
         monitors = recurring_monitors(pacemaker, vip.resource)
         restart = sh("crm_resource --restart --resource={}", instances.id)
         # Pacemaker does not restart a resource that it does not manage.
-        step = (
-            "restart it"
-            if managed
-            else f"let the cluster manage it again, {AFTER_PROBE}; then restart it"
-        )
+        step = instruction("restart it, and what depends on it", restart)
+        if not managed:
+            step = in_order(
+                after_probe("let the cluster manage it again,"), prefixed("then ", step)
+            )
         yield Finding(
             f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the resource runs",
             at=evidence("ip -j addr", f"no {vip.literal}"),
@@ -118,9 +118,7 @@ def floating_address_missing(
             else "clients get no answer until the next monitor notices it"
             if monitors
             else "clients get no answer, and the cluster does not notice it: the resource has no monitor",
-            fix=guided(f"{step}, and what depends on it: {restart}")
-            if not (managed and monitors)
-            else None,
+            fix=guided(step) if not (managed and monitors) else None,
             about=resources(instances.id),
             data=None if managed else AwaitsRecovery(),
         )

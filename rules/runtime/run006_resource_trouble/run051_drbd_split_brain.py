@@ -53,7 +53,7 @@ If you have disconnected it yourself, for example before an upgrade.
 import re
 from collections.abc import Sequence
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import Event
@@ -82,7 +82,9 @@ _SUBJECT = re.compile(r"\bblock drbd(\d+): |\bdrbd ([^\s/:]+)(?:/\d+ drbd\d+)?(?
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="look for a split brain before you reconnect: journalctl -k | grep -i drbd",
+    advice=in_order(
+        "look for a split brain before you reconnect", sh("journalctl -k | grep -i drbd")
+    ),
 )
 def drbd_split_brain(
     drbd: Drbd,
@@ -166,38 +168,59 @@ def _with_way_out(
     reconnect = []
     if not is_split:
         choice = f"if it is a split brain, {choice}"
-        reconnect = [sh("if somebody has only disconnected it: drbdadm connect {}", name)]
-    image = sh("its files, or an image of the disk that this names: drbdadm sh-ll-dev {}", name)
+        reconnect = [
+            instruction(
+                "", sh("drbdadm connect {}", name), condition="if somebody has only disconnected it"
+            )
+        ]
+    image = in_order(
+        "its files, or an image of the disk that this names", sh("drbdadm sh-ll-dev {}", name)
+    )
     warning = "no node is the primary, and either may have the older data"
     if primaries:
         warning = f"the primary is {listed(sorted(primaries))}, but may have the older data"
-    ways = f"{choice}: {image}; then, {first}", f"after saving, {second}", *reconnect
+    ways = (
+        in_order(prefixed(f"{choice}: ", image), prefixed("then, ", first)),
+        prefixed("after saving, ", second),
+        *reconnect,
+    )
     ending = f"{choice} ({warning})", "RUN051 above has the steps", *reconnect
     return finding._replace(
         why=f"{warning}; a failover to {listed(sides[1])} would bring back other data",
         fix=guided_choice(*ways),
-        data=DestructiveFix("; ".join(ending)),
+        data=DestructiveFix(in_order(*ending)),
     )
 
 
 def _steps(
     name: str, kept: Sequence[str], lost: Sequence[str], clone: str, *, must_demote: bool
 ) -> str:
-    discard = sh("drbdadm disconnect {0}; drbdadm connect --discard-my-data {0}", name)
+    discard = sh("drbdadm disconnect {}", name), sh("drbdadm connect --discard-my-data {}", name)
     steps = [
-        f"on {listed(lost)}: {discard}",
-        f"on {listed(kept)}: {sh('drbdadm connect {}', name)}",
+        instruction("", *discard, node=listed(lost)),
+        instruction("", sh("drbdadm connect {}", name), node=listed(kept)),
     ]
     if must_demote and clone:
         # All releases of Pacemaker accept this older name of the role.
         demote = Shell.NONE.set_meta(clone, "target-role", "Slave")
-        steps.insert(0, f"stop the service on {listed(lost)}: {demote} && crm_resource --wait")
-        steps.append(f"once they are connected: {Shell.NONE.delete_meta(clone, 'target-role')}")
+        steps.insert(
+            0,
+            instruction(
+                f"stop the service on {listed(lost)}", sh("{} && crm_resource --wait", demote)
+            ),
+        )
+        steps.append(
+            instruction(
+                "",
+                Shell.NONE.delete_meta(clone, "target-role"),
+                condition="once they are connected",
+            )
+        )
     elif must_demote:
         steps.insert(
-            0, f"stop what uses it on {listed(lost)}, and: {sh('drbdadm secondary {}', name)}"
+            0,
+            in_order(f"stop what uses it on {listed(lost)}, and", sh("drbdadm secondary {}", name)),
         )
-    return (
-        f"to keep the data of {listed(kept)}, which destroys the writes that are only on"
-        f" {listed(lost)}: {'; then '.join(steps)}"
-    )
+    loss = f"which destroys the writes that are only on {listed(lost)}"
+    first = prefixed(f"to keep the data of {listed(kept)}, {loss}: ", steps[0])
+    return in_order(first, *(prefixed("then ", step) for step in steps[1:]))

@@ -44,6 +44,7 @@ While the other node is down on purpose.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.drbd_ports import ClosedDrbdPort, closed_drbd_ports
@@ -63,7 +64,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="resources",
     when=When.NOW,
     shows=Condition.DIVERGING | Condition.RESOURCE_FAULTY,
-    advice="check the replication link, and on the peer: drbdadm status",
+    advice=in_order("check the replication link, and on the peer", sh("drbdadm status")),
 )
 def drbd_not_connected(
     drbd: Drbd,

@@ -39,7 +39,7 @@ While you replace the disk.
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import Drbd, DrbdResource
 from hadoctor.facts.node.replication import ReplicaReports
@@ -64,7 +64,7 @@ complete."""
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="look for disk errors: drbdadm status; journalctl -k -p err",
+    advice=in_order("look for disk errors", sh("drbdadm status"), sh("journalctl -k -p err")),
 )
 def drbd_disk_unusable(drbd: Drbd, reports: ReplicaReports | Unknown) -> Findings:
     for resource in drbd.resources:
@@ -97,7 +97,7 @@ def _bad_peers(resource: DrbdResource, command: str) -> Iterator[Finding]:
                 f"the disk of DRBD resource '{resource.name}' on {name} is {states[0]}",
                 at=evidence(command, states[0]),
                 why="that node cannot take over",
-                fix=guided(f"on {name}, see what has happened: journalctl -k | grep -i drbd"),
+                fix=guided(f"on {name}, see what has happened", sh("journalctl -k | grep -i drbd")),
             )
 
 
@@ -111,8 +111,13 @@ def _blocked(resource: DrbdResource, command: str) -> Finding:
         why="the service cannot use its data" if is_primary else "this node cannot take over",
         severity=Severity.ERROR if is_primary else None,
         fix=guided(
-            "see why DRBD waits, for example for its fence handler: journalctl -k | grep -i drbd"
+            in_order(
+                "see why DRBD waits, for example for its fence handler",
+                sh("journalctl -k | grep -i drbd"),
+            )
             if resource.has_quorum
-            else sh("bring back or reconnect its peers: drbdadm status {}", resource.argument)
+            else in_order(
+                "bring back or reconnect its peers", sh("drbdadm status {}", resource.argument)
+            )
         ),
     )

@@ -39,6 +39,7 @@ While fencing is in progress.
 * the daemons, killed on a node whose fence device fails
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Finding, Severity
@@ -55,7 +56,7 @@ from .._status_evidence import crm_mon_evidence
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_STOPPED,
-    advice="see whether fencing makes progress: stonith_admin --history '*'",
+    advice=in_order("see whether fencing makes progress", sh("stonith_admin --history '*'")),
 )
 def waits_for_fencing(cluster: ClusterState) -> Findings:
     # Without quorum every other node counts as unclean.

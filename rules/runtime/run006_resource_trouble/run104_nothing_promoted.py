@@ -42,6 +42,7 @@ clone dbs db meta promotable=true
 * crm_mon and crm_simulate of 2.1.5
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.cluster import ClusterState
@@ -68,7 +69,10 @@ from ._standing_still import rate_stopped, why_command_fix
     always_in_overview=True,
     shows=Condition.RESOURCE_FAULTY,
     causes=Condition.RESOURCE_STOPPED,
-    advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",
+    advice=in_order(
+        "check the replication, and the scores",
+        sh("crm_simulate --live-check --show-scores | grep promotion"),
+    ),
 )
 def nothing_promoted(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, replications: Replications
@@ -104,8 +108,9 @@ def _choice_of_copy(replications: Replications, name: str, cluster: ClusterState
     if not (replication and (compare := how_to_find_newest(replication, cluster))):
         return None
     return guided(
-        f"{compare}; then promote the NODE with the highest, as any other loses writes:"
-        f" {promotion_command(replication, 'NODE')}"
+        compare,
+        "then promote the NODE with the highest, as any other loses writes",
+        promotion_command(replication, "NODE"),
     )
 
 

@@ -30,7 +30,7 @@ If it runs only at some hours, or only at one of several sites.
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import FailedOn, explain_exit_code, summarize_failure
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -55,7 +55,9 @@ from ._status_only import cluster_obstacle, find_idle
     # Not RESOURCE_STOPPED, because the diagnosis would then name any absent node as the cause of this
     # finding.
     shows=Condition.RESOURCE_FAULTY,
-    advice="on any node: cibadmin --query > cib.xml; then: hadoctor diagnose cib.xml",
+    advice=in_order(
+        "on any node", sh("cibadmin --query > cib.xml"), "then", sh("hadoctor diagnose cib.xml")
+    ),
 )
 def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     if cluster_obstacle(cluster):

@@ -28,6 +28,7 @@ While the cluster is starting.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
@@ -44,7 +45,7 @@ from ._status_only import cluster_obstacle, find_idle
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_STOPPED,
-    advice="correct that, and see whether it starts: crm_mon -1 -r",
+    advice=in_order("correct that, and see whether it starts", sh("crm_mon -1 -r")),
 )
 def held_back_by_cluster(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     why = cluster_obstacle(cluster)

@@ -28,13 +28,14 @@ While the work that it was set for goes on.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.command import instruction
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import AFTER_PROBE, quoted
+from hadoctor.phrase import after_probe, quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -53,14 +54,16 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
         return
     if cluster.maintenance or cluster.stop_all_resources:
         name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"
-        probe = f", and {AFTER_PROBE}; then" if cluster.maintenance else ""
+        # Shell.NONE gives the command for Pacemaker's own tools, without crmsh or pcs.
+        command = Shell.NONE.delete_property(name)
         yield Finding(
             "the cluster is in maintenance mode: nothing is started, stopped or recovered"
             if cluster.maintenance
             else "stop-all-resources is set: all resources stay stopped",
             at=crm_mon_evidence(f'{name}="true"'),
-            # Shell.NONE gives the command for Pacemaker's own tools, without crmsh or pcs.
-            fix=guided(f"when the work is done{probe}: {Shell.NONE.delete_property(name)}"),
+            fix=guided(after_probe("when the work is done, and"), "then", command)
+            if cluster.maintenance
+            else guided(instruction("", command, condition="when the work is done")),
         )
         return
     configured = [resource for resource in by_resource(cluster) if not resource.first.orphaned]
@@ -85,13 +88,13 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
 
 def _switched_off_finding(names: list[str], state: str, line: str, setting: str) -> Finding:
     command = Shell.NONE.delete_meta(names[0], setting)
-    probe = f", {AFTER_PROBE}; then" if setting == "is-managed" else ""
+    undo = "unless that is intended, undo it where it was set"
     return Finding(
         f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
         at=crm_mon_evidence(f'id="{names[0]}" {line}'),
         why="the cluster does not start or recover such a resource",
-        fix=guided(
-            f"unless that is intended, undo it where it was set{probe}, for example: {command}"
-        ),
+        fix=guided(after_probe(f"{undo},"), "then, for example", command)
+        if setting == "is-managed"
+        else guided(f"{undo}, for example", command),
         about=resources(*names),
     )

@@ -31,6 +31,7 @@ While replication is being set up, with the cluster in maintenance mode.
 * SAPHanaSR-showAttr(8), and the agents SAPHana and SAPHanaTopology
 """
 
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Finding, Severity, guided
@@ -81,10 +82,14 @@ def hana_without_replication(cluster: ClusterState) -> Findings:
         )
     ]
     steps = (
-        "register it as the secondary: hdbnsutil -sr_register OPTIONS"
+        in_order("register it as the secondary", sh("hdbnsutil -sr_register OPTIONS"))
         if has_primary
-        else "enable replication on the site with the good data: hdbnsutil -sr_enable OPTIONS;"
-        " then register the other one: hdbnsutil -sr_register OPTIONS"
+        else in_order(
+            "enable replication on the site with the good data",
+            sh("hdbnsutil -sr_enable OPTIONS"),
+            "then register the other one",
+            sh("hdbnsutil -sr_register OPTIONS"),
+        )
     )
     yield Finding(
         f"HANA's system replication is off on {quoted([*dict.fromkeys(role.node for role in unreplicated)], 8)}",
@@ -92,7 +97,9 @@ def hana_without_replication(cluster: ClusterState) -> Findings:
         why=f"the N in {unreplicated[0].name} means neither primary nor secondary, and the agent does not"
         " start such a database",
         fix=guided(
-            f"in maintenance mode, {steps}; then clear the fail counts: crm_resource --cleanup"
+            prefixed("in maintenance mode, ", steps),
+            "then clear the fail counts",
+            sh("crm_resource --cleanup"),
         ),
         about=resources(*databases or [unreplicated[0].name]),
     )

@@ -31,6 +31,7 @@ If you know the cause, and it has been corrected.
 
 from collections.abc import Iterator
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import ListedInStatus, explain_exit_code, summarize_failure
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -51,7 +52,7 @@ from ._status_only import obstacle_to_devices
     layer="resources",
     when=When.NOW,
     since="0.3",
-    advice="read Pacemaker's log from that time: journalctl -u pacemaker",
+    advice=in_order("read Pacemaker's log from that time", sh("journalctl -u pacemaker")),
 )
 def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) -> Findings:
     if not cluster.is_pasted:

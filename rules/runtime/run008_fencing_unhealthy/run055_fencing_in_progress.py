@@ -30,6 +30,7 @@ Never, but it is over soon. Run `hadoctor diagnose` again.
 * stonith_admin(8)
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -44,7 +45,7 @@ from . import events_by_target, history_evidence
     layer="fencing",
     when=When.NOW,
     shows=Condition.FENCING_PENDING,
-    advice="wait until it has finished: stonith_admin --history '*'",
+    advice=in_order("wait until it has finished", sh("stonith_admin --history '*'")),
 )
 def fencing_in_progress(history: FenceHistory) -> Findings:
     for target, events in events_by_target(history).items():

@@ -39,7 +39,7 @@ After the cause is corrected and tested: `stonith_admin --cleanup --history NODE
 * the fencer of 2.1.5, with a device that fails
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, prefixed, sh
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -109,10 +109,12 @@ def fencing_failed(
             else "the next fencing may fail as well",
             severity=Severity.ERROR if lost else None,
             fix=guided(
-                "correct its fence device, then fence it: "
-                + sh("stonith_admin --reboot={}", target)
+                in_order(
+                    "correct its fence device, then fence it",
+                    sh("stonith_admin --reboot={}", target),
+                )
                 if lost
-                else f"test its fence device: {FENCE_TEST}"
+                else in_order("test its fence device", FENCE_TEST)
             )
             if state is not None or not nodes
             else guided(sh("stonith_admin --cleanup --history={}", target)),
@@ -130,7 +132,7 @@ def fencing_failed(
             and state is not None
             and (advice := _host_map_advice(target, device_names, pacemaker))
         ):
-            finding = finding._replace(fix=guided(f"{advice}; {finding.fix.title}"))
+            finding = finding._replace(fix=guided(advice, finding.fix.title))
         yield finding
 
 
@@ -170,8 +172,9 @@ def _with_missing_device(finding: Finding, target: str, *, lost: bool) -> Findin
         notes=(Note(evidence(list_devices(target), "0 fence devices found"), "now"),),
         why=finding.why if lost else "its next fencing will fail too",
         fix=guided(
-            f"give {target} a fence device that is enabled, may run on the other nodes,"
-            f" and names it in pcmk_host_list or pcmk_host_map; then: {then}"
+            f"give {target} a fence device that is enabled, may run on the other nodes, and names"
+            " it in pcmk_host_list or pcmk_host_map",
+            prefixed("then: ", then),
         ),
     )
 

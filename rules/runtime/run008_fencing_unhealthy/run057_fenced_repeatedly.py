@@ -38,7 +38,7 @@ While you test fencing.
 
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
@@ -85,12 +85,16 @@ def fenced_repeatedly(
             if age > WINDOW_SECONDS
             else None,
             fix=guided(
-                sh(
-                    "stop this until the fault is corrected: crm_attribute --node={} --name=maintenance --update=true",
-                    target,
+                in_order(
+                    "stop this until the fault is corrected",
+                    sh("crm_attribute --node={} --name=maintenance --update=true", target),
                 )
                 if is_ongoing and not in_maintenance
-                else sh("when the fault is corrected: stonith_admin --cleanup --history={}", target)
+                else instruction(
+                    "",
+                    sh("stonith_admin --cleanup --history={}", target),
+                    condition="when the fault is corrected",
+                )
             ),
             about=(node(target),),
         )

@@ -41,6 +41,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * the fencer of 2.1.5
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.wording import evidence
@@ -57,7 +58,7 @@ from hadoctor.thing import resources
     layer="fencing",
     when=When.NOW,
     shows=Condition.FENCE_DEVICE_FAILED,
-    advice="find out why: journalctl -u pacemaker | grep pacemaker-fenced",
+    advice=in_order("find out why", sh("journalctl -u pacemaker | grep pacemaker-fenced")),
 )
 def fence_device_not_registered(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker

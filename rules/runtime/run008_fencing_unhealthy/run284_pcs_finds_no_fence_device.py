@@ -29,6 +29,7 @@ While a new cluster is being set up.
   since 3.0.2.
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.wording import evidence
@@ -43,7 +44,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="fencing",
     when=When.NOW,
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
-    advice="add a fence device for every node: pcs stonith create",
+    advice=in_order("add a fence device for every node", sh("pcs stonith create")),
 )
 def pcs_finds_no_fence_device(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     if cluster.lacks_fence_device and not (

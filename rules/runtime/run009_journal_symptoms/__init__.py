@@ -10,7 +10,9 @@ also reported from before the restart, as an info finding, for three days. In pa
 
 from collections.abc import Iterator
 
+from hadoctor.command import prefixed
 from hadoctor.facts.logs.catalogue import kind_of_symptom
+from hadoctor.facts.logs.explanations import fill_steps
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.facts.node.wording import ago, evidence
@@ -59,11 +61,14 @@ def log_findings(
             recent &= not log.has_ended(log.recent_events(log.now, kind.event))
         # The catalogue says where to look for the cause. For a message that keeps corosync from running,
         # it has a whole sentence instead.
-        where_to_look, keeps_corosync_down = kind.where_to_look, kind.only_while_stopped
+        where_to_look, keeps_corosync_down = (
+            fill_steps(kind.where_to_look, {}),
+            kind.only_while_stopped,
+        )
         yield Finding(
             f"{kind.meaning}: {_describe_times(symptom, log)}",
             at=evidence(symptom.origin, symptom.line),
-            why=where_to_look if keeps_corosync_down else f"check {where_to_look}",
+            why=where_to_look if keeps_corosync_down else prefixed("check ", where_to_look),
             severity=Severity.WARNING if recent else Severity.INFO,
             layer=layer,
             about=(

@@ -30,6 +30,7 @@ When corosync was stopped on purpose.
 * the messages of Pacemaker
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -43,7 +44,7 @@ from . import log_findings
     layer="corosync",
     when=When.PAST,
     shows=Condition.COROSYNC_LOST,
-    advice="find out why corosync ended: journalctl -u corosync -n 50",
+    advice=in_order("find out why corosync ended", sh("journalctl -u corosync -n 50")),
 )
 def corosync_lost_logged(log: Log) -> Findings:
     yield from log_findings(log, "corosync-lost")

@@ -34,6 +34,7 @@ the messages.
 * the messages of corosync, libknet and sbd
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.log import Log
@@ -54,7 +55,10 @@ once."""
     layer="corosync",
     when=When.PAST,
     shows=Condition.PACKETS_LOST,
-    advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
+    advice=in_order(
+        "look for packet loss and overloaded nodes; with corosync 3",
+        sh("corosync-cmapctl -m stats"),
+    ),
 )
 def packets_lost_logged(log: Log, health: LinkHealth | Unknown) -> Findings:
     for pause in log_findings(log, "not-scheduled"):

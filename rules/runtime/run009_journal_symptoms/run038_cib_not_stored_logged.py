@@ -30,6 +30,7 @@ When the cause is known and gone.
 * the messages of Pacemaker
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -43,7 +44,11 @@ from . import log_findings
     layer="corosync",
     when=When.PAST,
     shows=Condition.PACEMAKER_FAILING,
-    advice="check space and permissions: df /var/lib/pacemaker/cib; ls -la /var/lib/pacemaker/cib",
+    advice=in_order(
+        "check space and permissions",
+        sh("df /var/lib/pacemaker/cib"),
+        sh("ls -la /var/lib/pacemaker/cib"),
+    ),
 )
 def cib_not_stored_logged(log: Log) -> Findings:
     yield from log_findings(log, "cib-not-stored", layer="pacemaker")

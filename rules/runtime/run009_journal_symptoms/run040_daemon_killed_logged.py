@@ -32,6 +32,7 @@ When the cause is known and gone.
 * the messages of the kernel
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -45,7 +46,9 @@ from . import log_findings
     layer="corosync",
     when=When.PAST,
     shows=Condition.DAEMON_KILLED,
-    advice="find out what used the memory: journalctl -k | grep -i -A 40 oom-killer",
+    advice=in_order(
+        "find out what used the memory", sh("journalctl -k | grep -i -A 40 oom-killer")
+    ),
 )
 def daemon_killed_logged(log: Log) -> Findings:
     yield from log_findings(log, "out-of-memory", layer="host", includes_earlier_lines=True)

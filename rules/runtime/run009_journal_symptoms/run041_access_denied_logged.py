@@ -38,6 +38,7 @@ When the denied access is not needed.
 * the modules of Fedora's selinux-policy
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import with_service
 from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
@@ -61,7 +62,12 @@ MAX_REPORTED = 5
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
-    advice="see what was denied: journalctl -b | grep -i denied; for SELinux: ausearch -m avc",
+    advice=in_order(
+        "see what was denied",
+        sh("journalctl -b | grep -i denied"),
+        "for SELinux",
+        sh("ausearch -m avc"),
+    ),
 )
 def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     yield from log_findings(log, "denied", layer="host")

@@ -33,6 +33,7 @@ If somebody killed it to test the cluster.
 * the messages of systemd 252, after `systemctl kill -s KILL corosync`
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.log import SAME_EVENT_SECONDS, Log
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.wording import ago, evidence
@@ -49,7 +50,9 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
     severity=Severity.INFO,
     layer="corosync",
     when=When.PAST,
-    advice="read the journal of that time; after a crash, also see: coredumpctl list",
+    advice=in_order(
+        "read the journal of that time; after a crash, also see", sh("coredumpctl list")
+    ),
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
     # RUN040 reports daemons that the OOM killer ended.

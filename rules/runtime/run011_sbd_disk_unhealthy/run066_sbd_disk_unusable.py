@@ -28,6 +28,7 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
@@ -40,7 +41,9 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="fencing",
     when=When.NOW,
     causes=Condition.FENCING_BROKEN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
-    advice="check that it is the right disk and that this node can read it: lsblk --fs",
+    advice=in_order(
+        "check that it is the right disk and that this node can read it", sh("lsblk --fs")
+    ),
 )
 def sbd_disk_unusable(disks: SbdDisks) -> Findings:
     for disk in disks.disks:

@@ -51,7 +51,7 @@ from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import AFTER_PLAN
+from hadoctor.phrase import after_plan
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import (
@@ -91,7 +91,9 @@ def sbd_disk_not_watched(
                 at=sbd_list_evidence(disk),
                 why="sbd does not watch the disk there: it cannot be used to fence the node",
                 fix=guided(
-                    f"compare SBD_DEVICE on all nodes; then restart the cluster on that node {AFTER_PLAN}"
+                    after_plan(
+                        "compare SBD_DEVICE on all nodes; then restart the cluster on that node"
+                    )
                 ),
                 about=tuple(map(thing.node, missing)),
             )

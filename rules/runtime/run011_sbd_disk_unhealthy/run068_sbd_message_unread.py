@@ -38,6 +38,7 @@ Never.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.identity import Identity
@@ -59,7 +60,7 @@ from . import (
     layer="fencing",
     when=When.NOW,
     causes=Condition.FENCING_BROKEN,
-    advice="find out why sbd does not read the disk: journalctl -u sbd -n 50",
+    advice=in_order("find out why sbd does not read the disk", sh("journalctl -u sbd -n 50")),
 )
 def sbd_message_unread(
     disks: SbdDisks, stack: Stack, identity: Identity, settings: SbdFile | Unknown

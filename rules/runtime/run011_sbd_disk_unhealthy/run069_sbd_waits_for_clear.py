@@ -101,7 +101,7 @@ def sbd_waits_for_clear(
                 f" from '{slot.sender}'",
                 at=sbd_list_evidence(disk, slot),
                 why="SBD_STARTMODE is 'clean': an administrator has to clear it",
-                fix=guided(f"find out why the node was fenced, then: {clear}"),
+                fix=guided("find out why the node was fenced, then", clear),
             )
 
 
@@ -115,6 +115,6 @@ def _check_all_slots(slots: SbdSlots) -> Findings:
                 f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",
                 at=sbd_list_evidence(disk, slot),
                 why="with SBD_STARTMODE=clean, sbd and Pacemaker do not start there until it is cleared",
-                fix=guided(f"find out why the node was fenced, then: {clear}"),
+                fix=guided("find out why the node was fenced, then", clear),
                 severity=Severity.WARNING,
             )

@@ -35,6 +35,7 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 * the daemon, which logs `Could not set SCHED_RR` if it may not
 """
 
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu_time import CpuTime
 from hadoctor.facts.node.log import Log
@@ -54,7 +55,9 @@ REALTIME = ("SCHED_RR", "SCHED_FIFO")
     when=When.NOW_WITHOUT_OUTAGE,
     layer="host",
     may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
-    advice="find out why it has no real-time priority: journalctl -u corosync | grep -i sched",
+    advice=in_order(
+        "find out why it has no real-time priority", sh("journalctl -u corosync | grep -i sched")
+    ),
 )
 def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findings:
     entry = None if isinstance(corosync, Unknown) else corosync.entry("system.sched_rr")

@@ -40,7 +40,7 @@ repair.
 """
 
 from hadoctor import thing
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.defect import Intent, TransientNodeState
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -50,7 +50,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
-from hadoctor.phrase import AFTER_PROBE
+from hadoctor.phrase import after_probe
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import count_usable_nodes
@@ -78,10 +78,9 @@ def standby_until_restart(
             command = (
                 shell_of(identity).end_transient(node.name, state)
                 if has_config
-                else sh(
-                    "crm_attribute --node {} --name {} --delete; if the node stays that way, add --lifetime reboot",
-                    node.name,
-                    state,
+                else in_order(
+                    sh("crm_attribute --node {} --name {} --delete", node.name, state),
+                    "if the node stays that way, add --lifetime reboot",
                 )
             )
             yield Finding(
@@ -92,7 +91,7 @@ def standby_until_restart(
                 else "the cluster does not start, stop or monitor resources there",
                 severity=None if usable else Severity.ERROR,
                 fix=guided(
-                    f"end it only {AFTER_PROBE}; then: {command}"
+                    in_order(after_probe("end it only"), "then", command)
                     if state == "maintenance"
                     else command
                 ),

@@ -52,7 +52,7 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 import re
 
 from hadoctor import thing
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.instances import by_resource
@@ -94,25 +94,31 @@ def node_unhealthy(
 def _advice(cluster: ClusterState, pacemaker: Pacemaker, node: NodeState, names: list[str]) -> str:
     """Says what has set the attributes, and whether that still measures the node."""
     if not names:
-        return "see which attribute is set: cibadmin --query | grep '#health'"
-    reset = " && ".join(
-        sh("attrd_updater --node={} --name={} --update=green", node.name, name) for name in names
+        return in_order("see which attribute is set", sh("cibadmin --query | grep '#health'"))
+    reset = joined(
+        " && ",
+        (sh("attrd_updater --node={} --name={} --update=green", node.name, name) for name in names),
     )
     setters = [resource.id for resource in pacemaker.primitives if _may_set_health(resource, names)]
     if not setters:
-        return f"no health agent is configured, so a person or a script has set it; if the node is well: {reset}"
+        return in_order(
+            "no health agent is configured, so a person or a script has set it",
+            instruction("", reset, condition="if the node is well"),
+        )
     running = [
         item.id for item in by_resource(cluster) if item.id in setters and node.name in item.nodes
     ]
     if running:
         shown = sh("crm_resource --resource={} --query-xml", running[0])
-        return (
-            f"{listed(map(repr, running))} still measures {node.name}, and ends this when the node is"
-            f" within its limits; to see them: {shown}"
+        return in_order(
+            f"{listed(map(repr, running))} still measures {node.name}, and ends this when the node"
+            " is within its limits; to see them",
+            shown,
         )
-    return (
-        f"{listed(map(repr, setters))} no longer runs on {node.name}, so the value may be outdated;"
-        f" to have it measured again: {reset}"
+    return in_order(
+        f"{listed(map(repr, setters))} no longer runs on {node.name}, so the value may be"
+        " outdated; to have it measured again",
+        reset,
     )
 
 

@@ -35,7 +35,7 @@ Until the cause on that node is corrected.
 """
 
 from hadoctor import thing
-from hadoctor.command import sh
+from hadoctor.command import Command, in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.action_failures import is_corrected, observations, summarize_failure
 from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
@@ -76,15 +76,15 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
             )
 
 
-def _fix(failures: list[Failure], cleanup: str) -> Fix:
+def _fix(failures: list[Failure], cleanup: Command) -> Fix:
     """Says which failure has set the standby, and whether its cause is still there."""
     actions = listed(f"the {failure.task} of '{failure.resource}'" for failure in failures)
     origin = f"it was set when {actions or 'an action'} failed"
     seen = observations(failures)
     for lasting in (item for item in seen if item.is_lasting):
         cure = lasting.advice or f"correct this first: {lasting.text}"
-        return cure_and_cleanup(f"{origin}, and the cause is still there; {cure}", cleanup)
+        return cure_and_cleanup(in_order(f"{origin}, and the cause is still there", cure), cleanup)
     state = "it is not known whether that would fail again"
     if is_corrected(failures):
         state = listed(item.text for item in seen)
-    return guided(f"{origin}; {state}; to end it: {cleanup}")
+    return guided(f"{origin}; {state}; to end it", cleanup)

@@ -35,6 +35,7 @@ SBD_DELAY_START=120
 """
 
 from hadoctor import thing
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.sbd import SbdDisks
@@ -48,7 +49,7 @@ from hadoctor.rule import Condition, Findings, rule
     "FEN053",
     severity=Severity.ERROR,
     causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
-    advice="raise TimeoutStartSec above the delay: systemctl edit sbd",
+    advice=in_order("raise TimeoutStartSec above the delay", sh("systemctl edit sbd")),
 )
 def sbd_delay_exceeds_start_timeout(
     file: SbdFile, services: Services | Unknown, disks: SbdDisks | Unknown

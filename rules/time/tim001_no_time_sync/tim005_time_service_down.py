@@ -31,7 +31,7 @@ clock only when its host asks, and vmtoolsd keeps it right only if `vmware-toolb
 * chronyd(8), ntpd(8), systemd-timesyncd.service(8)
 """
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts.node.time_sync import Clock, TimeDaemon
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
@@ -98,10 +98,12 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)
     elif unit and unit.unmet_condition:
         reason = f"; systemd skips {unit.name}, as {unit.unmet_setting or 'a condition'} is not met"
-        start = f"meet the condition or remove it; then: {start}"
+        start = in_order("meet the condition or remove it; then", start)
     elif unit and first.failed:
         reason = f" ({unit.ending})" if unit.ending else ""
-        start = sh("see why it has failed: journalctl -u {} -n 20; then: ", unit.name) + start
+        start = in_order(
+            "see why it has failed", sh("journalctl -u {} -n 20", unit.name), "then", start
+        )
     finding = Finding(
         f"no time service is running: {listed(names)} {state}{reason}",
         at=evidence(
@@ -112,7 +114,9 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         else (),
         why=WHY,
         fix=guided(
-            f"see what is wrong: chronyd -p; correct it; then: {start}" if config_error else start
+            in_order("see what is wrong", sh("chronyd -p"), "correct it; then", start)
+            if config_error
+            else start
         ),
     )
     return with_last_lines(finding, unit)

@@ -51,7 +51,7 @@ In the first minutes after a reboot.
 
 from collections.abc import Callable
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.quoting import error_lines
@@ -135,7 +135,7 @@ def clock_unsynchronised(
         return
     message, advice = (None if disagree else _mistake(daemon, state)) or _reason(name, state)
     if daemon.uses_nts and state.silent_sources:
-        advice += "; sources with NTS also need TCP port 4460"
+        advice = in_order(advice, "sources with NTS also need TCP port 4460")
     if state.answer_age is not None and state.answer_age > 0:
         message += f"; it last accepted an answer {ago(state.answer_age)}"
     if state.unresolved_names:
@@ -169,7 +169,10 @@ def _mistake(daemon: TimeDaemon, state: Synchronization) -> tuple[str, str] | No
             effect, advice = OBSTACLES[obstacle.kind]
             return (
                 f"{daemon.label} {effect}: '{obstacle.text.strip()}'",
-                f"in {obstacle.path}, line {obstacle.line}: {advice}; then restart {daemon.label}",
+                in_order(
+                    prefixed(f"in {obstacle.path}, line {obstacle.line}: ", advice),
+                    f"then restart {daemon.label}",
+                ),
             )
     if daemon.rejected_lines and not state.sources:
         path, line, logged = daemon.rejected_lines[0]
@@ -195,7 +198,7 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
     if state.sources == 0:
         return f"{name} has no time source", REACH_ADVICE
     if state.offline:
-        return f"all time sources of {name} are set offline", "chronyc online"
+        return f"all time sources of {name} are set offline", sh("chronyc online")
     if disagreeing := sources_where(lambda source: source.mark == "x"):
         return (
             f"the time sources of {name} disagree, and none has a majority: {disagreeing}",
@@ -222,8 +225,12 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
     if state.reachable:
         return (
             f"{name} has not synchronised the clock, although its sources answer",
-            "see why it selects none of them: "
-            + ("chronyc selectdata -v" if state.command.startswith("chronyc") else "ntpq -c as"),
+            instruction(
+                "see why it selects none of them",
+                sh("chronyc selectdata -v")
+                if state.command.startswith("chronyc")
+                else sh("ntpq -c as"),
+            ),
         )
     if state.candidates:
         return f"{name} gets no usable answer from {listed(state.candidates, 4)}", REACH_ADVICE

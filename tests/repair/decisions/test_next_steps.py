@@ -34,7 +34,7 @@ from tests.repair.tables import table
 
 from .fakes import FakeCluster, finding, repair
 
-CLEANUP = "crm_resource --cleanup --resource=db"
+CLEANUP = sh("crm_resource --cleanup --resource=db")
 
 
 def cause(code, fix=None, on=(), severity=Severity.ERROR, **fields):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from hadoctor.command import in_order, sh
 from hadoctor.report.html.markup import code
 from hadoctor.scheduler import simulate
 from tests.report.accounts import account, fencing, told
@@ -23,10 +24,10 @@ def test_a_long_cause_goes_below_the_title():
     assert words(header[1]) == cause
 
 
-@pytest.mark.parametrize("sentence", ["{}", "use '{}' on <n1>", "look ({}), then wait", "{}; wait"])
-def test_a_command_is_code(sentence):
-    command = "crm_resource --cleanup -r <web>"
-    advice = sentence.format(command)
+@pytest.mark.parametrize(("before", "after"), [("", ""), ("use", "on <n1>"), ("look", "then wait")])
+def test_a_command_is_code(before, after):
+    command = sh("crm_resource --cleanup -r <web>")
+    advice = in_order(before, command, after)
     page = parsed(told("html", account(fencing()._replace(advice=(advice,)))))
     item = page.find(".//li[code]")
     assert (words(item), words(item[0])) == (advice, command)

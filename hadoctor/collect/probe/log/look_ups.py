@@ -44,7 +44,7 @@ from hadoctor.collect.probe.tasks.paths import (
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, Mounts, World
-from hadoctor.command import in_order, sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.failed_actions import MAX_FAILURE_DELAY
 from hadoctor.facts.logs.headline import Headline
@@ -276,12 +276,11 @@ class _Inspector:
             yield Observation("no log has an error of its program", advice, is_silence=True)
         elif self.script and not (has_line or failure.last_line) and failure.task != "monitor":
             agent = sh("cat -- {}", self.script)
-            step = f"{self.here} see what its agent does for '{failure.task}': {agent}"
-            advice = f"the cause is not known; {step}"
-            if timed_out(failure):
-                advice += (
-                    "; or raise that timeout; during a retry, hadoctor shows what it waits for"
-                )
+            step = f"{self.here} see what its agent does for '{failure.task}'"
+            wait = "or raise that timeout; during a retry, hadoctor shows what it waits for"
+            advice = in_order(
+                "the cause is not known", step, agent, wait if timed_out(failure) else ""
+            )
             yield Observation(
                 "neither its agent nor the logs give a reason", advice, is_silence=True
             )
@@ -328,7 +327,7 @@ class _Inspector:
         if unit.masked:
             yield Observation("its unit is masked", f"{self.here} unmask {self.unit}", True)
         elif unit.has_bad_setting:
-            advice = f"{self.here} {unit.repair_advice}"
+            advice = prefixed(f"{self.here} ", unit.repair_advice)
             yield Observation("systemd rejects its unit file", advice, True)
         elif unit.blockers:
             last = unit.blockers[-1]
@@ -388,7 +387,9 @@ class _Inspector:
                 settings = masked_settings(settings, self._masks)
                 keys = listed(dict.fromkeys(setting.partition("=")[0] for setting in settings))
                 log = sh("journalctl -u {} -n 20", self.unit)
-                advice = f"{self.here} check this {keys} of {self.unit}; to see more: {log}"
+                advice = instruction(
+                    f"{self.here} check this {keys} of {self.unit}; to see more", log
+                )
                 yield Observation(f"its unit has {listed(settings, NAMED_MAX)}", advice)
                 return
 
@@ -471,7 +472,7 @@ class _Inspector:
         """Returns a state that is as the error has found it. It only does no harm any more if the service
         was told to use something else. `is_named` says that its settings still name the port or path."""
         if not is_named and self._is_reconfigured(error):
-            advice = advice and f"unless that change was the correction, {advice}"
+            advice = advice and prefixed("unless that change was the correction, ", advice)
             return Observation(f"{text}, but its configuration has changed since", advice)
         # A start may create what a monitor has missed.
         return Observation(text, advice, is_lasting=error.task != "monitor")
@@ -494,7 +495,7 @@ class _Inspector:
             return
         state = self._path(named["path"])
         if error.precedes(state.changed):
-            advice = f"unless that change was the correction, {error.headline.advice}"
+            advice = prefixed("unless that change was the correction, ", error.headline.advice)
             yield Observation(f"{named['path']} has changed since", advice)
         elif state.kind == FILE and not self._is_reconfigured(error):
             yield Observation(f"{named['path']} has not changed since", is_lasting=True)
@@ -557,7 +558,8 @@ class _Inspector:
         groups = _by_program(holders)
         verb = "listen" if len(holders) > 1 else "listens"
         text = f"{listed(map(_processes, groups))} {verb} on port {number}"
-        advice = f"{self.here} {'; '.join(dict.fromkeys(map(self._advice_for_holders, groups)))}"
+        steps = dict.fromkeys(map(self._advice_for_holders, groups))
+        advice = prefixed(f"{self.here} ", in_order(*steps))
         may_be_adopted = all(self._may_be_adopted(holder, error) for holder in holders)
         if may_be_adopted or not (named or any(port.is_on_all_addresses for port in bound)):
             yield Observation(text, advice)
@@ -581,7 +583,9 @@ class _Inspector:
         holder, process = holders[0], _processes(holders)
         managed = {resource_unit(other) for other in self.local.pacemaker.primitives} - {""}
         if holder.pid == "1":
-            return "stop and disable the socket unit that has this port: systemctl list-sockets"
+            return instruction(
+                "stop and disable the socket unit that has this port", sh("systemctl list-sockets")
+            )
         is_own = self._is_copy(holder) or self._is_in_own_unit(holder)
         if is_own and self.resource.promotable is not False:
             return _keep_running(process)
@@ -591,7 +595,7 @@ class _Inspector:
             return f"use another port, as {process} may belong to the resource {owner}"
         if is_own:
             command = sh("kill {}", [item.pid for item in holders])
-            return f"end {process}, which may be left over from this resource: {command}"
+            return instruction(f"end {process}, which may be left over from this resource", command)
         if holder.unit or holder.is_from_agent:
             return f"use another port, or end {process} if no resource of the cluster needs it"
         return f"end {process}, or use another port"

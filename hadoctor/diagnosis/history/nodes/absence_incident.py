@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.command import instruction
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes.absence_case import AbsenceCase, AbsenceCause
 from hadoctor.diagnosis.history.nodes.absences import START_KINDS, Absence
@@ -38,7 +39,7 @@ from hadoctor.diagnosis.history.nodes.splits import find_qdevice_loss, stated_se
 from hadoctor.diagnosis.history.nodes.stop_causes import explain_stop_or_death
 from hadoctor.diagnosis.history.phrases import format_duration
 from hadoctor.facts.logs.incidents import Incident, Step, Trigger
-from hadoctor.phrase import WITH_FIX, listed
+from hadoctor.phrase import FIX_COMMAND, listed
 
 _EXPLAINERS = (
     explain_ordered_fencing,
@@ -299,7 +300,11 @@ def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
 def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[str]:
     """Yields advice if the fencing did not keep the node down, or if the node was not fenced at all."""
     if case.absence.first("fenced-alive"):
-        yield f"start the cluster on {case.node} {WITH_FIX}, if that has not been done"
+        yield instruction(
+            f"start the cluster on {case.node} with",
+            FIX_COMMAND,
+            condition="if that has not been done",
+        )
         if case.absence.first(*START_KINDS) or case.restart:
             yield "delay corosync's start at boot until fencing is over (with SBD: SBD_DELAY_START)"
         else:

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes.absences import (
     FENCE_ATTEMPTS,
@@ -203,12 +203,16 @@ def failure_advice(record: FencingRecord, *, is_lost: bool) -> Iterator[str]:
     # The field `missing` is set if the fencer has found no device for the node.
     if any(failure.get("missing") for failure in record.failures):
         listing = sh("stonith_admin --list {}", record.target)
-        yield f"make sure that a working fence device covers {record.target}: {listing}"
+        yield instruction(f"make sure that a working fence device covers {record.target}", listing)
     elif record.failures:
         yield "check the fence device, and add a second fencing level"
     if is_lost and record.failures and not record.success:
         confirm = sh("stonith_admin --confirm {}", record.target)
-        yield f"if recovery is still blocked, switch {record.target} off, and only then run: {confirm}"
+        yield instruction(
+            f"switch {record.target} off, and only then run",
+            confirm,
+            condition="if recovery is still blocked",
+        )
 
 
 def _device_clause(event: NodeEvent) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.command import in_order
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes.absence_case import AbsenceCase, AbsenceCause
@@ -11,7 +12,7 @@ from hadoctor.diagnosis.history.nodes.absences import DEATH_KINDS, STOP_KINDS
 from hadoctor.diagnosis.history.nodes.event_index import INF
 from hadoctor.diagnosis.history.nodes.splits import SAME_CHANGE_WINDOW
 from hadoctor.facts.logs.incidents import Trigger
-from hadoctor.phrase import WITH_FIX
+from hadoctor.phrase import FIX_COMMAND
 
 _CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
 """The signals that mean a crash and not a kill, by number and by name."""
@@ -170,7 +171,7 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
             "fatal-error", on=node, since=since, until=death.time + ROUNDING_ERROR
         ):
             how, death, unknown = f'{how}: "{error.get("text")}"', error, ""
-            advice = f"correct that, and start Pacemaker on {node} {WITH_FIX}"
+            advice = in_order(f"correct that, and start Pacemaker on {node} with", FIX_COMMAND)
     elif death.get("hung"):
         how, unknown = "hung", f"why {daemon} hung"
     elif failed := case.events.first(

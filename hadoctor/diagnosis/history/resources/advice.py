@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.diagnosis.history.resources.chains import CausalChain
 from hadoctor.diagnosis.history.resources.change_index import ChangeIndex
 from hadoctor.diagnosis.history.resources.changes import (
@@ -102,7 +102,10 @@ class Adviser:
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.preceding_events(failure)
         ):
-            yield f"find out what used the memory of {failure.node}: journalctl -k | grep -A 40 oom-killer"
+            yield in_order(
+                f"find out what used the memory of {failure.node}",
+                sh("journalctl -k | grep -A 40 oom-killer"),
+            )
         elif failure.stopped_by_hand or any(
             clue.by_person for clue in self.failure_evidence.preceding_events(failure)
         ):
@@ -141,11 +144,16 @@ class Adviser:
                 continue
             cleanup = self._cleanup_command(resource, node)
             if failure.task == "stop":
-                yield f"without fencing, '{resource}' is blocked: stop it by hand, then run: {cleanup}"
+                yield in_order(
+                    f"without fencing, '{resource}' is blocked: stop it by hand, then run", cleanup
+                )
             elif (banned and banned.get("where") == node) or failure.fail_count == "INFINITY":
-                yield f"'{resource}' stays banned from {node} unless it has a failure-timeout; run: {cleanup}"
+                yield in_order(
+                    f"'{resource}' stays banned from {node} unless it has a failure-timeout; run",
+                    cleanup,
+                )
             else:
-                yield f"then reset the fail count: {cleanup}"
+                yield in_order("then reset the fail count", cleanup)
 
     def _advice_on_change(self, change: LoggedChange, chain: CausalChain) -> Iterator[str]:
         words = change.words
@@ -155,16 +163,24 @@ class Adviser:
             for name in change.constraints:
                 if not self.changes.was_undone(name, after=change.time):
                     clear = self._clear_command(moved_resource(name))
-                    yield f"the constraint '{name}' is still in place; to remove it: {clear}"
+                    yield in_order(
+                        f"the constraint '{name}' is still in place; to remove it", clear
+                    )
         elif moved:
             yield (
-                "a move or ban can leave a constraint behind; "
-                f"to remove it: {self._clear_command(moved[0])}"
+                in_order(
+                    "a move or ban can leave a constraint behind; to remove it",
+                    self._clear_command(moved[0]),
+                )
             )
         elif any(action.due_to == "resource definition change" for action in chain.actions):
             yield "preview changes of parameters with hadoctor plan, and make them in a maintenance window"
         elif node := standby_node(change, chain):
-            yield f"if {node} is still on standby, bring it back with: {self._online_command(node)}"
+            yield instruction(
+                "bring it back with:",
+                self._online_command(node),
+                condition=f"if {node} is still on standby",
+            )
         elif "standby" in change.names or {"unstandby", "online"} & set(words):
             yield _STICKINESS_ADVICE
         elif "target-role" in change.names or {"disable", "stop"} & set(words):

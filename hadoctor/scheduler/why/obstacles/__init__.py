@@ -26,8 +26,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import Command
-from hadoctor.scheduler.why.answer import Factor, FactorKind, RemedyStep
+from hadoctor.command import Command, Instruction
+from hadoctor.scheduler.why.answer import Factor, FactorKind
 from hadoctor.scheduler.why.obstacles.cib_draft import CibDraft, CibEdit
 from hadoctor.scheduler.why.obstacles.cluster_view import ClusterView
 from hadoctor.source import Span
@@ -36,7 +36,7 @@ from hadoctor.source import Span
 class RemedyOption(NamedTuple):
     """One way to remove an obstacle: the step for the user, and the edit that it makes to the CIB."""
 
-    step: RemedyStep
+    step: Instruction
     edit: CibEdit
 
 
@@ -82,4 +82,4 @@ class Obstacle:
 
     def _lifting_option(self, text: str, *commands: Command) -> list[RemedyOption]:
         """Returns the single variant of a remedy whose commands have the same effect as `lift`."""
-        return [RemedyOption(RemedyStep(text, commands), self.lift)]
+        return [RemedyOption(Instruction(text, commands), self.lift)]

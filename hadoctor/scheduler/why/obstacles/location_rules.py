@@ -8,11 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import sh
+from hadoctor.command import Instruction, in_order, sh
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.phrase import listed
-from hadoctor.scheduler.why.answer import RemedyStep
 from hadoctor.scheduler.why.goals import nodes_of
 from hadoctor.scheduler.why.obstacles import RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibDraft
@@ -163,7 +162,7 @@ def _apply_attributes(node: str, changes: dict[str, str | None], draft: CibDraft
             draft.set_attribute(node, name, value)
 
 
-def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | None]) -> RemedyStep:
+def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | None]) -> Instruction:
     """Returns the step that gives a node these attributes.
 
     It has no commands if an agent sets the attribute, as the agent would overwrite it."""
@@ -174,18 +173,20 @@ def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | No
         if writer := cluster.pacemaker.cached(ping_resources).get(name):
             if node not in nodes_of(writer, cluster.outcome.now):
                 if node in nodes_of(writer, cluster.outcome.after):
-                    return RemedyStep(f"wait until '{writer.id}' has started and has set {name}")
+                    return Instruction(f"wait until '{writer.id}' has started and has set {name}")
                 command = sh("hadoctor why {} --not-on {}", writer.id, node)
-                return RemedyStep(
-                    f"get '{writer.id}' running on {node}, so that it sets {name}: {command}"
+                return Instruction(
+                    in_order(
+                        f"get '{writer.id}' running on {node}, so that it sets {name}", command
+                    )
                 )
             hosts = writer.param("host_list")
-            return RemedyStep(
+            return Instruction(
                 f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'}"
             )
         if any(cluster.has_transient(host, name) for host in cluster.hosts):
-            return RemedyStep(
+            return Instruction(
                 f"find out why the agent that sets {name} does not give {node} {wanted}"
             )
     commands = tuple(cluster.shell.node_attribute(node, *change) for change in changes.items())
-    return RemedyStep(f"if {node} really qualifies, let it have {wanted}", commands)
+    return Instruction(f"if {node} really qualifies, let it have {wanted}", commands)

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
+from hadoctor.command import Instruction
 from hadoctor.facts.node.replication import DRBD_FENCE_PREFIX, VALID_FENCE
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal, RemedyStep
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibDraft
 from hadoctor.scheduler.why.obstacles.cluster_view import ClusterView
@@ -79,9 +80,9 @@ def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
         text = (
             f"move it, and remove the constraint later with: {cluster.shell.clear_move(moved.id)}"
         )
-        return [RemedyOption(RemedyStep(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
+        return [RemedyOption(Instruction(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
     command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
-    return [RemedyOption(RemedyStep(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
+    return [RemedyOption(Instruction(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
 
 
 class LocationObstacle(Obstacle):
@@ -232,7 +233,7 @@ class OptIn(Obstacle):
         id_ = self.resource.id
         commands = tuple(self.cluster.shell.locate(id_, node, "0") for node in nodes)
         return RemedyOption(
-            RemedyStep(f"allow '{id_}' on {listed(nodes)}", commands), partial(self._allow, nodes)
+            Instruction(f"allow '{id_}' on {listed(nodes)}", commands), partial(self._allow, nodes)
         )
 
 

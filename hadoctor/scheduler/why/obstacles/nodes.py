@@ -6,14 +6,14 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import sh
+from hadoctor.command import Instruction, in_order, sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.model.pacemaker.settings import AttributeSets
-from hadoctor.phrase import AFTER_PROBE, listed
+from hadoctor.phrase import after_probe, listed
 from hadoctor.scheduler.initial_cib import full_ping_score
-from hadoctor.scheduler.why.answer import Factor, FactorKind, RemedyStep
+from hadoctor.scheduler.why.answer import Factor, FactorKind
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibDraft
 from hadoctor.scheduler.why.obstacles.cluster_view import ClusterView
@@ -123,7 +123,7 @@ class StandbyOrMaintenance(_UnavailableNode):
             commands.append(shell.end_transient(self.node, self.name))
         text = f"end the {self.name} of {self.node}{self._ping_condition}"
         if self.kind is not FactorKind.STANDBY:
-            text += f", {AFTER_PROBE}"
+            text = after_probe(f"{text},")
         yield self._lifting_option(text, *dict.fromkeys(commands))
 
 
@@ -232,7 +232,9 @@ class NoQuorum(Obstacle):
         )
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
-        yield self._lifting_option("bring back enough nodes for quorum: hadoctor diagnose --all")
+        yield self._lifting_option(
+            in_order("bring back enough nodes for quorum", sh("hadoctor diagnose --all"))
+        )
 
 
 def _amounts(utilization: AttributeSets) -> Counter[str]:
@@ -345,4 +347,4 @@ class LowCapacity(Obstacle):
             shell.capacity(self.node, name, str(amount)) for name, amount in amounts.items()
         )
         text = f"if {self.node} really has that much, raise its capacity; or make room there"
-        return RemedyOption(RemedyStep(text, commands), partial(self._resize, amounts))
+        return RemedyOption(Instruction(text, commands), partial(self._resize, amounts))

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from xml.etree.ElementTree import Element
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts.logs.headline import choose_headline
 from hadoctor.facts.node.action_failures import EXIT_CODE_NAMES
 from hadoctor.facts.node.cluster import without_instance_number
@@ -208,9 +208,10 @@ class ResourceFailure(Obstacle):
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name = self.id if self.resource.kind == "primitive" else self.resource.id
-        text = f"correct the cause (on {self.node}: hadoctor diagnose), then clean up the failure"
+        look = instruction("find the cause", sh("hadoctor diagnose"), node=self.node)
+        text = in_order(look, "correct it, then clean up the failure")
         if advice := self._advice_for_exit_reason():
-            text = f"{advice}; then clean up the failure"
+            text = in_order(advice, "then clean up the failure")
         yield self._lifting_option(text, self.cluster.shell.cleanup(name, self.node))
 
     def _advice_for_exit_reason(self) -> str:
@@ -392,7 +393,9 @@ class LowPromotionScore(Obstacle):
             return
         if replication and (compare := how_to_find_newest(replication, self.cluster.outcome.state)):
             yield self._lifting_option(
-                f"{compare}; promote {self.node} only if none is higher, or you lose writes",
+                in_order(
+                    compare, f"promote {self.node} only if none is higher, or you lose writes"
+                ),
                 promotion_command(replication, self.node),
             )
             return

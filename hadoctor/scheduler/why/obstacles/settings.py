@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.settings import AttributeSets, Setting
-from hadoctor.phrase import AFTER_PROBE
+from hadoctor.phrase import after_probe
 from hadoctor.scheduler.why.answer import Factor, FactorKind, Goal
 from hadoctor.scheduler.why.goals import nodes_of
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
@@ -108,9 +108,9 @@ def _modify_command(setting: Setting, value: str) -> Command:
     return sh("cibadmin --modify --xml-text {}", pair)
 
 
-def _precaution(name: str) -> str:
-    """Returns what to do before a setting is lifted, if it allowed moving services by hand."""
-    return f", {AFTER_PROBE}" if name.startswith(("maintenance", "is-managed")) else ""
+def _with_precaution(text: str, name: str) -> str:
+    """Returns the step that lifts a setting, with a check if the setting allowed moving services by hand."""
+    return after_probe(f"{text},") if name.startswith(("maintenance", "is-managed")) else text
 
 
 def _format_setting(setting: Setting) -> str:
@@ -162,7 +162,9 @@ class MetaObstacle(Obstacle):
             command = shell.manage(id_)
         else:
             command = shell.set_meta(id_, name, value)
-        yield self._lifting_option(f"set {name}={value} for '{id_}'{_precaution(name)}", command)
+        yield self._lifting_option(
+            _with_precaution(f"set {name}={value} for '{id_}'", name), command
+        )
 
 
 class Stickiness(Obstacle):
@@ -222,7 +224,7 @@ class PropertyObstacle(Obstacle):
                 if setting.value != self.value
             ]
         yield self._lifting_option(
-            f"set {name}={self.value} for the whole cluster{_precaution(name)}", *commands
+            _with_precaution(f"set {name}={self.value} for the whole cluster", name), *commands
         )
 
 
@@ -243,6 +245,4 @@ class NoFenceDevice(Obstacle):
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         example = self.cluster.shell.new_fence_device(next(iter(self.cluster.hosts), "NODE"))
-        yield self._lifting_option(
-            f"add a fence device for each node{f': {example}' if example else ''}"
-        )
+        yield self._lifting_option(in_order("add a fence device for each node", example))
