@@ -18,6 +18,7 @@ from .proxmox.judge import MEMBERS, SHARED
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
+START_AGAIN = ("systemctl reset-failed pve-cluster", "systemctl start pve-cluster")
 
 
 def copy(path: str, source: Node, target: Node) -> None:
@@ -66,7 +67,7 @@ def copy_key(cluster: Cluster, node: Node) -> None:
 def correct_hosts(_: Cluster, node: Node) -> None:
     assert "Unable to resolve node name 'n3'" in node.sh("journalctl -u pve-cluster").out
     node.write("/etc/hosts", site.hosts(node.name, node.address()))
-    sh(node, "systemctl reset-failed pve-cluster", "systemctl start pve-cluster")
+    sh(node, *START_AGAIN)
 
 
 def end_local_mode(_: Cluster, node: Node) -> None:
@@ -75,6 +76,14 @@ def end_local_mode(_: Cluster, node: Node) -> None:
 
 def restart_pmxcfs(_: Cluster, node: Node) -> None:
     sh(node, "systemctl restart pve-cluster")
+
+
+def remove_database(_: Cluster, node: Node) -> None:
+    sh(node, "rm /var/lib/pve-cluster/config.db", *START_AGAIN)
+
+
+def remove_stray_files(_: Cluster, node: Node) -> None:
+    sh(node, "rm -r /etc/pve/*", *START_AGAIN)
 
 
 CASES = {
@@ -88,6 +97,9 @@ CASES = {
     faults.separate: ("/etc/pve is separate", end_local_mode),
     faults.pmxcfs_down: ("/etc/pve is down", restart_pmxcfs),
     faults.pmxcfs_frozen: ("/etc/pve is frozen", restart_pmxcfs),
+    faults.damaged_database: ("/etc/pve is down", remove_database),
+    faults.stray_files: ("/etc/pve is down", remove_stray_files),
+    faults.disk_was_full: ("/etc/pve is stale", restart_pmxcfs),
 }
 
 

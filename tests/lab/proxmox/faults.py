@@ -16,6 +16,7 @@ from ..polling import until
 from . import judge, site
 
 _STOP = "systemctl stop corosync pve-cluster"
+FILLER = "/var/lib/filler"
 
 
 def off(cluster: Cluster, node: Node) -> None:
@@ -95,9 +96,35 @@ def wrong_key(cluster: Cluster, node: Node) -> None:
 def name_on_loopback(cluster: Cluster, node: Node) -> None:
     """/etc/hosts maps the node's name to 127.0.1.1, so pmxcfs fails to restart. corosync keeps running."""
     node.write("/etc/hosts", site.hosts(node.name, "127.0.1.1"))
-    node.restart("pve-cluster")
-    sh(node, "until systemctl --quiet is-failed pve-cluster; do sleep 0.3; done")
-    _wait_until_offline(cluster, node)
+    _fail_to_restart(cluster, node)
+
+
+def damaged_database(cluster: Cluster, node: Node) -> None:
+    """The start of config.db is overwritten, so pmxcfs fails to restart."""
+    damage = "yes | head -c 4096 | dd of=/var/lib/pve-cluster/config.db conv=notrunc"
+    sh(node, "systemctl stop pve-cluster", damage)
+    _fail_to_restart(cluster, node)
+
+
+def stray_files(cluster: Cluster, node: Node) -> None:
+    """Somebody writes in the unmounted /etc/pve, so pmxcfs fails to restart."""
+    sh(node, "systemctl stop pve-cluster", "mkdir /etc/pve/priv", "touch /etc/pve/storage.cfg")
+    _fail_to_restart(cluster, node)
+
+
+def full_disk(cluster: Cluster, node: Node) -> None:
+    """`FILLER` fills the disk while another node writes, so pmxcfs leaves its process group."""
+    sh(node, f"cat /dev/zero > {FILLER} || true")
+    sh(_others(cluster, node)[0], "yes | head -c 200000 > /etc/pve/notes.txt")
+    stale = f"{node.name}: /etc/pve is stale"
+    if stale not in until(partial(judge.problems, cluster), lambda problems: stale in problems):
+        raise LabError(f"/etc/pve still works on {node.name}")
+
+
+def disk_was_full(cluster: Cluster, node: Node) -> None:
+    """Somebody has freed the space after `full_disk`."""
+    full_disk(cluster, node)
+    sh(node, f"rm {FILLER}")
 
 
 def separate(cluster: Cluster, node: Node) -> None:
@@ -128,7 +155,16 @@ ALL = (
     separate,
     pmxcfs_down,
     pmxcfs_frozen,
+    damaged_database,
+    stray_files,
+    disk_was_full,
 )
+
+
+def _fail_to_restart(cluster: Cluster, node: Node) -> None:
+    node.restart("pve-cluster")
+    sh(node, "until systemctl --quiet is-failed pve-cluster; do sleep 0.3; done")
+    _wait_until_offline(cluster, node)
 
 
 def _others(cluster: Cluster, node: Node) -> list[Node]:

@@ -116,6 +116,13 @@ def _corosync(node: Node, names: set[str], local: str) -> Iterator[str]:
         yield "corosync runs another config_version"
 
 
+def _is_in_database_group(node: Node) -> bool:
+    groups = re.split(r"\n(?=\S)", node.run("corosync-cpgtool").out)
+    own = re.search(r"Node ID: +(\d+)", node.run("corosync-quorumtool", "-s").out)
+    rows = "".join(group for group in groups if group.startswith("pve_dcdb_v1"))
+    return bool(own) and f" {own[1]} (" in rows
+
+
 def _file_system(node: Node, names: set[str], local: str) -> Iterator[str]:
     answer = node.run("cat", MEMBERS, timeout=_FROZEN_AFTER)
     if answer.code != 0:
@@ -133,6 +140,8 @@ def _file_system(node: Node, names: set[str], local: str) -> Iterator[str]:
         yield "/etc/pve is separate"
     elif online != names:
         yield f"/etc/pve is shared by {' '.join(sorted(online))}"
+    elif not _is_in_database_group(node):
+        yield "/etc/pve is stale"
     if shared != local:
         yield "the two copies of corosync.conf differ"
     if node.run("systemctl", "is-active", "pve-cluster").code != 0:

@@ -5,8 +5,10 @@ It mounts a folder on /etc/pve, which is read-only without quorum. Twice a secon
 its database, and takes the newest database among corosync's members. With `-l`, or without a
 corosync.conf, it works alone and is always writable.
 
+After a failed write to its database, it leaves its process group in corosync, and its files stop changing.
+
 Unlike the real one, it refuses writes with EROFS, and spreads them up to a second later. If two nodes
-write within that time, one change is lost.
+write within that time, one change is lost. After a failed write, further writes are lost instead of hanging.
 """
 
 from __future__ import annotations
@@ -29,7 +31,7 @@ import threading
 import time
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, NoReturn
 
 MOUNT = "/etc/pve"
 FOLDER = Path("/run/pve-cluster/files")
@@ -54,6 +56,32 @@ FAN_OPEN_PERM, FAN_ONDIR = 0x10000, 0x40000000
 FAN_ALLOW = 0x1
 FAN_EVENT = struct.Struct("16xi4x")
 """Only the file descriptor is of interest."""
+
+# From corosync/corotypes.h.
+CS_OK, CS_DISPATCH_ALL = 1, 2
+GROUP = b"pve_dcdb_v1\0"
+
+
+class DatabaseGroup:
+    """The process group that `corosync-cpgtool` shows. The stand-in sends no message through it."""
+
+    def __init__(self) -> None:
+        self.library = ctypes.CDLL("libcpg.so.4")
+        self.handle = ctypes.c_uint64()
+
+    def join(self) -> None:
+        """Joins unless this process is a member. A restart of corosync ends the membership."""
+        if self.library.cpg_dispatch(self.handle, CS_DISPATCH_ALL) == CS_OK:
+            return
+        self.leave()
+        is_connected = self.library.cpg_initialize(ctypes.byref(self.handle), None) == CS_OK
+        name = struct.pack("I128s", len(GROUP), GROUP)
+        if not is_connected or self.library.cpg_join(self.handle, name) != CS_OK:
+            self.leave()
+
+    def leave(self) -> None:
+        self.library.cpg_finalize(self.handle)
+        self.handle = ctypes.c_uint64()
 
 
 class Database(NamedTuple):
@@ -81,6 +109,11 @@ def log(source: str, level: str, message: str) -> None:
     line = f"[{source}] {level}: {message}"
     syslog.syslog(syslog.LOG_CRIT if level == "crit" else syslog.LOG_NOTICE, line)
     print(line, file=sys.stderr, flush=True)
+
+
+def refuse_start(message: str) -> NoReturn:
+    log("main", "crit", message)
+    sys.exit(255)
 
 
 def run(*argv: str) -> subprocess.CompletedProcess[str]:
@@ -218,7 +251,10 @@ def own_address() -> str | None:
 def load(*, is_local: bool) -> Database:
     """A new database takes the local corosync.conf, which is how a node joins."""
     if DATABASE.exists():
-        return Database(*json.loads(DATABASE.read_text()))
+        try:
+            return Database(*json.loads(DATABASE.read_text()))
+        except ValueError:
+            refuse_start(f"memdb_open failed - unable to open database '{DATABASE}'")
     conf = None if is_local else read(LOCAL)
     return Database(0, 0.0, {SHARED: conf} if conf else {})
 
@@ -248,6 +284,9 @@ class FileSystem:
         self.is_alone = is_local or SHARED not in self.database.files
         self.is_writable = self.is_alone
         self.must_reload = False
+        self.group = DatabaseGroup()
+        self.has_failed = False
+        """Whether a write to the database has failed."""
         self.corosync: Corosync | None = None
         """This is the last answer, also after corosync has stopped."""
         self.online: set[str] = set()
@@ -257,6 +296,9 @@ class FileSystem:
 
     def mount(self) -> None:
         run("umount", "--lazy", MOUNT)
+        os.makedirs(MOUNT, exist_ok=True)
+        if os.listdir(MOUNT):
+            refuse_start("fuse_mount error: File exists")
         shutil.rmtree(FOLDER, ignore_errors=True)
         FOLDER.mkdir(parents=True)
         FOLDER.chmod(0o755)
@@ -269,7 +311,6 @@ class FileSystem:
             self.must_reload = write_local_file(self.database.files[SHARED])
         set_modes(self.is_writable)
         self.write_members()
-        os.makedirs(MOUNT, exist_ok=True)
         options = "bind,rw" if self.is_writable else "bind,ro"
         subprocess.run(["mount", "-o", options, FOLDER, MOUNT], check=True)
 
@@ -279,12 +320,19 @@ class FileSystem:
         self.store_own_changes()
 
     def store(self, database: Database) -> None:
-        self.database = database
-        replace(DATABASE, json.dumps(database), 0o600)
+        try:
+            replace(DATABASE, json.dumps(database), 0o600)
+        except OSError:
+            log("database", "crit", "commit transaction failed: database or disk is full")
+            log("dcdb", "crit", "serious internal error - stop cluster connection")
+            self.has_failed = True
+            self.group.leave()
+        else:
+            self.database = database
 
     def store_own_changes(self) -> None:
         before, files = self.database.files, scan()
-        if files == before:
+        if files == before or self.has_failed:
             return
         self.store(Database(self.database.version + 1, time.time(), files))
         if not self.is_alone and files.get(SHARED) != before.get(SHARED):
@@ -305,6 +353,8 @@ class FileSystem:
     def follow(self, corosync: Corosync) -> None:
         """Takes over the members, their newest database and the quorum."""
         self.corosync = corosync
+        if not self.has_failed:
+            self.group.join()
         peers = dict(corosync.nodes[one] for one in corosync.members if one in corosync.nodes)
         peers.pop(NAME, None)
         answers = {name: ask_peer(address) for name, address in peers.items()}
@@ -315,7 +365,7 @@ class FileSystem:
                 self.addresses[name] = answer["address"]
                 databases[name] = Database(*answer["database"])
         for name, database in databases.items():
-            if database.is_newer_than(self.database):
+            if database.is_newer_than(self.database) and not self.has_failed:
                 self.take(database, is_join=name not in self.online)
         self.online = {NAME} | {name for name, answer in answers.items() if answer is not None}
         self.set_writable(corosync.quorate)
@@ -323,11 +373,13 @@ class FileSystem:
             self.reload_corosync()
 
     def take(self, database: Database, *, is_join: bool) -> None:
-        shared = database.files.get(SHARED)
-        if is_join or shared != self.database.files.get(SHARED):
+        before, shared = self.database.files.get(SHARED), database.files.get(SHARED)
+        self.store(database)
+        if self.has_failed:
+            return
+        if is_join or shared != before:
             write_local_file(shared)
         show(database.files)
-        self.store(database)
 
     def reload_corosync(self) -> None:
         self.must_reload = False
@@ -387,8 +439,7 @@ def lock() -> None:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
             return
         time.sleep(1)
-    log("main", "crit", "unable to acquire pmxcfs lock: Resource temporarily unavailable")
-    sys.exit(255)
+    refuse_start("unable to acquire pmxcfs lock: Resource temporarily unavailable")
 
 
 def become_daemon() -> None:
@@ -415,8 +466,7 @@ def main() -> None:
     address = own_address()
     if address is None:
         problem = f"Unable to resolve node name '{NAME}' to a non-loopback IP address"
-        log("main", "crit", f"{problem} - missing entry in '/etc/hosts' or DNS?")
-        sys.exit(255)
+        refuse_start(f"{problem} - missing entry in '/etc/hosts' or DNS?")
     log("main", "notice", f"resolved node name '{NAME}' to '{address}' for default node IP address")
     lock()
     is_local = bool({"-l", "--local"} & set(sys.argv))

@@ -50,11 +50,12 @@ systemctl enable --now pve-cluster corosync pveproxy.socket pve-ha-crm pve-ha-lr
 """
 
 
-def corosync_conf(names: tuple[str, ...]) -> str:
-    """Returns the file that `pvecm create` and a `pvecm add` for each further node write."""
+def corosync_conf(names: tuple[str, ...], network: int = 0) -> str:
+    """Returns the file that `pvecm create` and a `pvecm add` for each further node write. The host names
+    are on network 0, and corosync is on `network`."""
     nodes = "".join(
         f"  node {{\n    name: {name}\n    nodeid: {number}\n"
-        f"    quorum_votes: 1\n    ring0_addr: {four(name, 0)}\n  }}\n"
+        f"    quorum_votes: 1\n    ring0_addr: {four(name, network)}\n  }}\n"
         for number, name in enumerate(names, 1)
     )
     return _fixture("corosync.conf.in").replace("@NODES@\n", nodes).replace("@N@", str(len(names)))
@@ -76,9 +77,10 @@ def _program(name: str) -> str:
     return Path(__file__).with_name(name).read_text(encoding="utf-8")
 
 
-def site_plan(nodes: int = 3) -> Plan:
+def site_plan(nodes: int = 3, network: int = 0) -> Plan:
     plan = Plan(
         nodes=nodes,
+        links=network + 1,
         blank=True,
         full=True,
         ssh=True,
@@ -87,7 +89,7 @@ def site_plan(nodes: int = 3) -> Plan:
         token=_COROSYNC_TOKEN,
     )
     files = {
-        CONF: corosync_conf(plan.names),
+        CONF: corosync_conf(plan.names, network),
         PMXCFS: _program("pmxcfs.py"),
         "/usr/bin/pvecm": _program("pvecm.py"),
         "/usr/sbin/ha-manager": _fixture("ha-manager"),
@@ -119,9 +121,10 @@ def set_up_site(cluster: Cluster, *, ha: bool = False) -> None:
 
 
 @contextmanager
-def running(lab: Lab, nodes: int = 3, *, ha: bool = False) -> Iterator[Cluster]:
-    """Yields the healthy site. With `ha`, each node has a guest that the HA manager runs."""
-    options = site_plan(nodes)._asdict()
+def running(lab: Lab, nodes: int = 3, *, ha: bool = False, network: int = 0) -> Iterator[Cluster]:
+    """Yields the healthy site. With `ha`, each node has a guest that the HA manager runs. With
+    `network=1`, corosync has a network of its own."""
+    options = site_plan(nodes, network)._asdict()
     del options["stack"]
     with lab.cluster(wait=False, **options) as cluster:
         set_up_site(cluster, ha=ha)
