@@ -20,7 +20,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.withholding import withheld_findings
 from hadoctor.finding import Reported
-from hadoctor.report.terminal import print_text
+from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import difference, plural, printable
 from hadoctor.target import Targets
 from hadoctor.util.signals import STOP_SIGNALS
@@ -73,9 +73,10 @@ class FixDialogue:
                     summary += " during the upgrade"
             print_text(summary, sys.stderr)
             for path in self.fixer.changed_on_proxmox:
+                from hadoctor.report.command_rows import instruction_lines
                 from hadoctor.report.proxmox import after_edit
 
-                print_text("\n".join(map(printable, after_edit(path))), sys.stderr)
+                write_terminal(instruction_lines([after_edit(path)], indent=0), sys.stderr)
 
     def _summary(self) -> str:
         """Returns a line with the number of changed files. It does not count fixes: one fix can reveal

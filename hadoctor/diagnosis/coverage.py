@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import best_member_view, matching_node, pacemaker_name
+from hadoctor.diagnosis.proxmox import may_only_look_writable
 from hadoctor.engine import Cause, Coverage, UnexaminedNode
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.node.firewall import Firewall
@@ -100,6 +101,8 @@ def _caveats(snapshots: Snapshots, causes: Sequence[Cause]) -> Iterator[str]:
     """Yields the limitations of a diagnosis from saved facts or bundles, other than unknown facts."""
     if snapshots.absent:
         yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
+    if names := [node.name for node in snapshots.members if may_only_look_writable(node.facts)]:
+        yield f"{listed(names)}: not checked: whether pmxcfs still shares /etc/pve"
     if not snapshots.bundle_origins:
         return
     # Live nodes do not need the readers of bundles.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, instruction, sh
 from hadoctor.diagnosis.proxmox.services import PveServices
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF, RELOAD_LOCAL_CONF, FolderState
 from hadoctor.phrase import listed
@@ -35,8 +35,7 @@ def _reset_clause(nodes: Mapping[str, tuple[str, ...]]) -> str:
     if len(nodes) > 1:
         return f"the HA watchdog may reset {listed(nodes, _MAX_NAMES)} {when}"
     ((node, guests),) = nodes.items()
-    reason = f"has the HA {_guests(guests)}" if guests else "has an active HA manager"
-    return f"{node} {reason}, so its watchdog may reset it {when}"
+    return f"{node} has the HA {_guests(guests)}, so its watchdog may reset it {when}"
 
 
 def folder_clause(services: PveServices) -> str:
@@ -44,6 +43,9 @@ def folder_clause(services: PveServices) -> str:
         _FOLDER_PHRASES[state].format(listed(nodes, _MAX_NAMES))
         for state, nodes in services.folders.items()
     ]
+    if not services.is_confirmed:
+        # The writable nodes come last.
+        phrases[-1] = f"apparently {phrases[-1]}"
     if services.unshared:
         phrases.insert(0, f"down or separate on {listed(services.unshared, _MAX_NAMES)}")
     if services.unread:
@@ -70,21 +72,22 @@ def _guest_clause(services: PveServices) -> str:
     return f"HA guests{when}: {', '.join(parts[:_MAX_PLACES])}{more}"
 
 
-def after_edit(path: str) -> Iterator[str]:
-    """Yields which copy of corosync.conf `check --fix` has changed, and what must follow."""
+def after_edit(path: str) -> Instructions:
+    """Returns which copy of corosync.conf `check --fix` has changed, and what must follow."""
     if os.path.realpath(path) == PROXMOX_CONF:
-        yield (
+        return instruction(
             f"{path} is the cluster's copy, and Proxmox VE reloads it on all members. Raise its"
             " config_version, so that a node that is off cannot join with the old file."
-            " To see whether corosync needs a restart:"
+            " To see whether corosync needs a restart",
+            sh("hadoctor diagnose"),
         )
-        yield "  hadoctor diagnose"
-    elif os.path.realpath(path) == LOCAL_CONF:
-        yield (
+    if os.path.realpath(path) == LOCAL_CONF:
+        return instruction(
             f"{path} is only this node's copy, and a restart of pve-cluster undoes the change."
-            " Raise its config_version. Then, while /etc/pve is writable:"
+            " Raise its config_version. Then, while /etc/pve is writable",
+            RELOAD_LOCAL_CONF,
         )
-        yield f"  {RELOAD_LOCAL_CONF}"
-    else:
-        yield f"Proxmox VE reads {PROXMOX_CONF}. Raise config_version; then, for the steps, on a node:"
-        yield sh("  hadoctor plan -- {}", path)
+    return instruction(
+        f"Proxmox VE reads {PROXMOX_CONF}. Raise config_version; then, for the steps, on a node",
+        sh("hadoctor plan -- {}", path),
+    )

@@ -61,5 +61,5 @@ def two_node_on_proxmox(corosync: Corosync, proxmox: Proxmox) -> Findings:
             at=entry.span,
             why=WHY_QDEVICE,
             about=(option("quorum.two_node"),),
-            fix=guided(f"remove it, then add a third vote: {QDEVICE_SETUP}"),
+            fix=guided("remove it, then add a third vote", QDEVICE_SETUP),
         )

@@ -59,8 +59,9 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 at=at,
                 why="it could not be started or stopped, and the HA manager no longer touches it",
                 fix=guided(
-                    f"read its failed task on {service.node}; then: {disable}; then correct what that task"
-                    " reports, and set it to started"
+                    f"read its failed task on {service.node}; then",
+                    disable,
+                    "then correct what that task reports, and set it to started",
                 ),
                 about=about,
                 shows=Condition.RESOURCE_FAULTY,
@@ -70,7 +71,9 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 message,
                 at=at,
                 why=WAITING_STATES[service.state],
-                fix=guided("if it stays so, read on the master: journalctl -u pve-ha-crm -n 50"),
+                fix=guided(
+                    "if it stays so, read on the master", sh("journalctl -u pve-ha-crm -n 50")
+                ),
                 about=about,
                 shows=Condition.RESOURCE_STOPPED,
                 data=service,

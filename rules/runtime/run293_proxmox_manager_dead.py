@@ -28,7 +28,7 @@ While a node is down on purpose, or if no guest uses HA.
 * ha-manager(1): How It Works
 """
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus
@@ -70,7 +70,9 @@ def proxmox_manager_dead(
             f"the HA manager on {name} has stopped writing its status",
             at=evidence("ha-manager status", f"{dead.kind} {name} ({dead.state})"),
             why=f"the node is off or cut off, {unit_name} does not run there, or its clock is wrong",
-            fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", unit_name)),
+            fix=guided(
+                instruction("", sh("pvecm status"), sh("systemctl status {}", unit_name), node=name)
+            ),
             severity=Severity.ERROR if waiting else None,
             about=(node(name),),
             data=dead,

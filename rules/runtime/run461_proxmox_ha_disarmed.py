@@ -42,5 +42,5 @@ def proxmox_ha_disarmed(status: HaStatus) -> Findings:
             f"the HA manager of Proxmox VE is {status.fencing}",
             at=evidence("ha-manager status", f"fencing {status.fencing}"),
             why="a failed node is not fenced, and no guest fails over",
-            fix=guided(sh("when the maintenance is over: ha-manager crm-command arm-ha")),
+            fix=guided("when the maintenance is over", sh("ha-manager crm-command arm-ha")),
         )

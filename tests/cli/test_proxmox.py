@@ -83,7 +83,9 @@ def in_error(node):
     "HA is unknown": ("n1", "sound", on_all(NO_ANSWER), "unknown"),
     "two of three": ("n1 --stop n2", "sound", {}, "unsafe"),
     "another one is missing": ("n1", "old-version", {}, "unsafe"),
-    "the one that is missing": ("n3", "old-version", {}, "yes"),
+    "the one that is missing": ("n3", "old-version", on_all(pmxcfs(has_left_group=False)), "yes"),
+    "the database group is unknown": ("n1", "sound", on_all(pmxcfs(has_left_group=None)), "unknown"),
+    "another one has left the database group": ("n1", "sound", {"n2": pmxcfs(has_left_group=True)}, "unsafe"),
     "and it has an HA guest": ("n3", "key-copied", {}, "unknown"),
     "there is no quorum": ("n1", "never-removed", {}, "unsafe"),
     "/etc/pve is down on another": ("n1", "sound", {"n2": pmxcfs(down=True)}, "unsafe"),
@@ -128,4 +130,4 @@ def test_a_fix_says_what_must_follow(cli):
     [("/etc/pve/corosync.conf", "the cluster's copy"), ("/etc/corosync/corosync.conf", "undoes")],
 )
 def test_a_fix_says_which_copy_it_has_changed(path, words):
-    assert_in_order(" ".join(after_edit(path)), [words, "Raise its config_version"])
+    assert_in_order(after_edit(path), [words, "Raise its config_version"])

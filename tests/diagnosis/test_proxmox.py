@@ -8,13 +8,14 @@ import re
 import pytest
 
 from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
+from hadoctor.diagnosis.proxmox.membership import add_anew, while_alive
 from hadoctor.diagnosis.proxmox.nodes import PveNode
-from hadoctor.diagnosis.proxmox.steps import while_alive
 from hadoctor.diagnosis.run import explain_report
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.ssh_failures import with_ssh_hints
 from hadoctor.engine.sed import sed
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.services import describe_services
 from tests.cli.here import hadoctor
 from tests.proxmox_facts import (
@@ -43,30 +44,33 @@ def assert_in_order(text, parts):
         text = text.partition(part)[2]
 
 
+def printed(lines):
+    return "\n".join("".join(text for _, text in row) for row in instruction_lines(lines, indent=0))
+
+
 def steps(diagnosis):
-    return "\n".join(diagnosis.report.causes[0].steps)
+    return printed(diagnosis.report.causes[0].steps)
 
 
 @table("name, parts, absent", {
     "one of two is off": ("one-of-two-off", [
         "/etc/pve is read-only on n1, where no guest can be started or changed", "cause: error RUN029",
-        "next, by hand: start n2", "Only if somebody has checked", "pvecm expected 1",
-    ], ["qdevice setup"]),
+        "next, by hand: start n2", "OR only if somebody has checked", "pvecm expected 1",
+    ], ["qdevice setup", "delnode", "pvecm add"]),
     "two of four were never removed": ("never-removed", [
-        "read-only on n1 and n2", "n3 and n4 are off", "pvecm expected 2", "never start again",
-        "pvecm delnode n3", "pvecm delnode n4",
-    ], ["expected 1"]),
+        "read-only on n1 and n2", "n3 and n4 are off", "pvecm expected 2",
+    ], ["expected 1", "delnode"]),
     "a new address": ("new-address", [
-        "NET031", f"On n1, which has quorum, change {SHARED}", "10.10.0.33", "config_version: 5",
-        f"On n3, change {LOCAL}", "Stop corosync on n1, n2 and n3", "systemctl start corosync",
+        "NET031", f"Change {SHARED}", "On n1:", "10.10.0.33", "config_version: 5",
+        f"Change {LOCAL}", "On n3:", "On n1, n2 and n3: systemctl stop corosync", "systemctl start corosync",
     ], ["pve-ha-lrm", "watchdog"]),
     "a missed edit": ("old-version", [
         "CLU001", "On n3", f"scp root@10.10.0.1:{LOCAL} {LOCAL}", "systemctl start corosync",
     ], ["to all nodes"]),
     "a broken edit": ("broken-edit", [
-        "COR001", f"On n1 and n2, change {LOCAL}", "config_version: 9", "systemctl start corosync",
-        f"cp {LOCAL} {SHARED}.new",
-    ], ["has quorum"]),
+        "COR001", f"Change {LOCAL}", "On n1 and n2:", "config_version: 9", "systemctl start corosync",
+        f"until cp {LOCAL} {SHARED}.new",
+    ], [f"Change {SHARED}"]),
     "an old key": ("key-copied", ["n3 still runs with the old key", "On n3", "restart corosync"], ["cable"]),
     "a name on loopback": ("name-on-loopback", [
         "down on n2", "/etc/hosts maps n2 to 127.0.1.1", "10.10.0.2", "systemctl start pve-cluster",
@@ -93,6 +97,7 @@ def test_a_sound_cluster_is_healthy(tmp_path):
 
 @table("changes, words", {
     "down": ({"n2": pmxcfs(down=True)}, "down on n2"),
+    "outside the database group": ({"n2": pmxcfs(has_left_group=True)}, "down on n2"),
     "frozen": ({"n2": pmxcfs(is_frozen=True)}, "frozen on n2"),
     "separate": ({"n2": pmxcfs(is_separate=True)}, "separate from the cluster's on n2"),
     "on a node that was not examined":
@@ -184,12 +189,13 @@ def test_ha_is_paused_around_a_stop_of_corosync(change, is_paused, tmp_path):
 def test_a_node_alone_checks_that_all_have_its_file(tmp_path):
     text = steps(diagnosed(tmp_path, "new-address", n1=None, n2=None))
     assert_in_order(
-        text, ["sha256sum", f"On all nodes, change {LOCAL}", "stop corosync", f"{SHARED}.new"]
+        text,
+        ["sha256sum", f"Change {LOCAL}", "On all nodes: sed", "stop corosync", f"{SHARED}.new"],
     )
 
 
-def own_lrm(state, guests=True):
-    managers = [{"kind": "lrm", "node": "n3", "state": state}]
+def own_lrm(state, guests=True, kind="lrm"):
+    managers = [{"kind": kind, "node": "n3", "state": state}]
     return fact("HaStatus", managers=managers, **({} if guests else {"services": []}))
 
 
@@ -198,6 +204,9 @@ def own_lrm(state, guests=True):
     "it has lost its lock": ("ha-without-quorum", own_lrm("lost_agent_lock"), True),
     "its status is old": ("ha-without-quorum", own_lrm("old timestamp - dead?"), True),
     "and it has no guest": ("ha-without-quorum", own_lrm("old timestamp - dead?", guests=False), False),
+    "its guests have left": ("ha-without-quorum", own_lrm("maintenance mode", guests=False), False),
+    "they have not left yet": ("ha-without-quorum", own_lrm("maintenance mode"), True),
+    "only its master is active": ("ha-without-quorum", own_lrm("active", kind="master"), False),
     "its manager is idle": ("ha-without-quorum", own_lrm("idle"), False),
     "it has been alone since its start": ("key-copied", both(), False),
     "it has quorum": ("sound-with-ha", both(), False),
@@ -247,10 +256,16 @@ def test_a_login_that_hangs_may_be_a_frozen_etc_pve(tmp_path):
     assert "/etc/pve may be frozen" in host.hint
 
 
+def with_votes_lowered(folder, name, votes, change=lambda _: None):
+    """Returns the steps of the run that follows `pvecm expected` on n1."""
+    lowered = fact("QuorumState", total=votes, expected=votes, quorum=votes // 2 + 1)
+    return steps(diagnosed(folder, name, n1=both(with_quorum(True), lowered, change), n2=None))
+
+
 def test_a_removal_that_costs_the_quorum_leaves_a_lock(tmp_path):
     (tmp_path / "two").mkdir()
-    assert "lock" not in steps(diagnosed(tmp_path / "two", "never-removed"))
-    text = steps(diagnosed(tmp_path, "never-removed", n1=fact("QuorumState", total=1), n2=None))
+    assert "lock" not in with_votes_lowered(tmp_path / "two", "never-removed", 2)
+    text = with_votes_lowered(tmp_path, "never-removed", 1)
     assert_in_order(
         text, ["delnode n3", "pvecm expected 1", "lock/file-corosync_conf", "delnode n4"]
     )
@@ -301,7 +316,7 @@ def without(*names):
 
 
 def all_steps(diagnosis):
-    return "\n".join(line for cause in diagnosis.report.causes for line in cause.steps)
+    return printed(line for cause in diagnosis.report.causes for line in cause.steps)
 
 
 def test_the_last_member_outranks_the_node_that_it_has_removed(tmp_path):
@@ -321,7 +336,8 @@ def test_the_members_never_get_the_files_of_a_node_without_quorum(tmp_path):
 def test_a_separate_node_may_have_the_only_changes(tmp_path):
     text = steps(diagnosed(tmp_path, "never-removed", n1=pmxcfs(is_separate=True)))
     assert_in_order(
-        text, ["If nothing was changed", "start pve-cluster", "Only if n2", "config.db"]
+        text,
+        ["EITHER Only if nothing was changed", "start pve-cluster", "OR Only if n2", "config.db"],
     )
 
 
@@ -334,7 +350,7 @@ def test_a_frozen_node_keeps_its_database(tmp_path):
 
 def test_files_that_differ_are_kept_before_an_edit(tmp_path):
     text = all_steps(diagnosed(tmp_path, "broken-edit", n2=conf("totem {", "totem {\n  # mine")))
-    assert_in_order(text, [f"{LOCAL} /root/", "On n1, change", "On n2, change"])
+    assert_in_order(text, [f"{LOCAL} /root/", "On n1: sed", "On n2: sed"])
 
 
 def test_a_host_without_a_cluster_keeps_the_fix_for_its_full_disk(tmp_path):
@@ -367,7 +383,9 @@ def test_the_majority_is_only_switched_off_on_a_condition(tmp_path):
     facts = diagnosed(tmp_path, "key-copied", n1=None, n2=None).snapshots.members[0].facts
     survivor = PveNode("n3", facts)
     majority = " ".join(while_alive(["n1", "n2"], survivor))
-    assert_in_order(majority, ["may be the cluster that works", "Only if you give it up", "again"])
+    assert_in_order(
+        majority, ["only if you give up that side", "may be the cluster that works", "again"]
+    )
     assert "power" not in majority
     assert "power" in " ".join(while_alive(["n1"], survivor))
 
@@ -402,7 +420,7 @@ def with_quorum(is_quorate):
 
 def test_a_node_that_has_moved_gives_the_cluster_only_its_address(tmp_path):
     grown = both(WITH_N4, at_version(4, 6))
-    lines = diagnosed(tmp_path, "new-address", n1=grown, n2=grown, n3=MOVED).report.causes[0].steps
+    lines = steps(diagnosed(tmp_path, "new-address", n1=grown, n2=grown, n3=MOVED)).splitlines()
     old = json.loads((tmp_path / "n1.json").read_text())["texts"]["corosync.conf"]["text"]
     new = old.replace("10.10.0.3\n", "10.10.0.33\n").replace("version: 6", "version: 7")
     assert f"  {sed(old.encode(), new.encode(), SHARED)} > {SHARED}.new" in lines
@@ -467,8 +485,8 @@ def test_a_person_chooses_between_lowered_votes_and_a_newer_file(tmp_path):
     text = beside_lowered_votes(tmp_path, both(WITH_N4, at_version(3, 8)))
     assert_in_order(text, [
         "choose whether", "/etc/pve /root/",
-        "EITHER keep the /etc/pve of n3", "On n1 and n2, set", "config.db", "@10.10.0.3:",
-        "OR, instead, keep that of n1", "stop pve-ha-lrm", "On n3, set", "config.db", "@10.10.0.1:",
+        "EITHER keep the /etc/pve of n3", "On n1 and n2:", "config.db", "@10.10.0.3:",
+        "OR keep the /etc/pve of n1", "stop pve-ha-lrm", "On n3:", "config.db", "@10.10.0.1:",
     ])  # fmt: skip
 
 
@@ -492,7 +510,7 @@ def test_ha_is_paused_on_the_side_that_a_removed_node_leaves(tmp_path):
 def test_both_sides_are_saved_before_a_join_with_lowered_votes(name, change, join, tmp_path):
     lowered = fact("QuorumState", total=1, expected=1, quorum=1)
     text = steps(diagnosed(tmp_path, name, n1=lowered, n2=None, n3=change))
-    assert_in_order(text, ["save it on n1 and n3", "/etc/pve /root/", join, "copy back"])
+    assert_in_order(text, ["save it, on n1 and n3", "/etc/pve /root/", join, "copy back"])
     assert "/root/pve" not in steps(diagnosed(tmp_path, name, n3=change))
 
 
@@ -500,7 +518,7 @@ def test_a_side_gives_up_its_database_together(tmp_path):
     newer = both(with_quorum(False), WITH_N4, at_version(3, 8))
     stale = both(WITH_N4, HA)
     text = steps(diagnosed(tmp_path, "key-copied", n1=stale, n2=stale, n3=newer))
-    parts = ["keep that of n3", "On n1 and n2", "stop pve-ha-lrm", "stop pve-cluster"]
+    parts = ["keep the /etc/pve of n3", "On n1 and n2", "stop pve-ha-lrm", "stop pve-cluster"]
     assert_in_order(text, [*parts, "stopped everywhere, on n1 and n2", "config.db"])
 
 
@@ -557,9 +575,7 @@ def test_a_firewall_stays_closed_until_a_person_has_chosen(tmp_path):
     cause = behind_a_firewall(
         tmp_path, both(with_quorum(False), at_version(3, 8)), with_quorum(True)
     )
-    assert_in_order(
-        "\n".join(cause.steps), ["choose whether", "EITHER", "OR", "--fix", "copy back"]
-    )
+    assert_in_order(printed(cause.steps), ["choose whether", "EITHER", "OR", "--fix", "copy back"])
 
 
 def test_without_any_quorum_the_newest_database_may_win(tmp_path):
@@ -571,7 +587,9 @@ def test_without_any_quorum_the_newest_database_may_win(tmp_path):
 
 def test_the_key_of_a_lone_node_with_lowered_votes_is_only_one_choice(tmp_path):
     text = beside_lowered_votes(tmp_path, key("0123456789abcdef"))
-    assert_in_order(text, ["choose whether", "EITHER", "On n1 and n2, set", "OR", "On n3, set"])
+    assert_in_order(
+        text, ["choose whether", "EITHER", "empty one. On n1 and n2", "OR", "empty one. On n3"]
+    )
 
 
 def test_ha_is_paused_before_a_node_with_lowered_votes_gives_up_its_database(tmp_path):
@@ -610,3 +628,134 @@ def test_the_steps_go_on_after_a_side_has_given_up_its_database(tmp_path):
     text = steps(diagnosed(tmp_path, "new-address", n1=emptied, n2=emptied, n3=kept))
     assert_in_order(text, ["n3", "stop pve-ha-lrm", "10.10.0.33", "stop corosync"])
     assert "config.db" not in text
+
+
+def last_steps(folder, name, **changes):
+    screen = hadoctor("diagnose", saved(folder, name, **changes), cwd=folder).stdout
+    return " ".join(screen[screen.rindex("\nnext") :].split())
+
+
+def full_disk(node):
+    for room in node["facts"]["Storage"]["rooms"]:
+        room["free"] = 0 if room["mount"] == "/" else room["free"]
+
+
+def second_network(node):
+    """Gives the host 10.20.0.2 on a further interface."""
+    text = node["texts"]["ip-addr.json"]
+    interfaces = json.loads(text["text"])
+    address = {"family": "inet", "local": "10.20.0.2", "prefixlen": 24}
+    interfaces.append({"ifindex": 99, "ifname": "vmbr0", "flags": ["UP"], "addr_info": [address]})
+    text["text"] = json.dumps(interfaces)
+
+
+def without_own_name(node):
+    node["texts"]["hosts"]["text"] = "127.0.0.1 localhost\n"
+
+
+def fails_with(error, **fields):
+    return pmxcfs(down=True, last_error=f"[main] crit: {error}", **fields)
+
+
+START, RESTART = "systemctl start pve-cluster", "systemctl restart pve-cluster"
+ASIDE = "mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
+LEFT, DAMAGED = pmxcfs(has_left_group=True), fails_with("memdb_open failed", has_peer_in_group=True)
+
+
+@table("name, change, parts, absent", {
+    "it has left the group": ("sound", LEFT, [RESTART], "free space"),
+    "and the disk is still full": ("sound", both(LEFT, full_disk), ["free space on /", RESTART], "mv "),
+    "a damaged database": ("sound", DAMAGED, [ASIDE, START], "EITHER"),
+    "no other node is known to have one": ("sound", fails_with("memdb_open failed"), [
+        "EITHER", "keep the database", "OR only if /etc/pve works on another node", ASIDE, "OR restore",
+        "BACKUP", START,
+    ], RESTART),
+    "a database on a full disk": ("sound", both(DAMAGED, full_disk), ["free space on /", START], "mv "),
+    "files in the way":
+        ("sound", pmxcfs(down=True, stray_files=["a.cfg"]), ["-T /etc/pve /etc/pve.unmounted", START], ASIDE),
+    "they were not listed":
+        ("sound", fails_with("fuse_mount error"), ["if the unmounted", "mv ", START], ASIDE),
+    "two obstacles":
+        ("name-on-loopback", pmxcfs(stray_files=["a.cfg"]), ["/etc/hosts", "pve.unmounted", START], "EITHER"),
+    "a host with two addresses": ("name-on-loopback", second_network, [
+        "EITHER if eth0 is the management", "/10.10.0.2/", "OR if vmbr0 is the management", "/10.20.0.2/",
+        START,
+    ], RESTART),
+    "a name without an address": (
+        "sound", both(fails_with("Unable to resolve node name"), without_own_name),
+        ["sed -i '$a 10.10.0.2 n2' /etc/hosts", START], "EITHER",
+    ),
+    "it was merely stopped": ("sound", pmxcfs(down=True), [START], "journalctl"),
+})  # fmt: skip
+def test_the_steps_for_a_pmxcfs_that_is_down(name, change, parts, absent, tmp_path):
+    fix = printed([diagnosed(tmp_path, name, n2=change).report.causes[0].finding.finding.fix.title])
+    assert_in_order(fix, parts)
+    assert absent not in fix
+    text = last_steps(tmp_path, name, n2=change)
+    assert text.startswith("next, by hand, on n2")
+    assert text.endswith(parts[-1])
+
+
+def test_an_unchecked_database_group_is_not_healthy(tmp_path):
+    def older(node):
+        del node["facts"]["ClusterFiles"]["pmxcfs"]["has_left_group"]
+
+    done = hadoctor(
+        "diagnose", saved(tmp_path, "sound", n2=older), "--ignore", "SEC003", cwd=tmp_path
+    )
+    assert_in_order(
+        done.stdout, ["apparently writable", "n2: not checked: whether pmxcfs still shares"]
+    )
+    assert "healthy" not in done.stdout
+
+
+GUESTS = pmxcfs(offline_guests=["n2/qemu-server/100.conf", "n2/lxc/101.conf"])
+
+
+def test_without_quorum_the_steps_end_with_the_votes(tmp_path):
+    text = last_steps(tmp_path, "one-of-two-off", n1=GUESTS)
+    assert "/etc/pve/nodes/n2: vm:100 and ct:101" in text
+    assert text.endswith("pvecm expected 1")
+
+
+def test_the_later_run_offers_the_guests_and_the_removal(tmp_path):
+    text = with_votes_lowered(tmp_path, "one-of-two-off", 1, both(GUESTS, HA))
+    assert_in_order(text, [
+        "EITHER power on n2", "OR only if somebody has checked", "shared storage",
+        "mv /etc/pve/nodes/n2/lxc/101.conf /etc/pve/nodes/n1/lxc/101.conf",
+        "gone for good", "never start again", "Could not kill node", "pvecm delnode n2", "HA groups or rules",
+    ])  # fmt: skip
+    # HA recovers vm:100.
+    assert not [word for word in ("100", "QDevice", "pvecm expected") if word in text]
+
+
+def test_a_removal_names_the_quorum_device(tmp_path):
+    device = conf("quorum {", "quorum {\n  device {\n    model: net\n    votes: 1\n  }")
+    facts = diagnosed(tmp_path, "sound", n1=device).snapshots.members[0].facts
+    assert_in_order(
+        printed(add_anew("n3", PveNode("n1", facts))), ["delnode n3", "QDevice", "pvecm add"]
+    )
+
+
+@table("name, command", {
+    "a listed node": ("n3", "pvecm add 10.10.0.1 --link0 10.30.0.3 --link1 10.40.0.3"),
+    "a removed one":
+        ("n4", "pvecm add 10.10.0.1 --link0 OWN_ADDRESS_ON_LINK_0 --link1 OWN_ADDRESS_ON_LINK_1"),
+})  # fmt: skip
+def test_a_join_has_all_links_and_asks_the_address_of_the_host_name(name, command, tmp_path):
+    rings = [
+        conf(f"10.10.0.{number}\n", f"10.30.0.{number}\n    ring1_addr: 10.40.0.{number}\n")
+        for number in (1, 2, 3)
+    ]
+    facts = diagnosed(tmp_path, "sound", n1=both(*rings)).snapshots.members[0].facts
+    assert printed(add_anew(name, PveNode("n1", facts))).endswith(command)
+
+
+@table("is_broken", {"it has a syntax error": True, "it can be parsed": False})
+def test_a_broken_shared_file_is_not_brought_back(is_broken, tmp_path):
+    differs = pmxcfs(differs=True, local_version=4, is_shared_conf_broken=is_broken)
+    findings = diagnosed(tmp_path, "sound", n2=differs).report.findings
+    (fix,) = (item.finding.fix.title for item in findings if item.code == "RUN131")
+    assert f"until cp {LOCAL} {SHARED}.new" in fix
+    assert (f"corosync -t -c {SHARED} && cp {SHARED} {LOCAL}" in fix) is not is_broken
+    assert (f"cp {SHARED} {LOCAL}" in fix) is not is_broken

@@ -29,7 +29,7 @@ _PROMPT = re.compile(r"(\[y/N(/USER)?\]|\[N/USER\]|\[Y/n\]|\btype\s[^:]*\([^()]+
 _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
 _PROGRAMS = (
     r"hadoctor|crm\w*|pcs|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft|kill|sh"
-    r"|grep|tail|journalctl|sed|cp|mv|scp|sha256sum|sleep|killall|pvecm|corosync -t"
+    r"|grep|tail|journalctl|sed|cp|mv|scp|sha256sum|sleep|killall|timeout|pvecm|corosync -t"
 )
 COMMAND_ROW = re.compile(rf" +(?:\$ |(?=(?:sudo )?(?:{_PROGRAMS}) ))(.+)")
 """A row that a user takes for a command."""

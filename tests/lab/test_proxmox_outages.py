@@ -11,7 +11,7 @@ from tests.tiers import exhaustive
 from .administrator import in_a_script, sh
 from .fixtures import lab
 from .lab import Lab
-from .obedient import run_line
+from .obedient import last_line, run_line
 from .polling import until
 from .proxmox import faults, judge, site
 from .proxmox.user import FIX, commands, obey, type_in
@@ -19,7 +19,8 @@ from .terminal import no_to
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-OFF, GONE = "Only if somebody has checked", "gone for good|installed anew, remove"
+OFF, GONE = "somebody has checked", "gone for good"
+ANEW = "was installed anew"
 FILES = "cksum /etc/corosync/authkey /etc/corosync/corosync.conf; pidof corosync"
 CASES = (
     (faults.changed_address, 3, "n1"),
@@ -32,6 +33,9 @@ CASES = (
     exhaustive(faults.name_on_loopback, 2, "n2"),
     exhaustive(faults.pmxcfs_down, 3, "n1"),
     exhaustive(faults.pmxcfs_frozen, 3, "n3"),
+    exhaustive(faults.disk_was_full, 3, "n1"),
+    exhaustive(faults.damaged_database, 3, "n1"),
+    exhaustive(faults.stray_files, 2, "n2"),
 )
 
 
@@ -116,22 +120,52 @@ def test_one_node_of_two_continues_alone(lab: Lab) -> None:
 def test_scrapped_nodes_are_removed(lab: Lab, nodes, scrapped) -> None:
     with site.running(lab, nodes=nodes) as cluster:
         n1 = cluster["n1"]
+        guest = site.add_guest(cluster[scrapped[0]], 100)
+        judge.wait_same_files(cluster)
         for name in scrapped:
             faults.off(cluster, cluster[name])
 
         def is_removed() -> bool:
             return not any(name in n1.read(judge.SHARED) for name in scrapped)
 
-        obey(cluster, n1, is_removed, f"{OFF}|{GONE}", no_to("ssh"))
+        screens = obey(cluster, n1, is_removed, f"{OFF}|{GONE}|shared storage", no_to("ssh"))
+        assert not any(
+            "delnode" in screen.text and "read-only" in screen.text for screen in screens
+        )
         judge.wait_sound_after_restart(cluster, without=scrapped)
+        assert n1.read(guest.replace(scrapped[0], "n1"))
 
 
 @pytest.mark.exhaustive
-def test_a_node_that_was_installed_anew_joins(lab: Lab) -> None:
-    with site.running(lab) as cluster:
+def test_a_node_that_was_installed_anew_joins_on_the_network_of_corosync(lab: Lab) -> None:
+    with site.running(lab, network=1) as cluster:
         faults.reinstalled(cluster, cluster["n3"])
-        obey(cluster, cluster["n1"], lambda: judge.works(cluster), GONE)
+        obey(cluster, cluster["n1"], lambda: judge.works(cluster), ANEW)
         judge.wait_sound_after_restart(cluster)
+        assert f"ring0_addr: {cluster['n3'].address(1)}" in cluster["n1"].read(judge.SHARED)
+
+
+@pytest.mark.exhaustive
+def test_a_name_gets_the_address_of_the_management_network(lab: Lab) -> None:
+    with site.running(lab, nodes=2, network=1) as cluster:
+        n2 = cluster["n2"]
+        faults.name_on_loopback(cluster, n2)
+        obey(cluster, n2, lambda: judge.works(cluster), "eth0 is the management network")
+        assert n2.read("/etc/hosts") == site.hosts("n2", n2.address())
+
+
+@pytest.mark.exhaustive
+def test_pmxcfs_is_restarted_after_the_space_is_freed(lab: Lab) -> None:
+    with site.running(lab) as cluster:
+        n3 = cluster["n3"]
+        faults.full_disk(cluster, n3)
+        screen = run_line(n3, FIX)
+        assert "free space on /" in " ".join(last_line(screen.rows))
+        sh(n3, f"rm {faults.FILLER}")
+        for node, command in commands(cluster, n3, screen, "(?!)"):
+            type_in(cluster, node, command)
+        judge.wait_sound(cluster)
+        judge.wait_same_files(cluster)
 
 
 @pytest.mark.exhaustive

@@ -2,7 +2,7 @@
 
 * `nodes` says what each node has, and which of them may join the others without a loss.
 * `services` says what /etc/pve and the HA guests do.
-* `outages` chooses the way out for each cause, and `steps` and `joins` write it.
+* `outages` chooses the way out for each cause, and `steps`, `joins` and `membership` write it.
 * `addresses` finds the new addresses of nodes that have moved.
 
 These machines carry other people's guests. So hadoctor only prints the steps that write in /etc/pve, and
@@ -31,6 +31,14 @@ def is_standalone(facts: Facts) -> bool:
     return FolderState.of(facts.get(ClusterFiles)) is FolderState.SEPARATE and not is_clustered(
         facts
     )
+
+
+def may_only_look_writable(facts: Facts) -> bool:
+    """Returns whether /etc/pve looks writable, but nothing shows that pmxcfs still shares its database."""
+    files = facts.get(ClusterFiles)
+    state = files.pmxcfs if isinstance(files, ClusterFiles) else None
+    is_unchecked = state is not None and state.has_left_group is None
+    return is_unchecked and FolderState.of(files) is FolderState.WRITABLE
 
 
 def is_local_pmxcfs_fault(cause: Cause) -> bool:

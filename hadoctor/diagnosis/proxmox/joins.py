@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import chain
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, in_order, instruction, one_of, sh
 from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
     certainly_outranks,
@@ -26,15 +26,15 @@ from hadoctor.diagnosis.proxmox.steps import (
 )
 from hadoctor.engine.sed import sed
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, SET_DATABASE_ASIDE, FolderState
 from hadoctor.phrase import FIX_COMMAND, listed
 
-_SAVE_COROSYNC = "  cp -r --backup=numbered /etc/corosync /root/"
-_REPAIR_AGAIN = (
-    "So run this there, and then on the other nodes, until all have joined:",
-    f"  {FIX_COMMAND}",
+_SAVE_COROSYNC = sh("cp -r --backup=numbered /etc/corosync /root/")
+_REPAIR_AGAIN = instruction(
+    "So run this there, and then on the other nodes, until all have joined", FIX_COMMAND
 )
-_START_PMXCFS = "  systemctl start pve-cluster corosync"
+_START_PMXCFS = sh("systemctl start pve-cluster corosync")
+_STOP_BOTH = sh("systemctl stop pve-cluster corosync")
 
 
 def rejoin(outsider: PveNode, member: PveNode, nodes: Sequence[PveNode]) -> Steps:
@@ -49,7 +49,7 @@ def rejoin(outsider: PveNode, member: PveNode, nodes: Sequence[PveNode]) -> Step
 
 
 def _join_as_it_is(outsider: PveNode, member: PveNode) -> Steps:
-    yield f"On {outsider.name}, whose /etc/pve then follows automatically:"
+    yield instruction("Its /etc/pve follows automatically.", node=outsider.name)
     yield from _copies(outsider, member)
     yield start_or_restart(outsider)
 
@@ -59,8 +59,9 @@ def with_both_sides_saved(join: Steps, member: PveNode, nodes: Sequence[PveNode]
     why = why_to_save_both_sides(member)
     if why:
         where = names_of(filter(_is_readable, nodes))
-        yield f"{why}. A join keeps only one /etc/pve, so first save it on {where}:"
-        yield SAVE
+        yield instruction(
+            f"{why}. A join keeps only one /etc/pve, so first save it", SAVE, node=where
+        )
     yield from join
     if why:
         yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
@@ -73,12 +74,13 @@ def with_own_database_saved(
     side = sharing_database(node, member, nodes)
     copies = list(_copies(node, member)) if member else []
     yield from _save(side, why, has_new_files=bool(copies and node.conf))
+    give_up = in_order(*_give_up(side, member, copies), *_copy_back(side))
     if node.pmxcfs.is_separate and not (member and certainly_outranks(member, node)):
-        yield f"If nothing was changed on any other node meanwhile, it can join as it is. On {node.name}:"
-        yield from _stop_pmxcfs(node, member)
-        yield _START_PMXCFS
-    yield from _give_up(side, member, copies)
-    yield from _copy_back(side)
+        condition = "Only if nothing was changed on any other node meanwhile"
+        join = instruction(f"let {node.name} join as it is.", condition=condition, node=node.name)
+        yield one_of(in_order(join, *_stop_pmxcfs(node, member), _START_PMXCFS), give_up)
+    else:
+        yield give_up
 
 
 def at_new_address(
@@ -86,7 +88,7 @@ def at_new_address(
 ) -> Steps:
     """Yields how nodes that have moved give up their database. `conf` is the file that all nodes get."""
     node = side[0]
-    edit = f"  {sed(node.text, conf, LOCAL_CONF, in_place=True)}"
+    edit = sed(node.text, conf, LOCAL_CONF, in_place=True)
     yield from _save(side, why_not_to_join(node, member), has_new_files=True)
     yield from _give_up(side, member, [*_copy_of_key(node, member), edit])
     yield from edit_of_others
@@ -101,25 +103,21 @@ def with_choice_of_database(
     With `needs_repair`, another fault still keeps them apart."""
     sides = [sharing_database(first, second, nodes), sharing_database(second, first, nodes)]
     yield from map(_describe, sides)
-    yield f"A join keeps only one /etc/pve. First save the files on {names_of(chain(*sides))}:"
-    yield SAVE
-    yield _SAVE_COROSYNC
-    ways = (
-        (
-            f"Then take only one of two ways. EITHER keep the /etc/pve of {first.name}.",
-            first,
-            sides[1],
-        ),
-        (f"OR, instead, keep that of {second.name}.", second, sides[0]),
-    )
-    for heading, kept, side in ways:
-        yield heading
-        lead = f"On {names_of(side)}, set the database aside, and start with an empty one:"
-        lines = chain([lead], _restart_empty(side, kept, _copies(side[0], kept)))
-        yield from with_ha_paused(lines, side, nodes) if side[0].quorate else lines
+    text = "A join keeps only one /etc/pve. First save the files"
+    yield instruction(text, SAVE, _SAVE_COROSYNC, node=names_of(chain(*sides)))
+    ways = []
+    for kept, side in ((first, sides[1]), (second, sides[0])):
+        lead = instruction(
+            "Set the database aside, and start with an empty one.", node=names_of(side)
+        )
+        lines: Steps = chain([lead], _restart_empty(side, kept, _copies(side[0], kept)))
+        if side[0].quorate:
+            lines = with_ha_paused(lines, side, nodes)
+        ways.append(in_order(f"keep the /etc/pve of {kept.name}.", *lines))
+    yield one_of(*ways)
     if needs_repair:
         yield "After either way, ssh keys fail on the emptied side until the join."
-        yield from _REPAIR_AGAIN
+        yield _REPAIR_AGAIN
     yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
 
 
@@ -130,17 +128,18 @@ def _describe(side: Sequence[PveNode]) -> str:
     return f"On {names_of(side)}, /etc/pve is {state}, with config_version {node.version}{guests}."
 
 
-def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Steps:
+def with_empty_database(names: Sequence[str], *, has_watchdog: bool) -> Instructions:
     """Returns how nodes that have written with a quorum of their own give that up, and lose nothing."""
     where = listed(names, len(names))
     lines = _join_with_empty_database(where, is_several=len(names) > 1)
-    return ha_paused_on(lines, where, is_several=len(names) > 1) if has_watchdog else lines
+    if has_watchdog:
+        lines = ha_paused_on(lines, where, is_several=len(names) > 1)
+    return in_order(*lines)
 
 
 def _join_with_empty_database(where: str, *, is_several: bool) -> Steps:
-    yield f"Save the other one in /root/pve, and start with an empty one. On {where}:"
-    yield SAVE
-    yield "  systemctl stop pve-cluster corosync"
+    text = "Save the other one in /root/pve, and start with an empty one."
+    yield instruction(text, SAVE, _STOP_BOTH, node=where)
     yield from _set_database_aside(where, is_several=is_several)
     yield _START_PMXCFS
     yield from _repair_again(where)
@@ -157,7 +156,7 @@ def before_repair(side: Sequence[PveNode], member: PveNode) -> Steps:
 def _repair_again(where: str) -> Steps:
     # Root's authorized_keys is a link into /etc/pve.
     yield f"Until the join, ssh keys fail on {where}."
-    yield from _REPAIR_AGAIN
+    yield _REPAIR_AGAIN
     yield f"After the join, copy back from /root/pve what was changed only on {where}."
 
 
@@ -169,18 +168,19 @@ def _save(side: Sequence[PveNode], why: str, *, has_new_files: bool) -> Steps:
     where = names_of(side)
     yield f"At a join, the /etc/pve of {where} could replace the cluster's, as {why}."
     if _is_readable(side[0]):
-        yield f"Save it in /root/pve. On {where}:"
-        yield SAVE
+        yield instruction("Save it in /root/pve.", SAVE, node=where)
     if has_new_files:
-        yield f"Also keep its files of corosync, on {where}:"
-        yield _SAVE_COROSYNC
+        yield instruction("Also keep its files of corosync", _SAVE_COROSYNC, node=where)
 
 
 def _give_up(side: Sequence[PveNode], member: PveNode | None, edits: Iterable[str]) -> Steps:
     where, other = names_of(side), member.name if member else "another node"
     is_certain = member is not None and certainly_outranks(member, side[0])
-    condition = "Then" if is_certain else f"Only if {other} has the /etc/pve to keep,"
-    yield f"{condition} set the database of {where} aside, and start with an empty one. On {where}:"
+    text = f"set the database of {where} aside, and start with an empty one."
+    if is_certain:
+        yield instruction(f"Then {text}", node=where)
+    else:
+        yield instruction(text, condition=f"Only if {other} has the /etc/pve to keep", node=where)
     yield from _restart_empty(side, member, edits)
 
 
@@ -194,16 +194,16 @@ def _restart_empty(side: Sequence[PveNode], member: PveNode | None, edits: Itera
 
 def _stop_pmxcfs(node: PveNode, member: PveNode | None) -> Steps:
     is_outside = member is not None and not node.is_with(member)
-    yield "  systemctl stop pve-cluster corosync" if is_outside else "  systemctl stop pve-cluster"
+    yield _STOP_BOTH if is_outside else sh("systemctl stop pve-cluster")
     if node.pmxcfs.is_separate and node.pmxcfs.version:
-        yield "  killall --wait pmxcfs"
+        yield sh("killall --wait pmxcfs")
 
 
 def _set_database_aside(where: str, *, is_several: bool) -> Steps:
     if is_several:
         # A node that still runs would hand the old database back.
-        yield f"When it has stopped everywhere, on {where}:"
-    yield "  mv --backup=numbered /var/lib/pve-cluster/config.db* /root/"
+        yield instruction("", condition="When it has stopped everywhere", node=where)
+    yield SET_DATABASE_ASIDE
 
 
 def _copy_back(side: Sequence[PveNode]) -> Steps:
@@ -214,12 +214,12 @@ def _copy_back(side: Sequence[PveNode]) -> Steps:
 def _copies(outsider: PveNode, member: PveNode) -> Steps:
     yield from _copy_of_key(outsider, member)
     if outsider.has_other_conf(member):
-        yield sh("  scp {} {}", _remote(member, LOCAL_CONF), LOCAL_CONF)
+        yield sh("scp {} {}", _remote(member, LOCAL_CONF), LOCAL_CONF)
 
 
 def _copy_of_key(outsider: PveNode, member: PveNode) -> Steps:
     if outsider.has_other_key(member):
-        yield sh("  scp -p {} {}", _remote(member, AUTHKEY), AUTHKEY)
+        yield sh("scp -p {} {}", _remote(member, AUTHKEY), AUTHKEY)
 
 
 def _remote(node: PveNode, path: str) -> str:

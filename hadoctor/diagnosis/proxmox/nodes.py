@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.file_versions import group_by_conf, group_by_key
+from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.files import Authkey, ClusterFiles, Pmxcfs
 from hadoctor.facts.node.processes import Stack
@@ -92,7 +93,14 @@ class PveNode(NamedTuple):
 
     @property
     def address(self) -> str:
-        """Returns where the others reach it. They often cannot resolve its name."""
+        """Returns where the others reach it. They often cannot resolve its name.
+
+        The address of its host name comes first, because corosync may have a network of its own."""
+        hosts, interfaces = self.facts.get(Hosts), self.facts.get(Interfaces)
+        if isinstance(hosts, Hosts) and isinstance(interfaces, Interfaces):
+            for line in hosts.mappings(self.name):
+                if interfaces.find_address(line.literal):
+                    return str(line.literal)
         own = self.nodelist.get(self.name)
         texts = [entry.text for entry in own.addresses.values()] if own else []
         return next((text for text in texts if isinstance(parse(text), IpLiteral)), self.name)

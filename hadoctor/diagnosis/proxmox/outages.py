@@ -11,9 +11,10 @@ from itertools import chain
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
+from hadoctor.command import in_order, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, conditions_of
-from hadoctor.diagnosis.proxmox import joins, steps
+from hadoctor.diagnosis.proxmox import joins, membership, steps
 from hadoctor.diagnosis.proxmox.addresses import with_new_addresses
 from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
@@ -97,10 +98,14 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     causes = _with_managers_explained(causes)
     causes = [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
     causes = _way_back_before_votes(causes, nodes)
-    # A node with an /etc/pve of its own must not join before that is saved.
-    return sorted(
-        causes, key=lambda cause: not (cause.steps and _PMXCFS in cause.finding.finding.about)
-    )
+    # The fix for pmxcfs frees the space, and then has the restart that must follow.
+    is_disk_full = bool(causes) and causes[0].finding.code == "SYS010"
+
+    def comes_first(cause: Cause) -> bool:
+        # A node with an /etc/pve of its own must not join before that is saved.
+        return _PMXCFS in cause.finding.finding.about and (is_disk_full or bool(cause.steps))
+
+    return sorted(causes, key=comes_first, reverse=True)
 
 
 def _is_seen_there(root: Reported, nodes: Sequence[PveNode]) -> bool:
@@ -186,7 +191,7 @@ def _with_steps(cause: Cause, nodes: Sequence[PveNode], snapshots: Snapshots) ->
     if way.title and way.is_fix:
         root = root._replace(finding=root.finding._replace(fix=guided(way.title)))
     title = way.title or (root.finding.fix.title if root.finding.fix else "")
-    return cause._replace(finding=root, steps=(title, *way.lines))
+    return cause._replace(finding=root, steps=(title, in_order(*way.lines)))
 
 
 def _separate_node(outage: _Outage) -> _Way | None:
@@ -196,7 +201,7 @@ def _separate_node(outage: _Outage) -> _Way | None:
         return None
     member = reference_node(outage.nodes)
     if node.conf is None and not node.pmxcfs.version:
-        way = _Way(f"add {node.name} to the cluster", steps.add_anew(node.name, member))
+        way = _Way(f"add {node.name} to the cluster", membership.add_anew(node.name, member))
         return way if _is_about_membership(outage.root) else None
     if _PMXCFS not in outage.root.finding.about:
         return None
@@ -218,7 +223,7 @@ def _removed_node(node: PveNode, member: PveNode, outage: _Outage) -> _Way:
         title = f"only if the cluster has removed {node.name}, keep it out"
     elif node.quorate and not certainly_outranks(member, node):
         title = f"{member.name} has removed {node.name}; only if that was right, keep it out"
-    lines, side = steps.keep_out(node), sharing_database(node, member, outage.nodes)
+    lines, side = membership.keep_out(node), sharing_database(node, member, outage.nodes)
     return _Way(title, lines if node.is_down else steps.with_ha_paused(lines, side, outage.nodes))
 
 
@@ -336,7 +341,8 @@ def _wrong_conf(outage: _Outage) -> _Way | None:
     if not (finding.fix.edits or finding.blocks):
         return None
     is_unshared = all(other.has_other_conf(node) for other in outage.nodes if other is not node)
-    if node.pmxcfs.differs and is_unshared and node.pmxcfs.local_version is not None:
+    has_valid_copy = node.pmxcfs.differs and not node.pmxcfs.is_shared_conf_broken
+    if has_valid_copy and is_unshared and node.pmxcfs.local_version is not None:
         return _Way(f"restore {LOCAL_CONF} on {node.name}", steps.restore_local_copy(node))
     writers = [other for other in outage.nodes if other.folder is FolderState.WRITABLE]
     if writers and all(other.has_other_conf(node) for other in writers):
@@ -394,8 +400,8 @@ def _edit(
     if writer:
         yield from steps.edit_shared_copy(writer, new)
     elif outage.everywhere == _ALL_NODES and len({node.text for node in outage.nodes}) == 1:
-        yield "Continue only if this prints the same on all nodes:"
-        yield f"  sha256sum {LOCAL_CONF}"
+        yield "Continue only if this prints the same on all nodes"
+        yield sh("sha256sum {}", LOCAL_CONF)
         places = dict.fromkeys(places, _ALL_NODES)
     if len(places) > 1:
         yield from steps.keep_local_copies(steps.names_of(outside))
@@ -439,21 +445,23 @@ def _missing_nodes(outage: _Outage) -> _Way | None:
     if causal_role(outage.root).shows != Condition.NODE_ABSENT:
         return None
     survivor = max(outage.nodes, key=lambda node: (node.quorate, len(node.member_ids)))
-    membership = survivor.facts.get(Membership)
-    missing = [] if isinstance(membership, Unknown) else [node.name for node in membership.absent]
+    ring = survivor.facts.get(Membership)
+    missing = [] if isinstance(ring, Unknown) else [node.name for node in ring.absent]
     for host in outage.unreachable:
         if host.kind is ConnectionFailure.CHANGED_HOST_KEY and host.name in missing:
             title = f"{host.name} has a new ssh host key; if it was installed anew, add it again"
-            return _Way(title, steps.add_anew(host.name, survivor))
+            return _Way(title, membership.add_anew(host.name, survivor))
     if not missing:
         return None
+    them = "them" if missing[1:] else "it"
     if living := [name for name in missing if _shows_life(name, outage)]:
         is_examined = any(node.name in living for node in outage.nodes)
-        lines = steps.while_alive(living, survivor)
-        return None if is_examined else _Way(f"bring {listed(missing)} back", lines, is_fix=False)
-    them = "them" if missing[1:] else "it"
+        lines = membership.while_alive(living, survivor)
+        otherwise = "" if survivor.quorate else f", or continue without {them}"
+        title = f"bring {listed(missing)} back{otherwise}"
+        return None if is_examined else _Way(title, lines, is_fix=False)
     title = f"start {listed(missing)}, or continue without {them}"
-    return _Way(title, steps.without_nodes(missing, survivor))
+    return _Way(title, membership.without_nodes(missing, survivor))
 
 
 def _shows_life(name: str, outage: _Outage) -> bool:
@@ -482,10 +490,10 @@ def _device_votes_elsewhere(node: PveNode) -> bool:
 
 def _answering_peers(node: PveNode) -> Iterator[str]:
     """Yields the nodes from which this one has lately had any packet."""
-    membership, running = node.facts.get(Membership), node.facts.get(RunningMap)
+    ring, running = node.facts.get(Membership), node.facts.get(RunningMap)
     routes, paths, pings = (node.facts.get(kind) for kind in (Routes, PacketPaths, Pings))
-    if isinstance(membership, Membership):
-        yield from (peer.name for peer in membership.absent if peer.connected or peer.one_way)
+    if isinstance(ring, Membership):
+        yield from (peer.name for peer in ring.absent if peer.connected or peer.one_way)
     if isinstance(routes, Routes) and isinstance(running, RunningMap):
         for route in routes.routes:
             owner = running.owner(route.peer_in_nodelist)

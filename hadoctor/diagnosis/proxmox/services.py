@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from hadoctor.diagnosis.proxmox import may_only_look_writable
 from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.proxmox_ve import FolderState, HaService, HaStatus
 from hadoctor.facts.node.running_corosync import RunningMap
 
@@ -17,6 +19,8 @@ class PveServices(NamedTuple):
     """The members that were not examined, and whose pmxcfs the others do not see."""
     unread: tuple[str, ...] = ()
     """The examined nodes whose /etc/pve could not be read."""
+    is_confirmed: bool = True
+    """False if /etc/pve may only look writable on a node."""
     guests: tuple[HaService, ...] = ()
     are_guests_current: bool = True
     """False if only a node without quorum has told where they are."""
@@ -44,28 +48,27 @@ def pve_services(nodes: Sequence[PveNode]) -> PveServices:
         unread=tuple(
             node.name for node in nodes if node.folder is None and node.name not in silent
         ),
+        is_confirmed=not any(may_only_look_writable(node.facts) for node in nodes),
         guests=status.services if isinstance(status, HaStatus) else (),
         are_guests_current=FolderState.WRITABLE in folders,
-        may_reset={
-            node.name: own.guests_on(node.name)
-            for node in nodes
-            if isinstance(own := node.facts.get(HaStatus), HaStatus) and _may_reset(node, own)
-        },
+        may_reset={node.name: guests for node in nodes if (guests := _guests_at_risk(node))},
     )
 
 
-def _may_reset(node: PveNode, status: HaStatus) -> bool:
-    """Returns whether a node has no quorum, and its own manager was last active."""
-    if node.folder is not FolderState.READ_ONLY or status.fencing == "disarmed":
-        return False
-    managers = [manager for manager in status.managers if manager.node == node.name]
-    if any(manager.holds_watchdog for manager in managers):
-        return True
+def _guests_at_risk(node: PveNode) -> tuple[str, ...]:
+    """Returns the HA guests of a node without quorum, if its local manager was last active.
+
+    A manager without guests releases its watchdog, and one that is stopped freezes its guests."""
+    status, running = node.facts.get(HaStatus), node.facts.get(RunningMap)
+    if isinstance(status, Unknown) or status.fencing == "disarmed":
+        return ()
+    if node.folder is not FolderState.READ_ONLY:
+        return ()
     # After half a minute, the status hides the state of a manager. Then its guests show that it was active,
     # unless the node has been alone since its start.
-    running = node.facts.get(RunningMap)
     was_member = not isinstance(running, RunningMap) or len(running.members) > 1
-    is_hidden = any(manager.is_dead for manager in managers)
-    # A manager that is stopped in order freezes its guests.
-    own = (guest for guest in status.services if guest.node == node.name and not guest.is_stopped)
-    return is_hidden and was_member and any(guest.state != "freeze" for guest in own)
+    own = (part for part in status.managers if (part.kind, part.node) == ("lrm", node.name))
+    if not any(part.holds_watchdog or (part.is_dead and was_member) for part in own):
+        return ()
+    frozen = {guest.id for guest in status.services if guest.state == "freeze"}
+    return tuple(guest for guest in status.guests_on(node.name) if guest not in frozen)

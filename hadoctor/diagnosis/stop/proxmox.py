@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.command import sh
+from hadoctor.diagnosis.proxmox import may_only_look_writable
 from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.facts import Unknown
@@ -50,11 +51,15 @@ def plan_proxmox_stop(nodes: Sequence[PveNode], leaving: Sequence[str], *, live:
         for guest in own
     )
     outside = [node.name for node in state.nodes if node.name in leaving and not node.online]
+    doubts = list(_doubts(quorum, status, changes, outside))
+    # Any member sees the process group of all members.
+    if staying and may_only_look_writable(facts):
+        doubts.append(f"whether pmxcfs still shares /etc/pve on {listed(staying)}")
     plan = StopPlan(
         tuple(leaving),
         live,
         objections=tuple(_objections(nodes, staying, quorum, status)),
-        unknown=tuple(_doubts(quorum, status, changes, outside)),
+        unknown=tuple(doubts),
         quorum=None if isinstance(quorum, Unknown) else quorum,
         changes=changes,
         unchecked=(*([_room_for("the HA guests")] if changes else ()), *_UNCHECKED),
@@ -66,7 +71,7 @@ def plan_proxmox_stop(nodes: Sequence[PveNode], leaving: Sequence[str], *, live:
 
 
 def _room_for(guest: str) -> str:
-    return f"whether {guest} can run on the other nodes: memory, storage, devices and HA groups"
+    return f"whether {guest} can run on the other nodes: memory, storage, devices, and HA groups or rules"
 
 
 def _objections(

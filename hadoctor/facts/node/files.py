@@ -65,7 +65,14 @@ class PmxcfsDatabase(NamedTuple):
         return other is not None and self.version > other.version and not other.yields_to(self)
 
 
-@compared("/etc/pve", other_fields=STATE, database=NOT_COMPARED)
+@compared(
+    "/etc/pve",
+    other_fields=STATE,
+    database=NOT_COMPARED,
+    has_left_group=NOT_COMPARED,
+    has_peer_in_group=NOT_COMPARED,
+    offline_guests=NOT_COMPARED,
+)
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
 
@@ -84,11 +91,22 @@ class Pmxcfs(NamedTuple):
     is_cut_off: bool = False
     """Whether it stays read-only, although corosync has quorum."""
     silent_peers: tuple[str, ...] = ()
-    """The members of corosync whose pmxcfs it does not see."""
+    """The members of corosync whose pmxcfs does not share /etc/pve with this one."""
     last_error: str = ""
     """The line of its log that says why it has not started."""
     database: PmxcfsDatabase | None = None
     """None if it cannot be read."""
+    has_left_group: bool | None = None
+    """Whether it has left the process group that shares the database, as it does after a failed write. The
+    files then stay old, but look writable. None if that was not checked."""
+    has_peer_in_group: bool = False
+    """While it is down: whether corosync shows that another node has a working database."""
+    stray_files: tuple[str, ...] = ()
+    """While it is down: the names in the unmounted /etc/pve, which prevent the mount."""
+    is_shared_conf_broken: bool = False
+    """Whether the corosync.conf in /etc/pve differs from the local one, and cannot be parsed."""
+    offline_guests: tuple[str, ...] | None = None
+    """The guests of the offline nodes, such as n2/lxc/101.conf; None if they were not listed."""
 
 
 @compared(

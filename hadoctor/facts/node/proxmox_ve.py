@@ -7,7 +7,7 @@ import re
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import as_word, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.files import ClusterFiles
@@ -19,12 +19,23 @@ PROXMOX_CONF = "/etc/pve/corosync.conf"
 LOCAL_CONF = "/etc/corosync/corosync.conf"
 """The copy that corosync reads."""
 PMXCFS = "/usr/bin/pmxcfs"
+DATABASE = "/var/lib/pve-cluster/config.db"
+NODES = "/etc/pve/nodes"
+"""It has a directory for each node, with the configuration of that node's guests."""
 MEMBERS = "/etc/pve/.members"
 """The file in which pmxcfs says whom it sees."""
-INSTALL_LOCAL_CONF = f"cp {LOCAL_CONF} {PROXMOX_CONF}.new && mv {PROXMOX_CONF}.new {PROXMOX_CONF}"
-"""Makes this node's copy that of the cluster. pmxcfs would pass on a file that is half written."""
-RELOAD_LOCAL_CONF = f"{INSTALL_LOCAL_CONF} && sleep 2 && corosync-cfgtool -R"
+NEW_CONF = f"{PROXMOX_CONF}.new"
+"""Where a new file is prepared, because pmxcfs would pass on one that is half written."""
+_COPY_WHEN_WRITABLE = sh("until cp {} {} 2>/dev/null; do sleep 1; done", LOCAL_CONF, NEW_CONF)
+INSTALL_LOCAL_CONF = sh(
+    "timeout -v 60 sh -c {} && mv {} {}", as_word(_COPY_WHEN_WRITABLE), NEW_CONF, PROXMOX_CONF
+)
+"""Makes this node's copy that of the cluster. /etc/pve stays read-only for seconds after corosync starts."""
+RELOAD_LOCAL_CONF = sh("{} && sleep 2 && corosync-cfgtool -R", INSTALL_LOCAL_CONF)
 """The same for a running corosync. pmxcfs does not reload it, as this node's copy does not change."""
+RESTORE_LOCAL_CONF = sh("cp {} {}", PROXMOX_CONF, LOCAL_CONF)
+SET_DATABASE_ASIDE = sh("mv --backup=numbered /var/lib/pve-cluster/config.db* /root/")
+"""pmxcfs then creates an empty database, and gets the cluster's when it joins."""
 QDEVICE_SETUP = sh("pvecm qdevice setup ADDRESS")
 PAUSE_HA = (
     "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"
@@ -65,7 +76,7 @@ class FolderState(Enum):
         """Returns None without Proxmox VE, and if the state could not be read."""
         if isinstance(files, Unknown) or files.pmxcfs is None:
             return None
-        if files.pmxcfs.is_frozen or files.pmxcfs.down:
+        if files.pmxcfs.is_frozen or files.pmxcfs.down or files.pmxcfs.has_left_group:
             return FolderState.FROZEN if files.pmxcfs.is_frozen else FolderState.DOWN
         if files.pmxcfs.is_separate or PROXMOX_CONF in files.absent:
             return FolderState.SEPARATE

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.files.proxmox import database, ha_status, is_installed, pmxcfs
+from hadoctor.command import in_order, sh
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.diagnosis.proxmox.steps import SAVE
 from hadoctor.facts import Unknown
@@ -18,7 +19,7 @@ from hadoctor.repair.work.step import Harm
 
 _Sides = dict[frozenset[int], list[str]]
 """The names of the nodes with quorum, by the members of their partition."""
-_SEE_STEPS = ("For the steps that first save it:", "  hadoctor diagnose --all")
+_SEE_STEPS = (in_order("For the steps that first save it", sh("hadoctor diagnose --all")),)
 
 
 def lost_databases(
@@ -83,10 +84,7 @@ def _doubt(others: Sequence[str], *, needs_ssh: bool) -> Unmet:
         way = (*WITH_SSH, "Otherwise, first save /etc/pve on each side.")
     else:
         way = (
-            "First save /etc/pve on each side:",
-            SAVE,
-            "Then, on a terminal:",
-            f"  {FIX_COMMAND}",
+            in_order("First save /etc/pve on each side", SAVE, "Then, on a terminal", FIX_COMMAND),
         )
     risk = f"{why}; so first save /etc/pve on each side"
     return Unmet(
@@ -115,6 +113,6 @@ def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAcc
     has_watchdog = may_use_ha(ha_status(access.world(smaller[0])))
     way = (
         f"Keep the /etc/pve of {listed(largest)}, or swap the names in these steps.",
-        *with_empty_database(smaller, has_watchdog=has_watchdog),
+        with_empty_database(smaller, has_watchdog=has_watchdog),
     )
     return Unmet(why, way)

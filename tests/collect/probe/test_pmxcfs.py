@@ -7,23 +7,17 @@ from contextlib import closing
 
 from hadoctor.collect.probe.declarations import is_declared_command
 from hadoctor.collect.probe.files.permissions import cluster_files
-from hadoctor.collect.probe.files.proxmox import (
-    DATABASE,
-    DATABASE_QUERY,
-    JOURNAL,
-    ha_status,
-    pmxcfs,
-)
+from hadoctor.collect.probe.files.proxmox import DATABASE_QUERY, JOURNAL, ha_status, pmxcfs
 from hadoctor.collect.probe.world import CommandResult, ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
-from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, MEMBERS, PMXCFS, PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import DATABASE, LOCAL_CONF, MEMBERS, PMXCFS, PROXMOX_CONF
 from tests.repair.tables import table
 
 from .worlds import world
 
 CONF = "totem {\n  config_version: 3\n}\n"
-SOUND = Pmxcfs(version=3, local_version=3)
+SOUND = Pmxcfs(version=3, local_version=3, offline_guests=())
 ALONE = '{\n"nodename": "n1",\n"version": 0\n}\n'
 UNRESOLVED = "[main] crit: Unable to resolve node name 'n1' to a non-loopback IP address"
 QUORUM = "corosync-quorumtool -s -i"
@@ -40,16 +34,27 @@ def members(quorate=1, online=1):
 
 def quorum(quorate, *ids):
     rows = "".join(f"         {id_}          1 10.10.0.{id_}\n" for id_ in ids)
-    return f"Quorate: {quorate}\n\nMembership information\n----\n    Nodeid      Votes Name\n{rows}"
+    heading = "Membership information\n----\n    Nodeid      Votes Name"
+    return f"Node ID: 1\nQuorate: {quorate}\n\n{heading}\n{rows}"
 
 
-def node(text, mode=0o640, files=(PROXMOX_CONF, LOCAL_CONF), **commands):
+def groups(*database_ids):
+    """Returns the answers of corosync, if pmxcfs has joined its other group on n1 and n2."""
+    text = "Group Name\t       PID\t   Node ID\n"
+    for name, ids in {"pve_dcdb_v1": database_ids, "pve_kvstore_v1": (1, 2)}.items():
+        rows = "".join(f"\t\t{80 + id_:10}\t{id_:10} (10.10.0.{id_})\n" for id_ in ids)
+        text += rows and f"{name}\\x00\n{rows}"
+    return {QUORUM: quorum("Yes", 1, 2), "corosync-cpgtool": text}
+
+
+def node(text, mode=0o640, files=(PROXMOX_CONF, LOCAL_CONF), folders=(), **commands):
     stats = (
         {PROXMOX_CONF: ("file", mode, "root", "www-data", 1, 0.0)} if PROXMOX_CONF in files else {}
     )
     return world(
         {PMXCFS: "", **dict.fromkeys(files, CONF)},
         {f"cat {MEMBERS}": text or (1, "", "No such file"), **commands},
+        folders=dict(folders),
         stats=stats,
         processes=[ProcessInfo("pmxcfs", 7)] if text else [],
     )
@@ -61,8 +66,16 @@ def counting(answer, files=(f"{DATABASE}-wal",)):
     )
 
 
-def down(*lines):
-    return node("", files=[LOCAL_CONF], **{JOURNAL: "\n".join(lines)})
+def down(*lines, **more):
+    return node("", files=[LOCAL_CONF], **{JOURNAL: "\n".join(lines)}, **more)
+
+
+GUESTS = ("n2/qemu-server/100.conf", "n2/lxc/101.conf")
+WITH_GUESTS = {
+    "/etc/pve/nodes/n1/lxc": ("102.conf",),
+    "/etc/pve/nodes/n2/lxc": ("101.conf", "101.conf.tmp.7"),
+    "/etc/pve/nodes/n2/qemu-server": ("100.conf",),
+}
 
 
 @table("machine, expected", {
@@ -75,8 +88,19 @@ def down(*lines):
         (node(members(1, 0), **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(silent_peers=("n2",))),
     "it does not follow corosync":
         (node(members(0), 0o440, **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(is_cut_off=True)),
+    "all share the database": (node(members(), **groups(1, 2)), SOUND._replace(has_left_group=False)),
+    "it has left the group": (node(members(), **groups(2)), SOUND._replace(has_left_group=True)),
+    "a peer has left it":
+        (node(members(), **groups(1)), SOUND._replace(has_left_group=False, silent_peers=("n2",))),
+    "all have left it":
+        (node(members(), **groups()), SOUND._replace(has_left_group=True, silent_peers=("n2",))),
+    "an offline peer has guests":
+        (node(members(0, 0), folders=WITH_GUESTS), SOUND._replace(offline_guests=GUESTS)),
+    "it is down beside a working peer": (down(**groups(2)), Pmxcfs(down=True, has_peer_in_group=True)),
+    "the peer has no database either": (down(**groups()), Pmxcfs(down=True)),
+    "files are in its way": (down(folders={"/etc/pve": ("a",)}), Pmxcfs(down=True, stray_files=("a",))),
     "corosync has not run since its start": (node(ALONE, 0o440), SOUND),
-    "local mode": (node(ALONE), SOUND._replace(is_separate=True)),
+    "local mode": (node(ALONE), SOUND._replace(is_separate=True, offline_guests=None)),
     "only corosync has the file": (node(ALONE, files=[LOCAL_CONF]), Pmxcfs(is_separate=True)),
     "a member whose shared file is deleted": (node(members(), files=[LOCAL_CONF]), Pmxcfs()),
     "no cluster": (node(ALONE, files=[]), Pmxcfs()),
@@ -85,6 +109,15 @@ def down(*lines):
 })  # fmt: skip
 def test_the_state(machine, expected):
     assert pmxcfs(machine) == expected
+
+
+@table("shared, is_broken", {
+    "it lacks a brace": (CONF[:-2], True),
+    "it is valid": (f"{CONF}\n", False),
+})  # fmt: skip
+def test_a_shared_file_that_differs_is_parsed(shared, is_broken):
+    machine = world({PMXCFS: "", LOCAL_CONF: CONF, PROXMOX_CONF: shared})
+    assert pmxcfs(machine).is_shared_conf_broken is is_broken
 
 
 def test_pmxcfs_gets_time_to_follow_corosync():

@@ -8,14 +8,17 @@ from collections.abc import Callable, Iterator
 from ..cluster import Cluster
 from ..faults import CONF
 from ..node import Node
-from ..obedient import last_line, run_line, steps_in
+from ..obedient import last_line, run_line
 from ..polling import until
-from ..terminal import Policy, Session, always_yes
+from ..terminal import COMMAND_ROW, Policy, Session, always_yes
 from . import judge
 
 FIX = "hadoctor diagnose --fix"
 MOST_SCREENS = 5
-_CONDITION = re.compile(r"If |Only |A node that was installed anew")
+_CONDITION = re.compile(r"\b(?:[Oo]nly (?:if|for)|[Ii]f) [^.:]*")
+_WAY = re.compile(r"\b(EITHER|OR) (.*)")
+_PLACE = re.compile(r"\b[Oo]n (n\d(?:(?:, | and )n\d)*|each node|all nodes)")
+_IF_ON = re.compile(r"[Ii]f ([n\d, or]+) is on")
 
 
 def obey(
@@ -45,27 +48,43 @@ def obey(
 def commands(
     cluster: Cluster, node: Node, screen: Session, true: str
 ) -> Iterator[tuple[Node, str]]:
-    """Yields the commands of the last line whose condition holds, each for its nodes."""
-    words, names = "", ()
-    for step in steps_in(last_line(screen.rows), cluster, node.name):
-        if not step.command:
-            words += f" {step.words.strip()}"
+    """Yields the commands of the last line whose conditions hold, each for its nodes. Of several ways, the
+    user takes the first that has such a command."""
+    names, words, applies = (node.name,), "", True
+    way_indent, way_applies, has_chosen = None, True, False
+    for line in last_line(screen.rows):
+        if row := COMMAND_ROW.match(line):
+            if words:
+                applies = all(_holds(cluster, text, true) for text in _CONDITION.findall(words))
+            words = ""
+            if applies and way_applies:
+                has_chosen = way_indent is not None
+                yield from ((cluster[name], row[1]) for name in names)
             continue
-        if words:
-            names = step.nodes
-            if _CONDITION.search(words) and not re.search(true, words):
-                names = ()
-            if if_on := re.search(r"If ([n\d, or]+) is on", words):
-                names = tuple(name for name in re.findall(r"n\d", if_on[1]) if cluster[name].pid)
-        words = ""
-        yield from ((cluster[name], step.command) for name in names)
+        indent = len(line) - len(line.lstrip())
+        if way := _WAY.search(line):
+            has_chosen = has_chosen and way[1] == "OR"
+            condition = _CONDITION.match(way[2])
+            way_applies = not has_chosen and (not condition or _holds(cluster, condition[0], true))
+            way_indent, words = indent, ""
+        elif way_indent is not None and indent <= way_indent:
+            way_indent, way_applies, words = None, True, ""
+        words += line
+        # The place of a step is the last one in its words.
+        for place in _PLACE.findall(line):
+            names = tuple(re.findall(r"n\d", place)) or cluster.plan.names
+        if if_on := _IF_ON.search(line):
+            names = tuple(name for name in re.findall(r"n\d", if_on[1]) if cluster[name].pid)
+
+
+def _holds(cluster: Cluster, condition: str, true: str) -> bool:
+    if if_on := _IF_ON.match(condition):
+        return any(cluster[name].pid for name in re.findall(r"n\d", if_on[1]))
+    return bool(re.search(true, condition))
 
 
 def type_in(cluster: Cluster, node: Node, command: str) -> None:
     """Types a command, and accepts the fingerprint that scp asks about."""
-    if command.startswith("cp /etc/corosync"):
-        # That step begins with "when /etc/pve is writable again".
-        until(lambda: node.sh("stat -c %a /etc/pve/corosync.conf").out.strip() == "640", bool, 20)
     typed = command.replace("scp ", "scp -o StrictHostKeyChecking=accept-new ")
     assert run_line(node, typed).code == 0
     if command.endswith(f".new {judge.SHARED}"):

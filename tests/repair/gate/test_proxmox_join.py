@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.files.proxmox import DATABASE, DATABASE_QUERY
+from hadoctor.collect.probe.files.proxmox import DATABASE_QUERY
+from hadoctor.command import line_parts
 from hadoctor.diagnosis.proxmox.joins import with_empty_database
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.proxmox_ve import MEMBERS
+from hadoctor.facts.node.proxmox_ve import DATABASE, MEMBERS
 from hadoctor.repair.gate.proxmox_join import lost_databases
 from hadoctor.repair.observe.status import poll
 from hadoctor.repair.work.actions import CONF
@@ -96,7 +97,7 @@ def test_only_a_doubt_can_be_accepted():
 
 
 def test_no_database_is_set_aside_while_a_node_of_its_side_still_has_it():
-    lines = list(with_empty_database(["n1", "n2"], has_watchdog=True))
+    lines = list(line_parts(with_empty_database(["n1", "n2"], has_watchdog=True).steps))
     words = ("stop pve-ha-lrm", "ended everywhere", "stop pve-ha-crm", "stop pve-cluster")
     words += ("stopped everywhere", "config.db", "start pve-cluster", "--fix", "start pve-ha-crm")
     places = [next(n for n, line in enumerate(lines) if word in line) for word in words]

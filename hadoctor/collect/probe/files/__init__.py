@@ -26,5 +26,11 @@ PROBES = (
 )
 
 
-READS = ("ha-manager status", f"cat {MEMBERS}", JOURNAL, " ".join(map(re.escape, DATABASE_QUERY)))
+READS = (
+    "ha-manager status",
+    "corosync-cpgtool",
+    f"cat {MEMBERS}",
+    JOURNAL,
+    " ".join(map(re.escape, DATABASE_QUERY)),
+)
 """The commands and files that these probes may read: see `declarations`."""

@@ -14,6 +14,7 @@ from hadoctor.model.distributions import LOG_FOLDERS
 STORAGE_PATHS = (
     "/var/lib/pacemaker/cib",
     "/var/lib/corosync",
+    "/var/lib/pve-cluster",
     "/var/log",
     "/var/log/pacemaker",
     *LOG_FOLDERS,

@@ -6,14 +6,17 @@ from __future__ import annotations
 import re
 
 from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.configuration import parse_corosync_conf
 from hadoctor.collect.probe.corosync import quorum_state
 from hadoctor.collect.probe.failed_queries import ignoring_failures
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
 from hadoctor.facts.node.proxmox_ve import (
+    DATABASE,
     LOCAL_CONF,
     MEMBERS,
+    NODES,
     PMXCFS,
     PROXMOX_CONF,
     HaManager,
@@ -27,12 +30,15 @@ _MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60}
 _FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|disarmed)\b")
 """The state of fencing, in its own line or at the end of the master's."""
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
-_OFFLINE = re.compile(r'"([\w.-]{1,64})": \{ "id": (\d{1,10}), "online": 0')
+_NODE = re.compile(r'"(\w[\w.-]{0,63})": \{ "id": (\d{1,10}), "online": ([01])')
+_DATABASE_GROUP = re.compile(r"(?m)^pve_dcdb_v1\b.*((?:\n\t.*)*)")
+"""The rows of that group in the output of corosync-cpgtool. Each has a process ID and a node ID."""
+_GUEST_FILE = re.compile(r"\d{1,10}\.conf")
+_MOST_STRAY_FILES = 20
 _ROW = re.compile(r"(\d{1,20})\|(\d{1,20})")
 _READ_TIMEOUT = 4.0
 _RECONNECT_SECONDS = 10
 """pmxcfs tries to reach a corosync that has just started only every six seconds."""
-DATABASE = "/var/lib/pve-cluster/config.db"
 _GUESTS = "SELECT count(*) FROM tree WHERE name GLOB '[0-9]*.conf'"
 _SQL = f"SELECT version, ({_GUESTS}) FROM tree WHERE inode = 0"
 DATABASE_QUERY = ("sqlite3", "-readonly", "-init", "/dev/null", DATABASE, _SQL)
@@ -58,7 +64,7 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         # /etc/pve is not mounted either, which the missing `.version` shows.
         visible = world.root or is_absent(world, "/etc/pve/.version")
         if visible and not members and world.processes(("pmxcfs",)) == ():
-            return Pmxcfs(down=True, last_error=_last_error(world))
+            return _while_down(world)
         is_alone = bool(members) and '"cluster"' not in members
         return Pmxcfs(is_separate=is_alone and has_local and shared.kind is Missing.NO_FILE)
     state = (
@@ -66,7 +72,8 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if isinstance(local, Unknown)
         else Pmxcfs(False, shared != local, config_version(shared), config_version(local))
     )
-    state = state._replace(database=database(world))
+    is_broken = state.differs and isinstance(parse_corosync_conf(shared), Unknown)
+    state = state._replace(database=database(world), is_shared_conf_broken=is_broken)
     stat = world.stat(PROXMOX_CONF)
     # A pmxcfs that has not reached corosync since its start names no cluster either, but is read-only.
     is_writable = not isinstance(stat, Unknown) and accepts_writes(stat.mode)
@@ -76,6 +83,16 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if '"cluster"' not in members:
             return state._replace(is_separate=True)
     return _with_members(state, members, world) if members else state
+
+
+def _while_down(world: World) -> Pmxcfs:
+    names = ignoring_failures(world).names("/etc/pve")
+    return Pmxcfs(
+        down=True,
+        last_error=_last_error(world),
+        has_peer_in_group=bool(_database_group(world)),
+        stray_files=() if isinstance(names, Unknown) else names[:_MOST_STRAY_FILES],
+    )
 
 
 def database(world: World) -> PmxcfsDatabase | None:
@@ -100,18 +117,54 @@ def _read_members(world: World) -> str | None:
 def _with_members(state: Pmxcfs, members: str, world: World) -> Pmxcfs:
     """Adds where pmxcfs lags behind corosync, once it has had the time to catch up."""
     for _ in range(_RECONNECT_SECONDS):
-        offline, is_quorate = _OFFLINE.findall(members), '"quorate": 1' in members
-        quorum = None if is_quorate and not offline else quorum_state(ignoring_failures(world))
-        if quorum is None or isinstance(quorum, Unknown):
-            return state
-        voters = {str(voter.nodeid) for voter in quorum.voters}
-        is_cut_off = quorum.quorate and not is_quorate
-        silent = () if is_cut_off else sorted(name for name, id_ in offline if id_ in voters)
-        if not (is_cut_off or silent):
-            return state
+        state = _compared_with_corosync(state, members, ignoring_failures(world))
+        if not (state.is_cut_off or state.has_left_group or state.silent_peers):
+            break
         world.pause(1)
         members = _read_members(world) or members
-    return state._replace(is_cut_off=is_cut_off, silent_peers=tuple(silent))
+    return state._replace(offline_guests=_offline_guests(members, ignoring_failures(world)))
+
+
+def _compared_with_corosync(state: Pmxcfs, members: str, world: World) -> Pmxcfs:
+    state = state._replace(is_cut_off=False, has_left_group=None, silent_peers=())
+    quorum = quorum_state(world)
+    if isinstance(quorum, Unknown):
+        return state
+    if quorum.quorate and '"quorate": 1' not in members:
+        return state._replace(is_cut_off=True)
+    # `members` follows another group, which pmxcfs does not leave when its database fails.
+    group, voters = _database_group(world), {voter.nodeid for voter in quorum.voters}
+    outside = set() if group is None else voters - group
+    silent = (
+        name
+        for name, nodeid, online in _NODE.findall(members)
+        if int(nodeid) in voters - {quorum.nodeid} and (online == "0" or int(nodeid) in outside)
+    )
+    return state._replace(
+        has_left_group=None if group is None else quorum.nodeid in outside,
+        silent_peers=tuple(sorted(silent)),
+    )
+
+
+def _database_group(world: World) -> set[int] | None:
+    """Returns the IDs of the nodes whose pmxcfs shares the database; None if corosync does not answer."""
+    result = run_checked(ignoring_failures(world), "corosync-cpgtool", required_text="Group Name")
+    if isinstance(result, Unknown):
+        return None
+    rows = "".join(_DATABASE_GROUP.findall(result.out))
+    return {int(nodeid) for nodeid in re.findall(r"\n\t\t *\d{1,10}\t *(\d{1,10})", rows)}
+
+
+def _offline_guests(members: str, world: World) -> tuple[str, ...] | None:
+    offline = [name for name, _, online in _NODE.findall(members) if online == "0"]
+    guests: list[str] = []
+    for directory in (f"{node}/{kind}" for node in offline for kind in ("qemu-server", "lxc")):
+        names = world.names(f"{NODES}/{directory}")
+        if not isinstance(names, Unknown):
+            guests += (f"{directory}/{name}" for name in names if _GUEST_FILE.fullmatch(name))
+        elif names.kind is not Missing.NO_FILE:
+            return None
+    return tuple(guests)
 
 
 def _last_error(world: World) -> str:
