@@ -26,6 +26,7 @@ from hadoctor.report.causes import (
     FoldedCause,
     cause_lines,
     causes_by_section,
+    covered_note,
     fold_causes,
     full_cause_lines,
     short_cause_lines,
@@ -429,6 +430,8 @@ def _closing_lines(
     ]
     if verdict.has_findings:
         works = short.operation is Operation.WORKS
-        yield from (*unseen, verdict_line(verdict, ending=WORKS if works else ""))
+        style, counts = describe_verdict(verdict)
+        counts += covered_note([cause for cause in short.causes if cause not in counted])
+        yield from (*unseen, verdict_line(verdict, (style, counts), WORKS if works else ""))
     else:
         yield from (verdict_line(verdict, describe_verdict(verdict, board_info.state)), *unseen)

@@ -15,7 +15,7 @@ from hadoctor.diagnosis.urgency import (
     report_section,
 )
 from hadoctor.engine.registry import is_selected, rule_of
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, Severity
 from hadoctor.hint import Hint, HintKind
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines, labelled
@@ -61,6 +61,13 @@ class FoldedCause(NamedTuple):
     @property
     def findings(self) -> tuple[Reported, ...]:
         return self.shown.reported, *self.consequences
+
+
+def covered_note(causes: Sequence[FoldedCause]) -> str:
+    """Returns the words that explain why the totals are higher than the number of entries above them."""
+    covered = (reported for cause in causes for reported in (*cause.shown.covered, *cause.similar))
+    count = sum(reported.severity > Severity.INFO for reported in covered)
+    return f" ({count} merged into the findings above)" if count else ""
 
 
 def fold_causes(causes: Sequence[Cause]) -> list[FoldedCause]:

@@ -14,7 +14,7 @@ from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.board import headline_lines, remaining_lines
-from hadoctor.report.causes import FoldedCause, full_cause_lines
+from hadoctor.report.causes import FoldedCause, covered_note, full_cause_lines
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
@@ -130,7 +130,8 @@ def _pasted_conclusion(
     pasted = diagnosis.snapshots.pasted
     if pasted and not (causes or pasted.shows_state):
         yield [HANG, ("dim", f"target: {describe_targets(report)}; for other releases: --target")]
-    yield [describe_pasted_verdict(diagnosis)]
+    style, verdict = describe_pasted_verdict(diagnosis)
+    yield [(style, verdict + covered_note(causes))]
 
 
 def _stopped_resources(diagnosis: Diagnosis) -> list[Reported]:
