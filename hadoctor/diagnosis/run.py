@@ -118,9 +118,7 @@ def diagnose(
         else {result.name: result.route for result in snapshots.ssh_results}
     )
     options = rules, members[0].targets, settings
-    report = run(
-        inputs, *options, per_node=True, routes=routes, why_arguments=source_arguments(snapshots)
-    )
+    report = run(inputs, *options, per_node=True, routes=routes)
     report = report._replace(findings=_without_repeated_failures(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)
     snapshots = with_ssh_hints(snapshots, report.causes)

@@ -47,7 +47,6 @@ def run(
     unread_additions: Sequence[Source] = (),
     on_final_findings: FindingsListener | None = None,
     routes: Mapping[str, SshRoute] | None = None,
-    why_arguments: tuple[str, ...] | None = None,
 ) -> Report:
     """Checks all inputs.
 
@@ -56,7 +55,7 @@ def run(
     apart. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
     `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
     `hosts` are the subjects of the scopes HOST, SETUP, KEY and SYNTAX. `Inputs` explains `unread_additions`.
-    For `routes` and `why_arguments`, see `with_reasons`."""
+    For `routes`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))
     has_nodes = any(subject.scope == NODE for subject in subjects)
@@ -70,7 +69,7 @@ def run(
 
         subjects = with_running_keys(subjects)
         subjects = with_status_of_others(subjects)
-        subjects = with_reasons(subjects, routes or {}, why_arguments)
+        subjects = with_reasons(subjects, routes or {})
         subjects = with_takeovers(subjects, routes or {})
 
     optional = tuple(part for subject in optional for part in (subject, *subject.parts))

@@ -29,22 +29,14 @@ LARGE_CIB_SIZE, LARGE_CIB_TIMEOUT = 200_000, 3.0
 
 
 def with_reasons(
-    subjects: Sequence[Subject],
-    routes: Mapping[str, SshRoute],
-    why_arguments: tuple[str, ...] | None,
+    subjects: Sequence[Subject], routes: Mapping[str, SshRoute]
 ) -> tuple[Subject, ...]:
     """Returns the subjects with the scheduler's reasons for their stopped resources.
 
-    `routes` lead to the nodes whose own scheduler is to be used, by `Subject.saved_facts_path`. With
-    `why_arguments`, `hadoctor why` reads the same cluster; they are None for files with saved facts."""
+    `routes` lead to the nodes whose own scheduler is to be used, by `Subject.saved_facts_path`."""
     finder = _ReasonFinder()
     return tuple(
-        finder.with_reasons(
-            subject,
-            routes.get(subject.saved_facts_path),
-            (subject.saved_facts_path,) if why_arguments is None else why_arguments,
-        )
-        for subject in subjects
+        finder.with_reasons(subject, routes.get(subject.saved_facts_path)) for subject in subjects
     )
 
 
@@ -55,9 +47,7 @@ class _ReasonFinder:
         self._deadline = time.monotonic() + SCHEDULER_TIMEOUT
         self._cache: dict[object, Reasons] = {}
 
-    def with_reasons(
-        self, subject: Subject, route: SshRoute | None, why_arguments: tuple[str, ...]
-    ) -> Subject:
+    def with_reasons(self, subject: Subject, route: SshRoute | None) -> Subject:
         """Returns the subject with a `Reasons` fact, if resources are down and the scheduler can be asked
         why."""
         cluster = subject.facts.get(ClusterState)
@@ -77,6 +67,8 @@ class _ReasonFinder:
         questions = tuple(dict.fromkeys(_questions(cluster, pacemaker)))
         if not questions:
             return subject
+        from hadoctor.facts.node.identity import Identity
+        from hadoctor.facts.node.shell import shell_of
         from hadoctor.scheduler.simulate import Scheduler
         from hadoctor.scheduler.situation import Situation, has_status
         from hadoctor.scheduler.why.down_reasons import find_reasons
@@ -96,10 +88,9 @@ class _ReasonFinder:
                 collected_at=collected.seconds if isinstance(collected, CollectionTime) else 0,
                 drbd=drbd if isinstance(drbd := subject.facts.get(Drbd), Drbd) else None,
             )
+            shell = shell_of(subject.facts.get(Identity))
             with Scheduler(min(limit, remaining), route) as scheduler:
-                self._cache[key] = find_reasons(scheduler, situation, questions)._replace(
-                    why_arguments=why_arguments
-                )
+                self._cache[key] = find_reasons(scheduler, situation, questions, shell=shell)
         return subject._replace(facts=subject.facts.with_({Reasons: self._cache[key]}))
 
 

@@ -38,6 +38,8 @@ class SchedulerAnswer(NamedTuple):
     """Whether nothing prevents the resource from starting."""
     why_incomplete: str = ""
     """Why the search for reasons ended early; empty if it was complete."""
+    remedy: str = ""
+    """The steps after which the resource starts in a simulation, as `hadoctor why` shows them first."""
 
 
 class Reasons(NamedTuple):
@@ -46,8 +48,6 @@ class Reasons(NamedTuple):
     answers: Mapping[WhyDownQuestion, SchedulerAnswer] = {}
     why_not_asked: str = ""
     """Why the questions that are not in `answers` were not put to the scheduler."""
-    why_arguments: tuple[str, ...] = ()
-    """The arguments with which `hadoctor why` examines the same cluster."""
 
     @staticmethod
     def derived(_: Facts) -> Reasons:

@@ -64,6 +64,8 @@ def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
                     ),
                     why="; ".join(dict.fromkeys(lost.why for lost in down[:3])),
                     severity=None if severity is Severity.WARNING else severity,
-                    fix=guided("see what keeps it off the others", sh("hadoctor why {}", names[0])),
+                    fix=guided(
+                        f"correct what keeps '{names[0]}' off the other nodes: {down[0].why}"
+                    ),
                     about=resources(*names),
                 )

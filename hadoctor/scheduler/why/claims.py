@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from hadoctor.scheduler.simulate import CRM_SIMULATE
 from hadoctor.scheduler.transition import SummaryEntry
 from hadoctor.scheduler.why.answer import ExplainedClaim, Goal, WhyAnswer
-from hadoctor.scheduler.why.search import Search
+from hadoctor.scheduler.why.search import MAX_REMEDIES, Search
 
 MAX_COMPARED = 3
 """How many other nodes are explained for a running resource, or how many resources for an idle node."""
@@ -25,7 +25,8 @@ def complete_answer(
     """Returns the answer completed by the details of the search, and by an explained
     claim for each goal that is not reached."""
     explained = (
-        ExplainedClaim(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals
+        ExplainedClaim(claim, search.explain(goal, MAX_REMEDIES if remedies else 0))
+        for claim, goal in goals
     )
     topics = tuple(topic for topic in explained if not topic.explanation.is_reached)
     simulator = search.simulator

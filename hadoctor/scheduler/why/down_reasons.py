@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.command import from_steps, in_order
+from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.reasons import Reason, Reasons, SchedulerAnswer, WhyDownQuestion
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.situation import Situation
-from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal, Remedy
 from hadoctor.scheduler.why.search import Search
 
 RUN_LIMIT_RANGE = range(20, 101)
@@ -17,6 +19,9 @@ MAX_TOTAL_BYTES = 4_000_000
 on a busy machine."""
 MAX_FACTORS = 6
 """The maximum number of clauses in the line for one reason."""
+MAX_REMEDIED = 2
+"""The maximum number of resources for which a remedy is searched."""
+_FAILURE_KINDS = (FactorKind.FAILURE, FactorKind.FENCING_FAILED)
 _DESIGN_KINDS = (
     FactorKind.LEFTOVER,
     FactorKind.NO_FENCE_DEVICE,
@@ -32,19 +37,21 @@ def find_reasons(
     situation: Situation,
     questions: Sequence[WhyDownQuestion],
     lost_node: str = "",
+    shell: Shell | None = None,
 ) -> Reasons:
     """Answers the questions in order, until a limit is reached.
 
-    `lost_node` is a node that the reader already knows to be lost or in standby."""
+    `lost_node` is a node that the reader already knows to be lost or in standby. With a `shell`, the first
+    answers also get a remedy with its commands."""
     answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
     runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
     try:
-        search = Search(scheduler, situation, max_runs=runs)
+        search = Search(scheduler, situation, shell or Shell.CRM, runs)
     except SchedulerError as error:
         return Reasons(why_not_asked=str(error))
+    curable = []
     for question in questions:
-        goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
-        explanation = search.explain(goal, remedies=False)
+        explanation = search.explain(_goal(question), max_remedies=0)
         lines = tuple(
             _format_reason(reason.summary, reason.factors, lost_node)
             for reason in explanation.reasons
@@ -52,7 +59,28 @@ def find_reasons(
         answers[question] = SchedulerAnswer(lines, explanation.is_reached, explanation.limit)
         if explanation.limit:
             return Reasons(answers, explanation.limit)
+        # A failure has its own fix, which deals with its cause first.
+        kinds = {factor.kind for reason in explanation.reasons for factor in reason.factors}
+        if shell and kinds and kinds.isdisjoint(_FAILURE_KINDS):
+            curable.append(question)
+    # The reasons come first, because all of this shares one limit.
+    for question in curable[:MAX_REMEDIED]:
+        for remedy in search.explain(_goal(question), max_remedies=1).remedies:
+            answers[question] = answers[question]._replace(remedy=_format_remedy(remedy))
     return Reasons(answers)
+
+
+def _goal(question: WhyDownQuestion) -> Goal:
+    return Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
+
+
+def _format_remedy(remedy: Remedy) -> str:
+    """Returns the steps of a remedy, after what they assume and what else they disturb."""
+    return in_order(
+        f"this assumes that {' and that '.join(remedy.assumed)}" if remedy.assumed else "",
+        f"this also {' and '.join(remedy.effects)}" if remedy.effects else "",
+        from_steps(remedy.steps),
+    )
 
 
 def _format_reason(summary: str, factors: Sequence[Factor], lost_node: str) -> Reason:

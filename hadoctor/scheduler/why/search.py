@@ -56,24 +56,24 @@ class Search:
         self.unfenced = sorted(situation.failed_fencing & self.cluster.outcome.fenced)
         """The nodes that the scheduler wants to fence, although that has failed."""
 
-    def explain(self, goal: Goal, *, remedies: bool = True) -> GoalExplanation:
+    def explain(self, goal: Goal, max_remedies: int = MAX_REMEDIES) -> GoalExplanation:
         """Returns the reasons and remedies for a goal. At a limit, it returns what has been confirmed so
         far."""
-        explanation = self._explain_by_simulation(goal, remedies=remedies)
+        explanation = self._explain_by_simulation(goal, max_remedies)
         return with_failed_fencing(explanation, self.simulator, self.unfenced)
 
-    def _explain_by_simulation(self, goal: Goal, *, remedies: bool) -> GoalExplanation:
+    def _explain_by_simulation(self, goal: Goal, max_remedies: int) -> GoalExplanation:
         goal_search, limit = _GoalSearch(self.simulator, goal), ""
         confirmed: list[Remedy] = []
         try:
             if goal_search.is_met():
                 return GoalExplanation(goal, is_reached=True)
             goal_search.find_reasons()
-            if remedies and goal_search.reasons and not goal_search.is_lasting():
+            if max_remedies and goal_search.reasons and not goal_search.is_lasting():
                 # The goal was reached only briefly. `is_lasting` has switched to settled simulations, so
                 # search again.
                 goal_search.find_reasons()
-            for remedy in islice(goal_search.remedies(), MAX_REMEDIES if remedies else 0):
+            for remedy in islice(goal_search.remedies(), max_remedies):
                 confirmed.append(remedy)  # noqa: PERF402 - kept if the next one hits the limit
         except SchedulerError as error:
             limit = str(error)

@@ -74,7 +74,11 @@ CONNECTION_FAILURES = {
     "connect failed": (
         "the connection is refused, or there is no route",
         "corosync-qnetd is not running, its host is down, or a firewall rejects the connection",
-        in_order("on the server", sh("systemctl status corosync-qnetd"), "to test it from here"),
+        in_order(
+            "on the server, allow tcp/{port} in its firewall, and check",
+            sh("systemctl status corosync-qnetd"),
+            "to test it from here",
+        ),
     ),
 }
 """For each state of corosync-qdevice: what it means, the possible reasons, and the next step."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import (
     Instances,
@@ -145,10 +144,7 @@ def rate_stopped(
             yield StoppedResource(instances, Severity.ERROR)
 
 
-def why_command_fix(reasons: Reasons, name: str) -> Fix | None:
-    """Returns the advice to run `hadoctor why`, or None if the scheduler could not be asked."""
-    if not reasons.answers:
-        return None
-    return guided(
-        "see which commands would help", sh("hadoctor why {}", (name, *reasons.why_arguments))
-    )
+def confirmed_remedy(reasons: Reasons, question: WhyDownQuestion) -> Fix | None:
+    """Returns the steps with which the scheduler starts or promotes a resource, if it knows any."""
+    remedy = reasons.of(question).remedy
+    return guided(remedy) if remedy else None

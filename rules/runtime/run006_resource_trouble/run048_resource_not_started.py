@@ -6,8 +6,11 @@ A resource should run, but is stopped on all nodes.
 
 Nobody has stopped it, and it has not failed. So something keeps it from starting: a constraint, a resource that it
 depends on, missing fencing, or the state of the nodes. hadoctor finds out which by asking Pacemaker's scheduler, on
-changed copies of the CIB. `hadoctor why RESOURCE` also shows the commands that would start it. Without `crm_simulate`,
-or if the search reaches its limit, only obvious reasons are named.
+changed copies of the CIB. The fix has commands with which it starts in such a simulation, and `hadoctor why RESOURCE`
+shows alternatives. Without `crm_simulate`, or if the search reaches its limit, only obvious reasons are named.
+
+If a location rule needs a node attribute, the finding quotes what the monitor of a running resource writes to standard
+error. An agent can fail to set its attribute, and still report success.
 
 ## When to ignore it
 
@@ -46,15 +49,21 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import in_order, sh
 from hadoctor.defect import KeptFromRunning
+from hadoctor.facts import Unknown
 from hadoctor.facts.down_explainer import DownExplainer
+from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import (
     explain_exit_code,
     leading_failure,
     summarize_failure,
 )
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.facts.reasons import Reasons, WhyDownQuestion
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.node.log import AgentError, Log
+from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.reasons import Reasons, SchedulerAnswer, WhyDownQuestion
+from hadoctor.finding import Finding, Note, Severity, guided, guided_choice
+from hadoctor.model.pacemaker.node_attributes import attribute_readers, ping_resources
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
@@ -62,7 +71,7 @@ from hadoctor.thing import resources
 from .._agent_errors import with_agent_error
 from .._status_evidence import crm_mon_evidence, waiting_note
 from .._trouble_wording import failure_fix
-from ._standing_still import StoppedResource, find_not_started, why_command_fix
+from ._standing_still import StoppedResource, confirmed_remedy, find_not_started
 
 INTENDED = "this may be on purpose"
 
@@ -78,7 +87,9 @@ INTENDED = "this may be on purpose"
         "see what keeps it from running", sh("crm_simulate --live-check --show-scores")
     ),
 )
-def resource_not_started(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> Findings:
+def resource_not_started(
+    cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, log: Log | Unknown
+) -> Findings:
     # Resources that wait for the same resource share one finding.
     stopped = {
         resource.instances.id: resource
@@ -90,7 +101,47 @@ def resource_not_started(cluster: ClusterState, pacemaker: Pacemaker, reasons: R
         by_root.setdefault(root, []).append(stopped[name])
     for root, waiting in by_root.items():
         others = [resource for resource in waiting if resource.instances.id != root]
-        yield _stopped_finding(cluster, explanation, reasons, stopped[root], others)
+        finding = _stopped_finding(cluster, explanation, reasons, stopped[root], others)
+        attribute = _awaited_attribute(pacemaker, reasons.of(WhyDownQuestion(root)))
+        error = _error_of_running_agent(cluster, log) if attribute else None
+        yield _with_running_agent(finding, attribute, error) if error else finding
+
+
+def _awaited_attribute(pacemaker: Pacemaker, answer: SchedulerAnswer) -> str:
+    """Returns a node attribute that keeps a resource stopped, and that only an agent can have set."""
+    ids = {id_ for reason in answer.reasons for id_ in reason.element_ids}
+    rules = (
+        rule for location in pacemaker.locations if location.id in ids for rule in location.rules
+    )
+    parts = [part for rule in rules for part in rule.walk()]
+    for name, readers in attribute_readers(pacemaker).items():
+        is_known = name.startswith("#") or name in ping_resources(pacemaker)
+        if not is_known and any(part in readers for part in parts):
+            return name
+    return ""
+
+
+def _error_of_running_agent(cluster: ClusterState, log: Log | Unknown) -> AgentError | None:
+    """Returns what a monitor writes to standard error although it succeeds. Clones come first, because
+    they usually set the node attributes."""
+    running = {item.id: item for item in by_resource(cluster) if item.nodes and not item.failures}
+    errors = () if isinstance(log, Unknown) else log.agent_errors
+    by_monitors = [item for item in errors if item.action == "monitor" and item.resource in running]
+    return min(
+        by_monitors, key=lambda item: len(running[item.resource].instances) < 2, default=None
+    )
+
+
+def _with_running_agent(finding: Finding, attribute: str, error: AgentError) -> Finding:
+    """Setting the attribute manually would only help on one node, and until its next restart."""
+    finding = finding.quoting(f"the monitor of '{error.resource}'", quote_line(error.line))
+    note = Note(evidence(error.origin, error.line), "logged although the monitor succeeds")
+    fix = guided(
+        f"correct that error of '{error.resource}', if its agent is the one that sets {attribute}"
+    )
+    if finding.fix:
+        fix = guided_choice(fix.title, finding.fix.title)
+    return finding._replace(notes=(note, *finding.notes), fix=fix)
 
 
 def _stopped_finding(
@@ -142,7 +193,7 @@ def _stopped_finding(
             sh("crm_resource --refresh --resource={}", instances.id),
         )
         if failed_probes
-        else why_command_fix(reasons, instances.id),
+        else confirmed_remedy(reasons, query),
         severity=Severity.ERROR if failed_probes else stopped.severity,
         about=resources(
             instances.id, *(other.instances.id for other in others), *instances.first.parents

@@ -57,7 +57,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._status_evidence import crm_mon_evidence
-from ._standing_still import rate_stopped, why_command_fix
+from ._standing_still import confirmed_remedy, rate_stopped
 
 
 @rule(
@@ -96,7 +96,7 @@ def nothing_promoted(
             at=crm_mon_evidence(f'id="{instances.id}" role="{instances.first.role}"'),
             why=why_intended if why_intended and not explained else explanation.why(query),
             fix=_choice_of_copy(replications, instances.id, cluster)
-            or why_command_fix(reasons, instances.id),
+            or confirmed_remedy(reasons, query),
             severity=None if severity is Severity.ERROR else severity,
             about=resources(instances.id, *instances.first.parents, *waiting),
             data=KeptFromRunning(explained),

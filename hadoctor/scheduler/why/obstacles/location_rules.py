@@ -189,4 +189,7 @@ def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | No
                 f"find out why the agent that sets {name} does not give {node} {wanted}"
             )
     commands = tuple(cluster.shell.node_attribute(node, *change) for change in changes.items())
-    return Instruction(f"if {node} really qualifies, let it have {wanted}", commands)
+    return Instruction(
+        f"if {node} really qualifies, and no agent should set this, let it have {wanted}",
+        commands,
+    )
