@@ -16,8 +16,10 @@ from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_o
 from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, sh
 from hadoctor.defect import DestructiveFix
+from hadoctor.diagnosis.advice import fencing_after_fix
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.engine import Cause
 from hadoctor.engine.withholding import values_of_report
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
@@ -298,24 +300,46 @@ class RepairDialogue(Dialogue):
         if not with_failures:
             causes = [cause for cause in causes if not failed.get(cause.reported.code)]
         by_hand = {code for code, nodes in failed.items() if nodes} - self._curable
-        self._show_causes(causes, lambda item: item.code in by_hand or needs_fix(item))
+        self._show_causes(
+            causes, lambda item: item.code in by_hand or needs_fix(item), with_why=not to_repair
+        )
+
+    def explain(self, diagnosis: Diagnosis, unrepaired: Cause) -> None:
+        """Shows the reason for a cause that no repair will end, and what has changed before it, unless
+        the output has that already. Its fix is left to the last line, unless a dangerous step comes first."""
+        code, failed = unrepaired.finding.code, failed_nodes(unrepaired)
+        cause = next((item for item in short_causes(diagnosis) if item.reported.code == code), None)
+        if (
+            not cause
+            or self.has_advised_on(cause.reported)
+            or (failed and self.has_explained(failed))
+        ):
+            return
+        if reasons := list(cause.reason_lines()):
+            fix = cause.fix_lines() if fencing_after_fix(unrepaired) else ()
+            self.show(iter([cause.line, *reasons, *fix]))
+            self._causes.add(_identity(cause.reported))
 
     def _show_causes(
-        self, causes: Sequence[ShortCause], needs_fix: Callable[[Reported], bool]
+        self,
+        causes: Sequence[ShortCause],
+        needs_fix: Callable[[Reported], bool],
+        *,
+        with_why: bool = False,
     ) -> None:
         # The other nodes often only confirm the cause that this node has found.
         known_codes = {code for code, _ in self._causes}
         for cause in causes:
             identity = _identity(cause.reported)
-            # The way out of a failed fencing has a condition, and only the ending gives it in full.
-            is_new = not (self.has_advised_on(cause.reported) or cause.needs_confirmation)
+            is_new = not self.has_advised_on(cause.reported)
             # The ending only refers to steps that destroy data.
             is_destructive = isinstance(cause.reported.finding.data, DestructiveFix)
             has_advice = (needs_fix(cause.reported) or is_destructive) and is_new
             if has_advice or cause.reported.code not in known_codes:
                 # A person is offered the cleanup, with its prediction.
                 fix = cause.fix_lines(with_cleanup=not self.asks) if has_advice else ()
-                self.show(iter([cause.line, *fix, *cause.elsewhere_lines()]))
+                reasons = cause.reason_lines(with_why=with_why) if has_advice else ()
+                self.show(iter([cause.line, *reasons, *fix, *cause.elsewhere_lines()]))
                 self._causes.add(identity)
             if has_advice:
                 self._advised.add(_advice(cause.reported))

@@ -124,6 +124,8 @@ def _show_diagnosis(
         )
     elif not dialogue.is_brief and (outcome.failed or (outcome.results and is_urgent)):
         dialogue.show(short_report_lines(diagnosis, with_advice=not outcome.is_worse))
+    if way.unrepaired and not dialogue.is_verbose and (dialogue.is_brief or not outcome.shown):
+        dialogue.explain(diagnosis, way.unrepaired)
     dialogue.say_unreached(
         [item for item in diagnosis.snapshots.unreachable if item.kind.is_denial]
     )

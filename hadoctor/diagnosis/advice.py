@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from hadoctor.collect.snapshots import Snapshots
-from hadoctor.command import Command, in_order, instruction, joined, prefixed, sh
+from hadoctor.command import Command, commands_in, in_order, instruction, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import OBSERVED, UNOBSERVABLE, causal_role, prevents_fencing
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.complaints import FencedNode
 from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
-from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.facts.node.fencing import blocked_recovery, confirmation_warning, confirmations
 from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
@@ -314,16 +314,23 @@ def with_fencing_way_out(cause: Cause) -> Cause:
     """Returns the cause with the way to continue without fencing, if it has `nodes_to_confirm`."""
     if not (lost := nodes_to_confirm(cause)):
         return cause
-    finding, why = cause.finding.finding, blocked_recovery(lost)
-    way_out = in_order(
-        confirmation_warning(lost), "only then", joined(" && ", map(confirmation, lost))
-    )
-    if fencing_after_fix(cause):
-        # That fix is the safe way, and stays the only one.
-        finding = finding._replace(why=prefixed(f"{why}. To continue at once, ", way_out))
-    else:
-        fix = guided_choice(way_out, finding.fix.title) if finding.fix else guided(way_out)
-        finding = finding._replace(why=why, fix=fix)
+    fix = cause.finding.finding.fix
+    way_out = in_order(confirmation_warning(lost), "only then", confirmations(lost))
+    if fix is None:
+        fix = guided(way_out)
+    elif not fix.edits:
+        fix = guided_choice(*fix.alternatives, prefixed("if fencing cannot work, ", way_out))
+    finding = cause.finding.finding._replace(why=blocked_recovery(lost), fix=fix)
+    return cause._replace(finding=cause.finding._replace(finding=finding))
+
+
+def without_confirmation(cause: Cause) -> Cause:
+    """Returns the cause without the dangerous alternative that `with_fencing_way_out` has added."""
+    fix, lost = cause.finding.finding.fix, nodes_to_confirm(cause)
+    if not (fix and lost and confirmations(lost) in commands_in(fix.alternatives[-1])):
+        return cause
+    safe_ways = fix.alternatives[:-1]
+    finding = cause.finding.finding._replace(fix=guided_choice(*safe_ways) if safe_ways else None)
     return cause._replace(finding=cause.finding._replace(finding=finding))
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import commands_in, from_steps, in_order, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
@@ -16,7 +16,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import Pmxcfs
 from hadoctor.facts.node.proxmox_ve import HaManager
 from hadoctor.finding import Reported, cure_and_cleanup, guided
-from hadoctor.phrase import LIVE_CIB, listed
+from hadoctor.phrase import FIX_COMMAND, LIVE_CIB, listed
 from hadoctor.thing import Thing, ThingKind
 
 BY_HAND = "next, by hand"
@@ -53,6 +53,26 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     nodes = tuple(dict.fromkeys(node for item in same for node in item.on))
     needs_place = not is_local and _is_fault_of_its_node(root)
     return Cure(advice, nodes if needs_place else ()) if advice else None
+
+
+def correction_of(root: Reported) -> Cure:
+    """Returns the step for a mistake in a configuration that has no fix. Its message says what is right."""
+    at, message = root.finding.at, root.finding.message
+    place = "this"
+    if at.source.name.endswith(LIVE_CIB):
+        place = "this in the cluster's configuration"
+    elif at.source.name.startswith("/") and at.source.data:
+        place = f"line {at.line} of {at.source.name}"
+    return Cure(f"correct {place}: {message}")
+
+
+def without_repair(cure: Cure) -> Cure | None:
+    """Returns the steps of a fix that follow its `diagnose --fix`; None if there are no such steps."""
+    steps = in_order(cure.advice).steps
+    for position, step in enumerate(steps, 1):
+        if FIX_COMMAND in commands_in(from_steps([step])) and steps[position:]:
+            return cure._replace(advice=from_steps(steps[position:]))
+    return None
 
 
 def cure_with_steps(cause: Cause) -> Cure | None:

@@ -1,22 +1,24 @@
 """Chooses the one step with which a report ends. `repair/next_steps.py` does so after `--fix`.
 
 On live nodes, that is `diagnose --fix`, if it may have something to offer. During a planned standby, it is
-`plan --stop`. Otherwise a person gets the fix of the first cause. A program gets a command that shows more,
-or that checks a correction by hand. A command that is only safe under a condition stays in the advice that
-states the condition."""
+`plan --stop`. Otherwise a person gets the fix of the first cause, and never a rule's page. A program gets a
+command that shows more, or that checks a manual correction. A command that is only safe under a condition
+stays in the advice that states the condition."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.collect.snapshots import Snapshots
+from hadoctor.command import in_order, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
-from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
+from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
 from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.cures import (
     Cure,
+    correction_of,
     cure_of,
     cure_with_steps,
     is_corrected,
@@ -34,6 +36,7 @@ from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import count_urgent, is_current_problem, may_be_deliberate
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.engine import Cause
+from hadoctor.facts import Missing
 from hadoctor.facts.breaches.breach import Breach
 from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.action_failures import FailedOn, headline_of
@@ -48,6 +51,7 @@ from hadoctor.thing import ThingKind
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
 """The unit whose log says why each condition has come about."""
 _AFTER_CORRECTION = "after the correction"
+_TO_SEE_STEPS = "to see the steps"
 _FOR_PLANNED_WORK = "if the standby is for planned work"
 _ASK_A_MEMBER = Cure(
     f"if this node was installed anew, run this on a member of its cluster: {FIX_COMMAND}"
@@ -116,6 +120,8 @@ def step_for_a_person(
     """Returns what `next_command` does, unless the first cause has a fix that must come before it."""
     if not diagnosis.report.causes:
         return _ASK_A_MEMBER if is_standalone(diagnosis.facts) else None
+    if _lacks_root(diagnosis):
+        return NextCommand(sh("sudo hadoctor diagnose"), purpose="to check the whole node")
     root = diagnosis.report.causes[0].finding
     suspects = likely_suspects(diagnosis)
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
@@ -138,17 +144,28 @@ def step_for_a_person(
     is_symptom_of_incident = (
         diagnosis.report.causes[0].incident and causal_role(root).is_peer_symptom
     )
-    if is_symptom_of_incident and bundle_paths(diagnosis.snapshots):
-        # Its fix is to read a log, and the bundle has that log.
-        return _command_that_shows_more(diagnosis)
+    # The fix of such a symptom is to read a log, and a bundle has that log.
+    has_log = is_symptom_of_incident and bundle_paths(diagnosis.snapshots)
+    if has_log and (history := _history_of_incident(diagnosis)):
+        return history
+    safe = cure_of(without_confirmation(diagnosis.report.causes[0]).finding, diagnosis)
+    if safe and (warning := fencing_after_fix(diagnosis.report.causes[0])):
+        return safe._replace(advice=in_order(safe.advice, warning))
     cure = cure_of(root, diagnosis)
-    if cure and (warning := fencing_after_fix(diagnosis.report.causes[0])):
-        return cure._replace(advice=f"{cure.advice}; {warning}")
     ways = root.finding.fix.alternatives if root.finding.fix else ()
     if cure and ways[1:] and cure.advice.startswith(ways[0]) and not after_fix:
-        # The report has just listed the others.
-        return cure._replace(advice=ways[0])
-    return cure or step or _command_that_shows_more(diagnosis)
+        # The report has just listed the others. The dangerous way out of a failed fencing comes last.
+        is_blocked = nodes_to_confirm(diagnosis.report.causes[0])
+        return cure._replace(advice=ways[-1 if is_blocked else 0])
+    more = _test_of_breach(diagnosis) or _steps_of_remedy(diagnosis)
+    return cure or step or more or correction_of(root)
+
+
+def _lacks_root(diagnosis: Diagnosis) -> bool:
+    """Returns whether parts of this node could not be checked, because the user is not root."""
+    reasons = (gap.why.kind for gap in diagnosis.report.unseen)
+    is_live = diagnosis.snapshots.live and diagnosis.snapshots.is_local_only
+    return bool(is_live) and Missing.NO_PERMISSION in reasons
 
 
 def _nodes_that_may_be_off(diagnosis: Diagnosis) -> set[str]:
@@ -160,12 +177,12 @@ def _nodes_that_may_be_off(diagnosis: Diagnosis) -> set[str]:
     return {host.name for host in silent} - set(view.state.online_names if view else ())
 
 
-def search_for_cause(diagnosis: Diagnosis, *, has_ssh: bool) -> NextCommand:
+def search_for_cause(diagnosis: Diagnosis, *, has_ssh: bool) -> NextCommand | None:
     """Returns a command that shows more about the first cause, for a person whose repair has failed."""
     cause = diagnosis.report.causes[0]
     may_leave = has_ssh or not causal_role(cause.finding).is_peer_symptom
     search = _search_for_cause(cause, diagnosis) if may_leave else None
-    return search or _command_that_shows_more(diagnosis._replace(remedies=()))
+    return search or _history_of_incident(diagnosis) or _test_of_breach(diagnosis)
 
 
 def _leading_command(
@@ -174,9 +191,8 @@ def _leading_command(
     """Returns the command that repairs the first cause, or without which its real cause stays unknown."""
     causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
     root = causes[0].finding
-    rule_page = page_of(root.code)
     if snapshots.pasted:
-        return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else rule_page
+        return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else None
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
@@ -195,7 +211,8 @@ def _leading_command(
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         if beyond := _repair_beyond_this_node(causes[0], diagnosis):
             return beyond
-        return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
+        repair = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+        return NextCommand(repair, purpose=_TO_SEE_STEPS if _has_only_steps(diagnosis) else "")
     if after_fix and snapshots.is_local_only and (idle := peers_without_pacemaker(diagnosis.facts)):
         return NextCommand(FIX_COMMAND, listed(idle))
     if after_fix and (
@@ -211,16 +228,25 @@ def _leading_command(
 
 def _command_that_shows_more(diagnosis: Diagnosis) -> NextCommand:
     cause = diagnosis.report.causes[0]
-    root, elsewhere = cause.finding, _other_host(cause.finding, diagnosis)
-    if _is_live(diagnosis) and _planned_standby(diagnosis):
+    root = cause.finding
+    if diagnosis.snapshots.pasted or (_is_live(diagnosis) and _planned_standby(diagnosis)):
         return page_of(root.code)
     # While fencing fails, `why` has the same answer for every service, and the report has given it.
-    if not nodes_to_confirm(cause) and (more := _explanation(cause, diagnosis, elsewhere)):
+    if not nodes_to_confirm(cause) and (
+        more := _why_command(diagnosis)
+        or _history_of_incident(diagnosis)
+        or _test_of_breach(diagnosis)
+    ):
         return more
-    if any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
-        steps = sh("hadoctor diagnose --fix --select {}", root.code)
-        return NextCommand(steps, elsewhere, "to see the steps")
-    return page_of(root.code)
+    return _steps_of_remedy(diagnosis) or page_of(root.code)
+
+
+def _steps_of_remedy(diagnosis: Diagnosis) -> NextCommand | None:
+    root = diagnosis.report.causes[0].finding
+    if not any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
+        return None
+    steps = sh("hadoctor diagnose --fix --select {}", root.code)
+    return NextCommand(steps, _other_host(root, diagnosis), _TO_SEE_STEPS)
 
 
 def _other_host(root: Reported, diagnosis: Diagnosis) -> str:
@@ -436,6 +462,15 @@ def _may_be_repaired(diagnosis: Diagnosis) -> bool:
     return any(remedy.is_automatic and remedy.cures_any(findings) for remedy in diagnosis.remedies)
 
 
+def _has_only_steps(diagnosis: Diagnosis) -> bool:
+    """Returns whether `--fix` will change nothing, and only print steps for the current problems."""
+    causes = diagnosis.report.causes
+    current = [cause for cause in causes if is_current_problem(cause.findings)]
+    if not current or _may_find_more_remedies(current, diagnosis):
+        return False
+    return not any(remedy.is_automatic or remedy.is_cleanup for remedy in diagnosis.remedies)
+
+
 def _may_find_more_remedies(current: Sequence[Cause], diagnosis: Diagnosis) -> bool:
     """Returns whether `--fix` sees more than this diagnosis. It also plans for deliberate states, and asks
     the other nodes about a fault of the cluster."""
@@ -470,11 +505,13 @@ def _search_for_cause(cause: Cause, diagnosis: Diagnosis) -> NextCommand | None:
     return None
 
 
-def _explanation(cause: Cause, diagnosis: Diagnosis, elsewhere: str) -> NextCommand | None:
-    snapshots, data = diagnosis.snapshots, cause.finding.finding.data
-    sources = source_arguments(snapshots)
-    if not (sources or snapshots.is_local_only):
-        sources = ("--all",)
+def _sources(snapshots: Snapshots) -> tuple[str, ...]:
+    return source_arguments(snapshots) or (() if snapshots.is_local_only else ("--all",))
+
+
+def _why_command(diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns `why` for a service that is down. A person gets its answer in the report instead."""
+    snapshots = diagnosis.snapshots
     named = {
         thing.name
         for reported in diagnosis.report.findings
@@ -485,10 +522,23 @@ def _explanation(cause: Cause, diagnosis: Diagnosis, elsewhere: str) -> NextComm
         # `why` makes no request, and so would only say where such a service runs.
         is_refusing = service.state is ServiceState.REFUSING
         if named.intersection((service.name, *service.parents)) and not is_refusing:
-            return NextCommand(sh("hadoctor why {}", [service.name, *sources]))
+            return NextCommand(sh("hadoctor why {}", [service.name, *_sources(snapshots)]))
+    return None
+
+
+def _history_of_incident(diagnosis: Diagnosis) -> NextCommand | None:
+    cause, snapshots = diagnosis.report.causes[0], diagnosis.snapshots
     if cause.incident and not cause.incident.is_orderly:
         if snapshots.live:
-            return NextCommand(sh("hadoctor history {}", sources).strip())
+            return NextCommand(sh("hadoctor history {}", _sources(snapshots)).strip())
         if paths := bundle_paths(snapshots):
             return NextCommand(sh("hadoctor history -- {}", paths))
-    return NextCommand(data.command, elsewhere) if isinstance(data, Breach) else None
+    return None
+
+
+def _test_of_breach(diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns the command that shows what is wrong, if no rule knows its cause."""
+    root = diagnosis.report.causes[0].finding
+    if not isinstance(root.finding.data, Breach):
+        return None
+    return NextCommand(root.finding.data.command, _other_host(root, diagnosis))

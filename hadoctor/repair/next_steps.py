@@ -21,8 +21,15 @@ from typing import NamedTuple
 from hadoctor import thing
 from hadoctor.command import Command, in_order, sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.advice import fencing_after_fix
-from hadoctor.diagnosis.cures import BY_HAND, Cure, cure_of, cure_with_steps, needs_no_cleanup
+from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
+from hadoctor.diagnosis.cures import (
+    BY_HAND,
+    Cure,
+    cure_of,
+    cure_with_steps,
+    needs_no_cleanup,
+    without_repair,
+)
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
@@ -39,7 +46,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.facts.node.fencing import confirmation_warning, confirmations
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
@@ -103,6 +110,8 @@ class NextSteps(NamedTuple):
     """The procedure or refusal that they are about."""
     command: NextCommand | None = None
     """For a program: a command that is safe without a condition. It does not depend on the steps."""
+    unrepaired: Cause | None = None
+    """The cause that the steps are about, if hadoctor has no repair left to offer for it."""
 
 
 class _End(NamedTuple):
@@ -189,9 +198,11 @@ def choose_next_steps(
     """Returns the first choice of `_IN_ORDER` that applies, and the command for a program."""
     end = _End(outcome, diagnosis, remainder, run, _first_cause(outcome, diagnosis))
     way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), NextSteps())
+    goes_on_elsewhere = remainder.referral and remainder.referral.is_certain
     return way._replace(
         steps=(*way.steps, *_announcements(outcome)),
         command=_command_with_ssh(end) or _command_with_saved_plan(end) or _safe_command(end),
+        unrepaired=None if end.open_jobs or end.refusal or goes_on_elsewhere else end.cause,
     )
 
 
@@ -219,10 +230,11 @@ def _take_way_back(end: _End) -> NextSteps | None:
 def _make_fencing_work(end: _End) -> NextSteps | None:
     """Returns the fix that lets the cluster fence the nodes that it waits for.
 
-    The confirmation by hand is more dangerous. So it is printed first, and the fix is the last line."""
+    That fix is certain to help, so it stands below its cause, and again after the dangerous confirmation."""
     cause, lost = end.cause, end.remainder.to_confirm
     warning = fencing_after_fix(cause) if cause and lost else ""
-    cure = cure_of(cause.finding, end.diagnosis) if cause and warning else None
+    root = without_confirmation(cause).finding if cause and warning else None
+    cure = cure_of(root, end.diagnosis) if root else None
     if cure is None:
         return None
     plans = end.outcome.last_plan.by_node
@@ -231,12 +243,12 @@ def _make_fencing_work(end: _End) -> NextSteps | None:
     second_choice = NextStep(
         "if fencing cannot work",
         f"{confirmation_warning(lost)}; only then",
-        (_confirmation(lost),),
+        (confirmations(lost),),
         has_condition=True,
     )
     fix = NextStep(
         BY_HAND,
-        f"{cure.advice}; {warning}",
+        in_order(cure.advice, warning),
         work.procedure.edit_commands if work else (),
         has_condition=True,
     )
@@ -244,13 +256,19 @@ def _make_fencing_work(end: _End) -> NextSteps | None:
 
 
 def _confirm_lost_nodes(end: _End) -> NextSteps | None:
-    """Returns how to tell the cluster that the nodes are off which it cannot fence."""
+    """Returns the fix of a failed fence device, and then how to tell the cluster that the nodes are off
+    which it cannot fence. The device may have lost its power together with its node."""
     lost = end.remainder.to_confirm
     if not lost:
         return None
-    advice = f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}"
-    command = NextStep("only then", "", (_confirmation(lost),), has_condition=True)
-    return NextSteps((NextStep(BY_HAND, advice), command))
+    command = NextStep("only then", "", (confirmations(lost),), has_condition=True)
+    blocked = (cause for cause in end.diagnosis.report.causes if nodes_to_confirm(cause))
+    fix = next((without_confirmation(cause).finding.finding.fix for cause in blocked), None)
+    if fix is None:
+        return NextSteps((NextStep(BY_HAND, confirmation_warning(lost)), command))
+    repair = in_order(fix.title, f"the cluster will then fence {listed(lost)} by itself")
+    fallback = NextStep("if fencing cannot work", confirmation_warning(lost))
+    return NextSteps((NextStep(BY_HAND, repair), fallback, command))
 
 
 def _use_saved_plan(end: _End) -> NextSteps | None:
@@ -470,10 +488,6 @@ def _may_end(refused: Procedure, cause: Cause | None) -> bool:
     return _may_cure(refused.cures, cause) or not about.isdisjoint(changed)
 
 
-def _confirmation(lost: Sequence[str]) -> str:
-    return " && ".join(map(confirmation, lost))
-
-
 def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     """Returns the way back for services that ran before a repair, an undo or a drill."""
     commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
@@ -598,7 +612,7 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
     )
     step = step_for_a_person(remaining, after_fix=True, ssh_denied=outcome.ssh_denied)
     if end.has_failed_to_cure:
-        step = search_for_cause(remaining, has_ssh=not outcome.ssh_failed)
+        step = _after_failed_fix(cause, remaining, outcome)
     elif outcome.silent_nodes or outcome.failed:
         # Nothing can be run on a node that is off.
         step = cure_of(cause.finding, diagnosis) or step
@@ -612,6 +626,18 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
             yield from _steps_with_pcs(outcome, diagnosis)
     else:
         yield _new_diagnosis(end)
+
+
+def _after_failed_fix(
+    cause: Cause, diagnosis: Diagnosis, outcome: RepairOutcome
+) -> NextCommand | Cure:
+    """Returns what is left to try when the repair of a cause has failed."""
+    cure = cure_of(cause.finding, diagnosis)
+    rest = without_repair(cure) if cure else None
+    if step := rest or search_for_cause(diagnosis, has_ssh=not outcome.ssh_failed):
+        return step
+    why = next(result.why for result in reversed(outcome.results) if not result.verified)
+    return Cure(f"find out why the repair has failed ({why}), and correct that", then=FIX_COMMAND)
 
 
 def _new_diagnosis(end: _End) -> NextStep:

@@ -354,10 +354,10 @@ def _awaits_confirmation(report: Report) -> bool:
     return not fencing_after_fix(report.causes[0])
 
 
-def _without_first_way(cause: FoldedCause) -> FoldedCause:
-    """Returns a cause without the first of several ways out, with which the report ends."""
+def _without_last_way(cause: FoldedCause) -> FoldedCause:
+    """Returns a cause without the last of several ways out, with which the report ends."""
     reported = cause.shown.reported
-    others = reported.finding.fix.alternatives[1:] if reported.finding.fix else ()
+    others = reported.finding.fix.alternatives[:-1] if reported.finding.fix else ()
     if not others:
         return cause
     reported = reported._replace(finding=reported.finding._replace(fix=guided_choice(*others)))
@@ -368,7 +368,7 @@ def _blocked_lines(causes: Sequence[FoldedCause]) -> Lines:
     """Yields only the errors and the way out, which is long. The headline and the services say what follows
     from them, and must stay on the screen."""
     yield [("plain", "probable cause:")]
-    yield from short_cause_lines(_without_first_way(causes[0]))
+    yield from short_cause_lines(_without_last_way(causes[0]))
     if others := [*filter(_has_error, causes[1:])]:
         yield [("plain", "also found:")]
     for cause in others:
@@ -416,7 +416,7 @@ def _closing_lines(
         report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
         more.append("--all (no other node was examined)")
-    yield from more_lines(more, None if counted or short.last_line == page else page)
+    yield from more_lines(more, None if counted else page)
     # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has
     # found that the node is a cluster node that has lost the file.
     conf_is_lost = any(reported.code == "RUN027" for reported in report.findings)

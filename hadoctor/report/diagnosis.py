@@ -6,20 +6,28 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.diagnosis.advice import nodes_to_confirm
+from hadoctor.diagnosis.advice import without_confirmation
 from hadoctor.diagnosis.cures import is_corrected, with_predicted_cleanups
 from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.next_command import NextCommand, needs_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.hint import Hint
 from hadoctor.report import board
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.command_rows import split_at_commands, with_command_rows
+from hadoctor.report.detail import Detail
 from hadoctor.report.entry import has_lines, labelled_alternatives
+from hadoctor.report.hints import hint_lines
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
-from hadoctor.report.short_entry import file_and_line, is_in_live_cib, severity_and_code
+from hadoctor.report.short_entry import (
+    file_and_line,
+    is_in_live_cib,
+    severity_and_code,
+    with_reason_once,
+)
 from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
@@ -95,8 +103,14 @@ class ShortCause(NamedTuple):
     line: list[Piece]
     elsewhere: tuple[Reported, ...] = ()
     """The findings of its rule about the same resource on other nodes. Each needs a fix of its own."""
-    needs_confirmation: bool = False
-    """Whether the cluster waits until a person confirms that a node is off."""
+    hints: tuple[Hint, ...] = ()
+
+    def reason_lines(self, *, with_why: bool = True) -> Lines:
+        """Yields what a plain diagnosis says about the cause besides its fix: why, and what has changed."""
+        reported = with_reason_once(self.reported)
+        if reported.finding.why and with_why:
+            yield _detail_line("why", Advice(printable(reported.finding.why)))
+        yield from hint_lines(reported, self.hints, Detail.SHORT)
 
     def elsewhere_lines(self) -> Lines:
         return (_detail_line("likewise", other.finding.message) for other in self.elsewhere)
@@ -121,6 +135,7 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
     for cause in short_causes(diagnosis):
         yield cause.line
         if with_advice:
+            yield from cause.reason_lines()
             yield from cause.fix_lines()
         yield from cause.elsewhere_lines()
 
@@ -128,18 +143,16 @@ def short_report_lines(diagnosis: Diagnosis, *, with_advice: bool = False) -> Li
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
     """Returns the message of each current problem, and of its suspects. If there is none, one finding stands
     in: the first with a code in `to_repair`, or else the first cause."""
-    merged = merge_repeats(fold_causes(causes_with_nodes(diagnosis, repeats=False)))
+    # The confirmation that a node is off has a condition, and only the ending gives that in full.
+    causes = list(map(without_confirmation, causes_with_nodes(diagnosis, repeats=False)))
+    merged = merge_repeats(fold_causes(causes))
     current = [cause for cause in merged if is_current_problem(cause.findings)]
     if current:
         current += (cause for cause in merged if cause.is_suspect)
-        blocked = {
-            cause.finding.code for cause in diagnosis.report.causes if nodes_to_confirm(cause)
-        }
-        shown = (
-            short_cause("also" if number else "cause", cause.shown.reported, _elsewhere(cause))
+        return [
+            _with_details("also" if number else "cause", cause)
             for number, cause in enumerate(current)
-        )
-        return [item._replace(needs_confirmation=item.reported.code in blocked) for item in shown]
+        ]
     roots = [cause.shown.reported for cause in merged]
     wanted = [
         reported
@@ -148,6 +161,11 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
         if reported.code == code
     ]
     return [short_cause("found", reported) for reported in (wanted or roots)[:1]]
+
+
+def _with_details(label: str, cause: FoldedCause) -> ShortCause:
+    shown = short_cause(label, cause.shown.reported, _elsewhere(cause))
+    return shown._replace(hints=cause.hints)
 
 
 def _elsewhere(cause: FoldedCause) -> tuple[Reported, ...]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.command import in_order, sh
 from hadoctor.diagnosis.cures import Cure
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
@@ -78,7 +79,10 @@ def with_next_step(
         # A fix whose title is the rule's general advice is not specific to this finding.
         return reported
     elif remedy:
-        title = f"{remedy.title}: {FIX_COMMAND}"
+        title = in_order(remedy.title, FIX_COMMAND)
+        if not remedy.is_automatic:
+            steps = sh("hadoctor diagnose --fix --select {}", reported.code)
+            title = in_order(remedy.title, "to see the steps", steps)
     else:
         title = fix.title if fix else f"read more: hadoctor rule {reported.code}"
     return reported._replace(finding=reported.finding._replace(fix=guided(title)))

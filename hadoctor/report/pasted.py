@@ -124,8 +124,7 @@ def _pasted_conclusion(
         yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
     yield from remaining_lines(report, verbose, columns)
     if causes:
-        # Without a request for output, the rule's page is the next command.
-        page = page_of(causes[0].shown.reported.code) if wanted_outputs(diagnosis) else None
+        page = page_of(causes[0].shown.reported.code)
         yield from more_lines([] if verbose else ["-v (details)"], page)
     pasted = diagnosis.snapshots.pasted
     if pasted and not (causes or pasted.shows_state):

@@ -10,10 +10,12 @@ from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import local_snapshots
-from hadoctor.diagnosis.next_command import NextCommand, next_command
+from hadoctor.diagnosis.next_command import NextCommand, next_command, step_for_a_person
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.gaps import ClusterPart, Unseen
 from hadoctor.finding import Applicability, Fix, Reported, Severity, guided, guided_choice
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.offer import known_remedies
@@ -83,6 +85,13 @@ def test_advice_without_a_repair_leads_to_its_page() -> None:
     assert next_command(local(Plan((), ()), OTHER)) == NextCommand("hadoctor rule SEC001")
 
 
+def test_without_root_the_next_step_is_sudo() -> None:
+    made = local(Plan((), ()), OTHER)
+    denied = Unseen(ClusterPart.QUORUM, Unknown("permission denied", Missing.NO_PERMISSION))
+    made = made._replace(report=made.report._replace(unseen=(denied,)))
+    assert step_for_a_person(made).command == "sudo hadoctor diagnose"
+
+
 def test_a_procedure_is_not_passed_off_as_a_repair() -> None:
     steps = procedure(OTHER)._replace(lines=("Stop the cluster.", "$ corosync-keygen"))
     render_diagnosis(local(Plan((), (steps,)), OTHER), stream := io.StringIO())
@@ -115,7 +124,7 @@ def test_a_finding_without_advice_names_the_procedure() -> None:
     remedies = known_remedies(Plan((), (TOLD,)))
     fix = with_next_step(remedies, CAUSE).finding.fix
     assert fix is not None
-    assert fix.title == f"{TOLD.title}: {FIX_COMMAND}"
+    assert fix.title == f"{TOLD.title}; to see the steps: {FIX_COMMAND} --select RUN029"
     own = Fix("start it", (), Applicability.GUIDED)
     advised = CAUSE._replace(finding=CAUSE.finding._replace(fix=own))
     assert with_next_step(remedies, advised) == advised
@@ -150,4 +159,4 @@ def test_a_procedure_replaces_the_general_advice_of_a_rule() -> None:
     found = found._replace(finding=found.finding._replace(fix=general))
     assert with_next_step((), found) == found
     remedies = known_remedies(Plan((), (procedure(found),)))
-    assert with_next_step(remedies, found).finding.fix.title.endswith(FIX_COMMAND)
+    assert with_next_step(remedies, found).finding.fix.title.endswith("--fix --select SYS010")

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.cluster import ClusterState
@@ -110,10 +110,15 @@ def confirmation_warning(nodes: Sequence[str]) -> str:
     """Returns what a person has to do before `confirmation`."""
     return (
         f"switch {listed(nodes)} off by hand and make sure of it,"
-        " as confirming a node that still runs can destroy shared data"
+        " as confirming a node that still runs can destroy shared data,"
+        " and the last writes of a primary there can be lost"
     )
 
 
 def confirmation(node: str) -> Command:
     """Returns the command that tells the cluster that a node is off."""
     return sh("stonith_admin --confirm {}", node)
+
+
+def confirmations(nodes: Sequence[str]) -> Command:
+    return joined(" && ", map(confirmation, nodes))

@@ -7,7 +7,7 @@ from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.finding import Severity, cure_and_cleanup, guided
-from hadoctor.phrase import LIVE_CIB
+from hadoctor.phrase import FIX_COMMAND, LIVE_CIB
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -134,7 +134,14 @@ def with_risk(job, **fields):
     ),
     "a loss without a way back": (ended(is_worse=True, failed=True), (ADVICE,), "next: $ diagnose"),
     "unless a cause shows it": (ended(is_worse=True, failed=True), (failure(),), "then run this again"),
-    "the fix has just failed": (ended(results=(FAILED_FIX,), failed=True), (PORT,), "rule RUN432"),
+    "the fix has just failed": (
+        ended(results=(FAILED_FIX,), failed=True), (PORT,), "help), and correct that; then run this again",
+    ),
+    "its fix has a second step": (
+        ended(results=(FAILED_FIX,), failed=True),
+        (cause("RUN432", guided("restart it with", FIX_COMMAND, "or else open the port")),),
+        "next, by hand: or else open the port",
+    ),
     "another fix has":
         (ended(results=(FAILED_FIX,), failed=True), (MASKED,), "unmask it; then run this again"),
     "the way forward needs ssh": (ended(procedures=(NEEDS_SSH,)), (PORT,), "--all --fix Compare them."),
@@ -159,7 +166,7 @@ def with_risk(job, **fields):
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
     "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), "$ restart it"),
     "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
-    "it has neither": (ended(), (cause("RUN432"),), "next: $ hadoctor rule RUN432"),
+    "it has neither": (ended(), (cause("RUN432"),), "correct this: RUN432 is wrong"),
     "its job was not tried": (ended(jobs=(OPEN,)), (PORT,), "diagnose --fix"),
     "its job is declined": (ended(jobs=(OPEN,), declined=True), (PORT,), "ready: diagnose --fix"),
     "for a risk that can be avoided": (
@@ -253,7 +260,7 @@ def test_a_program_gets_a_command_where_a_person_gets_the_fix():
 
 @table("causes, line", {
     "a fix": ((PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
-    "none": ((cause("RUN432"),), "next: hadoctor rule RUN432"),
+    "none": ((cause("RUN432"),), "next, by hand: correct this: RUN432 is wrong"),
     "a failure": ((failure(),), f"next, by hand: on n1, create /srv; then: {CLEANUP}"),
 })  # fmt: skip
 def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
@@ -312,12 +319,14 @@ def test_an_old_error_is_called_old_also_if_no_retry_is_offered():
     "a device is disabled": ("FEN008", "even if it is only cut off and still serves: start the device"),
     "a device has failed": ("RUN044", "only then: stonith_admin --confirm n2"),
 })  # fmt: skip
-def test_the_safe_way_out_of_a_wait_for_fencing_comes_last(code, ending, monkeypatch):
-    for module in (advice, remainder):
+def test_a_wait_for_fencing_has_a_safe_and_a_dangerous_way_out(code, ending, monkeypatch):
+    for module in (advice, remainder, next_steps):
         monkeypatch.setattr(module, "nodes_to_confirm", lambda _: ["n2"])
     outcome = ended(procedures=(steps(code, edit_commands=("start the device",)),))
     said, way = last_lines(outcome, (cause(code, guided("correct it")),))
     assert said.endswith(ending)
     assert "stonith_admin --confirm n2" in said
+    assert "last writes of a primary" in said
+    assert code == "FEN008" or said.index("correct it") < said.index("--confirm")
     assert "$" not in said
     assert "--confirm" not in way.command.command

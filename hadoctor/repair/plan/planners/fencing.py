@@ -42,7 +42,8 @@ def fence_by_hand(context: Context, state: ClusterState, history: FenceHistory) 
         "$ stonith_admin --history '*' --verbose",
         "When the device works again (Pacemaker gives up after ten attempts):",
         *(sh("  stonith_admin --reboot {}", name) for name in lost),
-        "If you can't repair it now, switch the machine off by hand. Only then:",
+        "If you can't repair it now, power the machine off. The last writes of a primary there can be lost.",
+        "Only when it is off:",
         *(sh("  stonith_admin --confirm {}", name) for name in lost),
     )
 
