@@ -17,6 +17,7 @@ from hadoctor.facts.node.files import Pmxcfs
 from hadoctor.facts.node.proxmox_ve import HaManager
 from hadoctor.finding import Reported, cure_and_cleanup, guided
 from hadoctor.phrase import FIX_COMMAND, LIVE_CIB, listed
+from hadoctor.source import Evidence
 from hadoctor.thing import Thing, ThingKind
 
 BY_HAND = "next, by hand"
@@ -57,13 +58,12 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
 
 def correction_of(root: Reported) -> Cure:
     """Returns the step for a mistake in a configuration that has no fix. Its message says what is right."""
-    at, message = root.finding.at, root.finding.message
-    place = "this"
+    at = root.finding.at
     if at.source.name.endswith(LIVE_CIB):
-        place = "this in the cluster's configuration"
-    elif at.source.name.startswith("/") and at.source.data:
-        place = f"line {at.line} of {at.source.name}"
-    return Cure(f"correct {place}: {message}")
+        return Cure(f"in the cluster's configuration, correct the mistake that {root.code} reports")
+    if at.source.data and not isinstance(at.source, Evidence):
+        return Cure(f"correct line {at.line} of {at.source.name}, as {root.code} reports")
+    return Cure(f"correct the mistake that {root.code} reports")
 
 
 def without_repair(cure: Cure) -> Cure | None:

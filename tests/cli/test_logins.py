@@ -230,10 +230,8 @@ def test_only_root_acts_as_the_user_behind_sudo(monkeypatch):
 @pytest.mark.real
 def test_a_diagnosis_ends_with_the_users_sudo(cli, monkeypatch):
     monkeypatch.setattr("hadoctor.collect.sudo_user.sudo_account", lambda: "admin")
-    facts = Path(__file__).parents[2] / "fixtures/demo/facts"
-    # Without a fix, the last line is a command.
-    monkeypatch.setattr("hadoctor.diagnosis.next_command.cure_of", lambda *_: None)
-    assert "\nnext:\n  $ sudo hadoctor why nginx " in cli(f"diagnose {facts}").out
+    bundle = Path(__file__).parents[2] / "fixtures/bundles/fenced-sos1.tar.xz"
+    assert "\nnext, on node2:\n  $ sudo hadoctor diagnose\n" in cli(f"diagnose {bundle}").out
 
 
 @pytest.mark.parametrize(

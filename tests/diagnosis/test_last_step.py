@@ -53,8 +53,10 @@ def assert_leads_on(diagnosis):
     text = " ".join((step.advice, *step.steps)) if isinstance(step, Cure) else step.command
     assert text
     assert not ONLY_EXPLAINS.search(text)
-    if diagnosis.snapshots.is_local_only and not isinstance(step, Cure):
-        assert step.node or step.command != "hadoctor diagnose", "that prints this output again"
+    if not isinstance(step, Cure):
+        assert step.label != "next" or step.command != "hadoctor diagnose", "it leads back here"
+            "that prints this output again"
+        )
 
 
 def assert_fix_leads_on(diagnosis):

@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from hadoctor.command import commands_in
 from hadoctor.diagnosis import pasted, pasted_nodes
 from hadoctor.diagnosis.input_files import read_inputs
 from hadoctor.engine.registry import select_rules
@@ -135,7 +136,21 @@ def test_a_rule_that_is_false_is_not_blamed():
     found = diagnosed(settled(written(rules)))["RUN048", "web"].finding
     assert "'true'" in found.why
     assert "'false'" not in found.why
-    assert found.fix.title.endswith("hadoctor why web -")
+    assert commands_in(found.fix.title) == ["crm node attribute alice delete site"]
+
+
+def test_the_error_of_an_agent_comes_before_a_manual_attribute():
+    text = written(
+        "primitive health Dummy; clone all health; location l web rule -inf: not_defined ok"
+    )
+    log = "Jan  5 10:00:00 alice pacemaker-execd[7]: notice: health_monitor_10000[9] error output [ no UUID ]"
+    parts = [*read_inputs(["-"], settled(text)).parts, *read_inputs(["-"], log.encode()).parts]
+    report = pasted.diagnose(parts, (), lambda t: t, select_rules(["RUN048"]), Settings()).report
+    (finding,) = (reported.finding for reported in report.findings)
+    assert finding.message.endswith("the monitor of 'health' logged \"no UUID\"")
+    by_agent, manual = finding.fix.alternatives
+    assert "'health'" in by_agent
+    assert "no agent should set this" in manual
 
 
 def test_a_rule_is_not_blamed_on_a_node_that_satisfies_it():

@@ -44,7 +44,7 @@ def test_diagnose_asks_the_scheduler_of_the_node(cib, ssh):
     done = hadoctor("diagnose", "--on", "n1", "--select", "RUN048", "--format", "json")
     (found,) = json.loads(done.stdout)["findings"]
     assert found["why"].startswith("location 'no' bans 'web'")
-    assert found["fix"]["title"].endswith("hadoctor why web --on n1")
+    assert "remove location 'no'" in found["fix"]["title"]
     assert len(ssh.calls) == 2  # the probes and the scheduler
 
 

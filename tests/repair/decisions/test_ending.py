@@ -331,7 +331,10 @@ def test_a_refusal_has_a_way_forward_for_a_workstation():
 def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypatch):
     diagnosis = diagnosed(NODE, "QUO005")
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
-    assert "\nnext, by hand: correct this: QUO005" in diagnose(FakeCluster(), "--fix", "n\n").stdout
+    assert (
+        "\nnext, by hand: correct line 1 of x, as QUO005"
+        in diagnose(FakeCluster(), "--fix", "n\n").stdout
+    )
 
 
 @table("to_repair, code", {"nothing": ((), "TOT001"), "an info finding": (("NET006",), "NET006")})

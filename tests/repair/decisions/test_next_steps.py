@@ -166,7 +166,7 @@ def with_risk(job, **fields):
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
     "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), "$ restart it"),
     "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
-    "it has neither": (ended(), (cause("RUN432"),), "correct this: RUN432 is wrong"),
+    "it has neither": (ended(), (cause("RUN432"),), "correct line 1 of x, as RUN432 reports"),
     "its job was not tried": (ended(jobs=(OPEN,)), (PORT,), "diagnose --fix"),
     "its job is declined": (ended(jobs=(OPEN,), declined=True), (PORT,), "ready: diagnose --fix"),
     "for a risk that can be avoided": (
@@ -260,7 +260,7 @@ def test_a_program_gets_a_command_where_a_person_gets_the_fix():
 
 @table("causes, line", {
     "a fix": ((PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
-    "none": ((cause("RUN432"),), "next, by hand: correct this: RUN432 is wrong"),
+    "none": ((cause("RUN432"),), "next, by hand: correct line 1 of x, as RUN432 reports"),
     "a failure": ((failure(),), f"next, by hand: on n1, create /srv; then: {CLEANUP}"),
 })  # fmt: skip
 def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
