@@ -102,6 +102,14 @@ def prefixed(words: str, text: str) -> Instructions:
     return from_steps([Instruction(words + first.heading, first.commands), *others])
 
 
+def under_condition(condition: str, text: str) -> Instructions:
+    """Returns instructions whose first step has a condition, such as `if that does not help`."""
+    first, *others = in_order(text).steps
+    if isinstance(first, Choice) or first.condition:
+        return prefixed(f"{condition}, ", text)
+    return from_steps([first._replace(condition=condition), *others])
+
+
 def rewritten(text: str, change: Callable[[str], str]) -> str:
     """Returns `change(text)`, such as a text with its secrets masked, and keeps its steps if it has any.
 

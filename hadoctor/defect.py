@@ -83,6 +83,8 @@ class KeptFromRunning(NamedTuple):
     reason."""
     summary: str = ""
     """The short form of the reason, if the message ends with it."""
+    has_remedy: bool = False
+    """Whether the scheduler has confirmed the finding's fix."""
 
 
 class AwaitsRecovery(NamedTuple):

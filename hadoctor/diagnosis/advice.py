@@ -5,6 +5,7 @@ from __future__ import annotations
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import Command, commands_in, in_order, instruction, prefixed, sh
 from hadoctor.condition import Condition
+from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.graph import OBSERVED, UNOBSERVABLE, causal_role, prevents_fencing
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
@@ -40,7 +41,7 @@ MEASURABLE_SYMPTOMS = (
 
 def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with a next step that suits the nodes that were, or could not be, examined."""
-    cause = _without_packet_paths(cause)
+    cause = _with_confirmed_remedy(_without_packet_paths(cause))
     cause = cause._replace(consequences=tuple(map(_without_guess, cause.consequences)))
     if snapshots.is_local_only:
         return _with_probe_advice(cause, snapshots)
@@ -85,6 +86,20 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         for consequence in cause.consequences
     )
     return Cause(root, tuple(consequences))
+
+
+def _with_confirmed_remedy(cause: Cause) -> Cause:
+    """Adds the commands with which the scheduler starts a resource to the constraint that keeps it stopped,
+    unless that has edits or commands of its own."""
+    root, fix = cause.finding, cause.finding.finding.fix
+    if not root.within(("CON",)) or (fix and (fix.edits or commands_in(fix.title))):
+        return cause
+    for finding in (consequence.finding for consequence in cause.consequences):
+        if isinstance(finding.data, KeptFromRunning) and finding.data.has_remedy and finding.fix:
+            title = finding.fix.title
+            title = in_order(fix.title, prefixed("for example, ", title)) if fix else title
+            return cause._replace(finding=_with_fix(root, title))
+    return cause
 
 
 def _for_all_nodes(reported: Reported) -> Reported:

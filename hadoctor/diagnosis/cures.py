@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.command import commands_in, from_steps, in_order, sh
+from hadoctor.command import Instruction, commands_in, from_steps, in_order, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
@@ -67,11 +67,14 @@ def correction_of(root: Reported) -> Cure:
 
 
 def without_repair(cure: Cure) -> Cure | None:
-    """Returns the steps of a fix that follow its `diagnose --fix`; None if there are no such steps."""
+    """Returns the steps of a fix that follow its `diagnose --fix`; None if there are no such steps. Their
+    condition is that the repair has not helped, so it is left out."""
     steps = in_order(cure.advice).steps
-    for position, step in enumerate(steps, 1):
-        if FIX_COMMAND in commands_in(from_steps([step])) and steps[position:]:
-            return cure._replace(advice=from_steps(steps[position:]))
+    for position, step in enumerate(steps[:-1]):
+        if FIX_COMMAND in commands_in(from_steps([step])):
+            first, *others = steps[position + 1 :]
+            first = first._replace(condition="") if isinstance(first, Instruction) else first
+            return cure._replace(advice=from_steps([first, *others]))
     return None
 
 

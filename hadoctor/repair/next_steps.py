@@ -266,9 +266,8 @@ def _confirm_lost_nodes(end: _End) -> NextSteps | None:
     fix = next((without_confirmation(cause).finding.finding.fix for cause in blocked), None)
     if fix is None:
         return NextSteps((NextStep(BY_HAND, confirmation_warning(lost)), command))
-    repair = in_order(fix.title, f"the cluster will then fence {listed(lost)} by itself")
     fallback = NextStep("if fencing cannot work", confirmation_warning(lost))
-    return NextSteps((NextStep(BY_HAND, repair), fallback, command))
+    return NextSteps((NextStep(BY_HAND, fix.title), fallback, command))
 
 
 def _use_saved_plan(end: _End) -> NextSteps | None:

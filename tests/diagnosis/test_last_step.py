@@ -55,8 +55,6 @@ def assert_leads_on(diagnosis):
     assert not ONLY_EXPLAINS.search(text)
     if not isinstance(step, Cure):
         assert step.label != "next" or step.command != "hadoctor diagnose", "it leads back here"
-            "that prints this output again"
-        )
 
 
 def assert_fix_leads_on(diagnosis):

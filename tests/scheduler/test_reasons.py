@@ -139,6 +139,15 @@ def test_a_rule_that_is_false_is_not_blamed():
     assert commands_in(found.fix.title) == ["crm node attribute alice delete site"]
 
 
+def test_a_constraint_that_is_the_cause_gets_the_commands_of_the_scheduler(tmp_path):
+    (tmp_path / "cib.xml").write_bytes(
+        settled(written("location no web rule -inf: #uname ne carol"))
+    )
+    out = hadoctor("diagnose", "--select=RUN,CON", tmp_path / "cib.xml").stdout
+    assert "CON004" in out
+    assert out.split()[-4:] == ["crm", "configure", "delete", "no"]
+
+
 def test_the_error_of_an_agent_comes_before_a_manual_attribute():
     text = written(
         "primitive health Dummy; clone all health; location l web rule -inf: not_defined ok"

@@ -42,7 +42,7 @@ While the server of the quorum device is being restarted.
 * the daemon, without its server
 """
 
-from hadoctor.command import in_order, instruction, prefixed, rewritten, sh
+from hadoctor.command import in_order, instruction, rewritten, sh, under_condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.explanations import explain_message
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line
@@ -149,7 +149,7 @@ def _as_cause_of_outage(finding: Finding) -> Finding:
         severity=Severity.ERROR,
         fix=guided(
             restart,
-            prefixed("if that does not help, ", finding.fix.title if finding.fix else ADVICE),
+            under_condition("if that does not help", finding.fix.title if finding.fix else ADVICE),
         ),
         data=DecisiveVote(),
     )

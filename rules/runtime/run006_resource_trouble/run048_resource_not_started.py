@@ -160,6 +160,7 @@ def _stopped_finding(
     query = WhyDownQuestion(instances.id)
     # The reasons that Pacemaker's scheduler has confirmed.
     confirmed = reasons.of(query).reasons
+    summary = confirmed[0].summary if confirmed else ""
     if failed_probes:
         detail, why = (
             f": {summarize_failure(failed_probes[0])}",
@@ -200,6 +201,6 @@ def _stopped_finding(
         ),
         data=None
         if failed_probes
-        else KeptFromRunning(bool(confirmed), confirmed[0].summary if confirmed else ""),
+        else KeptFromRunning(bool(confirmed), summary, bool(reasons.of(query).remedy)),
     )
     return with_agent_error(finding, failed_probes)

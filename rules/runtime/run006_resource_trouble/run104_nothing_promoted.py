@@ -99,7 +99,7 @@ def nothing_promoted(
             or confirmed_remedy(reasons, query),
             severity=None if severity is Severity.ERROR else severity,
             about=resources(instances.id, *instances.first.parents, *waiting),
-            data=KeptFromRunning(explained),
+            data=KeptFromRunning(explained, has_remedy=bool(reasons.of(query).remedy)),
         )
 
 
