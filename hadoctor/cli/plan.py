@@ -149,14 +149,11 @@ def plan(
         }
     )
     _write(forecast, options)
-    sys.exit(
-        Exit.CLEAN
-        if allows_moves and is_stop and is_safe(forecast.parts["stop"])
-        else EXIT_CODES.get(forecast.outcome, Exit.INPUT)
-    )
-
-
-EXIT_CODES = {PlanOutcome.HARMLESS: Exit.CLEAN, PlanOutcome.DISRUPTIVE: Exit.FINDINGS}
+    if allows_moves and is_stop and is_safe(forecast.parts["stop"]):
+        sys.exit(Exit.CLEAN)
+    if forecast.failures:
+        sys.exit(Exit.FINDINGS)
+    sys.exit(Exit.CLEAN if forecast.outcome is PlanOutcome.HARMLESS else Exit.INPUT)
 
 
 def _write(forecast: Forecast, options: Options) -> None:

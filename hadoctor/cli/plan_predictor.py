@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
+from typing import TYPE_CHECKING
 
-from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.cli.cluster_input import ClusterInput, most_reliable, read_cluster
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
 from hadoctor.cli.plan_findings import (
@@ -15,7 +16,7 @@ from hadoctor.cli.plan_findings import (
     compare_corosync_findings,
     compare_pacemaker_findings,
 )
-from hadoctor.cli.plan_stop import answer_stop
+from hadoctor.cli.plan_stop import answer_stop, cluster_views
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
@@ -30,6 +31,8 @@ from hadoctor.diagnosis.stop import StopPlan
 from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.engine.inputs import without_other_text
 from hadoctor.engine.pipeline import run
+from hadoctor.engine.registry import select_rules
+from hadoctor.engine.settings import Settings
 from hadoctor.engine.withholding import (
     configurations_of,
     places_of,
@@ -41,11 +44,12 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject
+from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.saved_cib import restored_cib
 from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
@@ -61,7 +65,13 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import (
 )
 from hadoctor.scheduler.plan.pacemaker.script import non_corosync_notes
 from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.situation import has_status
+from hadoctor.scheduler.verdict import Verdict
 from hadoctor.source import Source
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.diagnosis.survival import Survival
 
 COMMAND_NAME = "<command>"
 """What reports call a command that is given as the argument. Its text may have a password."""
@@ -169,6 +179,12 @@ class Predictor:
             {program: part for program, (part, _) in parts.items()},
             tuple(reported for added, _ in differences for reported in added),
             tuple(reported for _, removed in differences for reported in removed),
+            tuple(
+                node
+                for part, _ in parts.values()
+                if isinstance(part, PacemakerPrediction)
+                for node in part.broken_failovers
+            ),
         )
         configurations = [source, *configurations_of((*subjects, *self._old_subjects))]
         places = places_of((*forecast.new_findings, *forecast.removed))
@@ -215,16 +231,48 @@ class Predictor:
             else subjects
         )
 
+    @cached_property
+    def _diagnosis(self) -> Diagnosis:
+        """Examines the nodes, or reads their saved facts or bundles. All rules run, because a fault that
+        the settings hide would still keep a node from taking over."""
+        from hadoctor.cli.collector import Collector
+
+        collector = Collector(self.options, self.on, self.against, loaded=self._loaded)
+        collector.rules, collector.settings = select_rules(), Settings()
+        return collector.poll()
+
+    @cached_property
+    def _survival(self) -> dict[str, Survival]:
+        """Returns what speaks against the loss of each node now, as `check --verdict` finds it."""
+        from hadoctor.diagnosis.running_verdicts import diagnose_cib
+        from hadoctor.diagnosis.survival import explain_survival
+
+        files = {subject.scope: subject for subject in reversed(self._old_subjects)}
+        diagnosis = (
+            diagnose_cib(files[PACEMAKER], files.get(COROSYNC)) if files else self._diagnosis
+        )
+        return explain_survival(diagnosis) if diagnosis else {}
+
+    def _with_present_state(
+        self, verdict: Verdict, current: Callable[[], Verdict], pacemaker: Pacemaker
+    ) -> Verdict:
+        cluster = self._current_cluster
+        if verdict.unchecked or not verdict.losses or not has_status(cluster.file):
+            return verdict
+        # A CIB alone says nothing about the nodes, so only its status can add to the verdict.
+        if self._old_subjects and not _status_may_prevent_takeover(cluster):
+            return verdict
+        from hadoctor.diagnosis.running_verdicts import with_lasting_faults
+
+        return with_lasting_faults(verdict, current, pacemaker, self._survival)
+
     def _check(self, subject: Subject | Input) -> Sequence[Reported]:
         return run([subject], self.rules, self.targets, self.settings).findings
 
     def _predict_corosync(self, new: Subject) -> ProgramPrediction:
         current = CurrentConfiguration(self.name, self._old_subjects)
         if not self._old_subjects:
-            from hadoctor.cli.collector import Collector
-
-            collector = Collector(self.options, self.on, self.against, loaded=self._loaded)
-            snapshots = collector.poll().snapshots
+            snapshots = self._diagnosis.snapshots
             inputs = (entry for member in snapshots.members for entry in member.inputs)
             current = CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
         part = predict_corosync(new, current, why_rejected)
@@ -237,7 +285,7 @@ class Predictor:
     def _predict_pacemaker(
         self, change: ProposedChange, mode: LoadMode | None, new: Sequence[Subject]
     ) -> ProgramPrediction:
-        cluster = self._with_saved_values(self._current_cluster(), change)
+        cluster = self._with_saved_values(self._current_cluster, change)
         self._cibs.append(cluster.file.source)
         conf_facts = next(
             (subject.facts for subject in self._old_subjects if subject.scope == COROSYNC),
@@ -250,6 +298,7 @@ class Predictor:
         known = replications if isinstance(replications, Replications) else Replications({})
         old = OldCluster(
             text=ConfigurationText(cluster.pacemaker, cluster.file, template),
+            present_state=self._with_present_state,
             corosync=old_corosync if isinstance(old_corosync, Corosync) else None,
             collected_at=cluster.collected_at,
             live=cluster.live,
@@ -286,18 +335,32 @@ class Predictor:
                     return cluster._replace(pacemaker=text.pacemaker, file=text.file)
         return cluster
 
+    @cached_property
     def _current_cluster(self) -> ClusterInput:
         for subject in self._old_subjects:
             if text := configuration_text(subject):
                 return ClusterInput(text.pacemaker, text.file, subject.facts)
-        cluster = (
-            None if self._old_subjects else read_cluster(self.against, self.on, self.options.target)
-        )
+        cluster = None
+        if not self.against:
+            cluster = most_reliable(list(cluster_views(self._diagnosis.snapshots)))
+        elif not self._old_subjects:
+            cluster = read_cluster(self.against, None, self.options.target)
         if cluster is None or isinstance(cluster, Unknown):
             why = cluster.why if cluster is not None else "it has no Pacemaker configuration"
             hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
             fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
         return cluster
+
+
+def _status_may_prevent_takeover(cluster: ClusterInput) -> bool:
+    state = cluster.state()
+    return state is not None and bool(
+        state.failures
+        or state.fail_counts
+        or state.failed_probes
+        or any(node.standby or not node.is_steady_member for node in state.nodes)
+        or any(resource.promotable for resource in cluster.pacemaker.primitives)
+    )
 
 
 def _damage_notes(subjects: Iterable[Subject]) -> Iterator[PredictionNote]:

@@ -58,7 +58,7 @@ def answer_stop(
     if diagnosis and not unloaded:
         unloaded += diagnosis.skipped_requests
     cluster = (
-        most_reliable(list(_cluster_views(diagnosis.snapshots)))
+        most_reliable(list(cluster_views(diagnosis.snapshots)))
         if diagnosis
         else cluster_of(reduce(Facts.merged, (subject.facts for subject in configurations)))
     )
@@ -187,7 +187,7 @@ def _shown(findings: Sequence[Reported], loaded: ConfigAndRules) -> tuple[Report
     return tuple(item for item in findings if item.code in codes and not settings.ignores(item))
 
 
-def _cluster_views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
+def cluster_views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
     """Yields the cluster as each node sees it, with what all of them know about the replicas."""
     times = {origin.node: origin.collected_at for origin in snapshots.bundle_origins if origin.used}
     replicas = snapshots.replica_reports

@@ -5,7 +5,7 @@ present state and has the facts of the nodes. What it finds is added to the verd
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis import pasted
@@ -54,6 +54,31 @@ def with_present_state(
     return tuple(results)
 
 
+def with_lasting_faults(
+    verdict: Verdict,
+    current: Callable[[], Verdict],
+    pacemaker: Pacemaker,
+    answers: dict[str, Survival],
+) -> Verdict:
+    """Returns the verdict on a planned configuration, with the faults of the running cluster that a new
+    configuration does not end, such as a disconnected replica.
+
+    `current` returns the verdict on the current configuration. If that explains an outage, the present
+    state says nothing about the takeover that the plan makes possible."""
+    if verdict.unchecked or not answers:
+        return verdict
+    lasting = dict(answers)
+    for node, result in answers.items():
+        if result.answer is not False:
+            continue
+        if any(loss.node == node and loss.has_outage for loss in current().losses):
+            lasting[node] = Survival(unverified=("whether the other nodes are ready to take over",))
+        else:
+            down = (entry for entry in result.down if entry.resource in pacemaker.resources)
+            lasting[node] = result._replace(down=tuple(down))
+    return verdict._replace(losses=tuple(_losses(verdict, lasting, pacemaker)))
+
+
 def _has_status(cib: Subject) -> bool:
     file = cib.facts.get(PacemakerFile)
     return isinstance(file, PacemakerFile) and has_status(file)
@@ -68,6 +93,11 @@ def _diagnose(report: Report, cib: Subject, conf: Subject | None) -> Diagnosis |
             if any(member.subject.saved_facts_path == cib.saved_facts_path for member in members):
                 snapshots = Snapshots(members, absent=absent_nodes(members))
                 return diagnose(snapshots, select_rules(), Settings())
+    return diagnose_cib(cib, conf)
+
+
+def diagnose_cib(cib: Subject, conf: Subject | None) -> Diagnosis | None:
+    """Returns what `diagnose` says about a CIB and its corosync.conf; None if the CIB has no status."""
     if not _has_status(cib):
         return None
     sources = (file.source for file in (cib, conf) if file and file.source)

@@ -84,7 +84,9 @@ def test_the_cluster_does_what_was_predicted(prepared, change):
         text, commands = shown.replace(change.old, text), ["crm -F configure load push /run/new"]
     one.write("/run/new", f"{text}\n")
     done = one.hadoctor("plan", "/run/new", "--format", "json", *["--on", "n2"] * change.remote)
-    assert done.code == change.disturbs, done.out + done.err
+    assert done.code in (0, 1), done.out + done.err
+    failures = json.loads(done.out)["failures"]
+    assert ("disruption" in failures, done.code) == (change.disturbs, bool(failures)), done.out
     assert "-secret" not in done.out
     assert [node.read(JOURNAL) for node in prepared.nodes] == ["", ""]
 

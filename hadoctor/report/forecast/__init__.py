@@ -6,16 +6,17 @@ and all provide `lines`, `document` and `markdown`."""
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from importlib import import_module
 from types import ModuleType
 from typing import TextIO
 
 from hadoctor.finding import Reported, Severity
+from hadoctor.phrase import either
 from hadoctor.report import terminal
 from hadoctor.report.forecast.markdown import code_span
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.scheduler.plan import Forecast
+from hadoctor.scheduler.plan import Failure, Forecast
 from hadoctor.source import Span
 from hadoctor.util.formats import PLAN
 
@@ -38,6 +39,17 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
                 HANG,
                 ("plain", printable(reported.finding.message)),
             ]
+    for sentence in _failure_sentences(forecast, printable):
+        yield from ([], [HANG, ("error", sentence)])
+
+
+def _failure_sentences(forecast: Forecast, quote: Callable[[str], str]) -> Iterator[str]:
+    """Yields the reasons for the exit code 1 that the headline of a part does not give."""
+    if Failure.BROKEN_FAILOVER in forecast.failures:
+        nodes = either([quote(node) for node in forecast.broken_failovers])
+        yield f"This change breaks the failover: resources would stay down if {nodes} failed."
+    if Failure.NEW_ERROR in forecast.failures:
+        yield "This change introduces an error."
 
 
 def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Reported]]]:
@@ -68,6 +80,7 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
         "change": forecast.change,
         "against": forecast.compared_with,
         "outcome": forecast.outcome.word,
+        **({} if "stop" in forecast.parts else _failure_fields(forecast)),
         **{
             program: _formatter_module(program).document(part)
             for program, part in forecast.parts.items()
@@ -79,6 +92,13 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
     }
     json.dump(document, stream, indent=2)
     stream.write("\n")
+
+
+def _failure_fields(forecast: Forecast) -> dict[str, object]:
+    return {
+        "failures": [failure.value for failure in forecast.failures],
+        "broken_failovers": list(forecast.broken_failovers),
+    }
 
 
 def write_markdown(forecast: Forecast, stream: TextIO) -> None:
@@ -95,6 +115,8 @@ def write_markdown(forecast: Forecast, stream: TextIO) -> None:
                 code_span(reported.finding.message),
             )
             lines.append(f"* {at} {reported.severity.word} {code_span(reported.code)} {text}")
+    for sentence in _failure_sentences(forecast, code_span):
+        lines += "", f"**{sentence}**"
     stream.write("\n".join(lines).replace("\n\n\n", "\n\n") + "\n")
 
 

@@ -141,18 +141,27 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
     if prediction.verdict.unchecked:
         yield "warning", f"loss of a node: not checked: {prediction.verdict.unchecked}"
     elif losses and all(loss.survived for loss in losses):
+        doubts = list(dict.fromkeys(doubt for loss in losses for doubt in loss.unverified))
         yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
+        if doubts:
+            more = f", and {len(doubts) - 1} more (-v shows them)" if doubts[1:] else ""
+            shown = doubts if limit > MAX_SHOWN else [doubts[0] + more]
+            yield from (("dim", f"  not checked: {doubt}") for doubt in shown)
     for loss in (loss for loss in losses if not loss.survived):
         as_before = "" if loss.node in (prediction.losses_survived_before or ()) else " (as before)"
         if loss.unchecked:
             yield "warning", f"loss of {loss.node}: not checked: {loss.unchecked}"
             continue
+        if loss.node in prediction.broken_failovers:
+            as_before = ""
         verb = "does not survive" if as_before else "no longer survives"
         yield (
             "warning" if as_before else "error",
             f"the cluster {verb} the loss of {loss.node}{as_before}",
         )
         yield from (("plain", f"  {down}") for down in down_reasons(loss.down, limit))
+        reasons = {down.why for down in loss.down}
+        yield from (("dim", f"  {note}") for note in loss.notes if note not in reasons)
 
 
 def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:

@@ -9,13 +9,14 @@ an action, hadoctor tries at most 100 sets of edits per commit.
 
 from __future__ import annotations
 
-from enum import IntEnum
+from enum import Enum, IntEnum
 from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from hadoctor.finding import Reported, Severity
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.facts.subject import Subject
-    from hadoctor.finding import Reported
 
 
 class PlanOutcome(IntEnum):
@@ -31,6 +32,14 @@ class PlanOutcome(IntEnum):
     @property
     def word(self) -> str:
         return self.name.lower()
+
+
+class Failure(Enum):
+    """A reason for the exit code 1. The values are those in JSON."""
+
+    DISRUPTION = "disruption"
+    BROKEN_FAILOVER = "broken-failover"
+    NEW_ERROR = "new-error"
 
 
 class CurrentConfiguration(NamedTuple):
@@ -64,7 +73,21 @@ class Forecast(NamedTuple):
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()
     """The findings that only the current configuration has."""
+    broken_failovers: tuple[str, ...] = ()
+    """The nodes whose loss would leave resources down because of the change."""
 
     @property
     def outcome(self) -> PlanOutcome:
         return max(part.outcome for part in self.parts.values())
+
+    @property
+    def failures(self) -> tuple[Failure, ...]:
+        """Returns the reasons for the exit code 1. A rejected or incomplete plan has another code."""
+        if self.outcome > PlanOutcome.DISRUPTIVE:
+            return ()
+        applies = {
+            Failure.DISRUPTION: self.outcome is PlanOutcome.DISRUPTIVE,
+            Failure.BROKEN_FAILOVER: bool(self.broken_failovers),
+            Failure.NEW_ERROR: any(new.severity is Severity.ERROR for new in self.new_findings),
+        }
+        return tuple(failure for failure in Failure if applies[failure])

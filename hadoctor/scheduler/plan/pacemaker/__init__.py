@@ -8,7 +8,8 @@
   committed. `object_edits` and `operations` have the changes that they make.
 * `simulated_cluster` takes each commit. `reaction` simulates it, and `action_causes` finds the edits that
   cause each action.
-* `simulated_status` does what agents and the controller would do between two transitions."""
+* `simulated_status` does what agents and the controller would do between two transitions.
+* `failover` compares the loss of each node before and after the change."""
 
 from __future__ import annotations
 
@@ -121,6 +122,9 @@ class PacemakerPrediction(NamedTuple):
     """The nodes whose loss the cluster survived before the change. None if that was not simulated, because
     the cluster survives every loss afterwards.
     """
+    broken_failovers: tuple[str, ...] = ()
+    """The nodes whose loss would leave resources down because of the change. A standby or maintenance
+    mode neither counts as such a change, nor hides one."""
 
     @property
     def actions(self) -> tuple[PredictedAction, ...]:

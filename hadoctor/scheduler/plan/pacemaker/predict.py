@@ -37,6 +37,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
     RejectedError,
     refusal_note,
 )
+from hadoctor.scheduler.plan.pacemaker.failover import PresentState, with_failover
 from hadoctor.scheduler.plan.pacemaker.load_text import load_text
 from hadoctor.scheduler.plan.pacemaker.proposed_change import (
     ConfigurationText,
@@ -53,7 +54,6 @@ from hadoctor.scheduler.plan.pacemaker.simulated_cluster import (
 from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.situation import build_situation, has_status
-from hadoctor.scheduler.verdict import Verdict
 from hadoctor.scheduler.verdict.survive import Configuration, LossJudge, simulate_losses
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.derived import original_span
@@ -72,6 +72,7 @@ class OldCluster(NamedTuple):
     """The cluster before the change."""
 
     text: ConfigurationText
+    present_state: PresentState
     corosync: Corosync | None = None
     collected_at: float = 0.0
     """When the status was saved, in seconds since the epoch."""
@@ -131,15 +132,6 @@ def predict(
     _note_never_started(simulation, initial, never_started)
     if simulation.commits[1:]:
         simulation.assumed.append("the cluster is idle before each commit")
-    verdict = (
-        _simulate_losses(simulation, simulation.pacemaker, old, judge)
-        if simulation.commits
-        else None
-    )
-    fails_on_loss = verdict is not None and not all(loss.survived for loss in verdict.losses)
-    earlier_losses = (
-        _simulate_losses(simulation, initial, old, judge).losses if fails_on_loss else None
-    )
     prediction = PacemakerPrediction(
         mode=load_mode,
         program=f"{CRM_SIMULATE} {version}".strip(),
@@ -152,11 +144,15 @@ def predict(
         assumed=tuple(
             dict.fromkeys(simulation.assumed if simulation.commits or simulation.pending else ())
         ),
-        verdict=verdict,
-        losses_survived_before=None
-        if earlier_losses is None
-        else frozenset(loss.node for loss in earlier_losses if loss.survived),
     )
+    if simulation.commits:
+        prediction = with_failover(
+            prediction,
+            _loss_configuration(simulation, initial, old),
+            _loss_configuration(simulation, simulation.pacemaker, old),
+            lambda configuration: simulate_losses(configuration, judge, route=old.route),
+            old.present_state,
+        )
     return PredictionResult(prediction, initial.configuration, simulation.pacemaker.configuration)
 
 
@@ -377,12 +373,11 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
             )
 
 
-def _simulate_losses(
-    simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster, judge: LossJudge
-) -> Verdict:
-    """Returns whether a cluster with this configuration would survive the loss of each node."""
+def _loss_configuration(
+    simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster
+) -> Configuration:
+    """Returns what is needed to simulate the loss of each node with this configuration."""
     schema = simulation.status.attributes.get("validate-with") or newest_schema(pacemaker.target)
     # The schema `none` turns off validation, which takes half of the time of a run.
     schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
-    configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
-    return simulate_losses(configuration, judge, route=old.route)
+    return Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
