@@ -18,8 +18,10 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.networks import ADDRESS_BITS
 from hadoctor.model.nodelist import NodelistNode
+from hadoctor.model.pacemaker.fence_parameters import parse_host_list, parse_host_map
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.phrase import listed
 from hadoctor.source import decode_for_display
 from hadoctor.target import DEFAULT_COROSYNC, Target
 
@@ -280,18 +282,41 @@ def _service(resource: Resource, dropped: list[str]) -> TomlTable:
 
 
 def _add_fence_device(resource: Resource, fencing: TomlTable, dropped: list[str]) -> None:
-    """Adds a fence device to `fencing`, or to `dropped` if the description cannot express it."""
+    """Adds a fence device to `fencing`, or to `dropped` if the description cannot express it. A description
+    has one device for each node, and the same agent for all of them."""
     agent = (resource.agent.name if resource.agent else "").partition(":")[2]
     parameters = _parameters(resource)
-    name = parameters.pop("pcmk_host_list", "")
-    # A description has one device for each single node, and the same agent for all of them.
-    if not name or " " in name or "," in name or fencing.get("agent", agent) != agent:
-        dropped.append(f"fence device '{resource.id}': each node needs one of its own")
+    host_map = parse_host_map(parameters.pop("pcmk_host_map", ""))
+    names = parse_host_list(parameters.pop("pcmk_host_list", ""))
+    names = tuple(dict.fromkeys((*names, *(entry.node for entry in host_map.entries))))
+    if why := _why_not_described(agent, names, fencing):
+        dropped.append(f"fence device '{resource.id}': {why}")
         return
-    if resource.id != f"fence-{name}":
-        dropped.append(f"name of fence device '{resource.id}': replaced by fence-{name}")
+    new_ids = [f"fence-{name}" for name in names]
+    if [resource.id] != new_ids:
+        dropped.append(f"name of fence device '{resource.id}': replaced by {listed(new_ids)}")
+    # The fencer passes a node's entry in the map as this parameter, unless the device sets it itself.
+    argument = parameters.pop("pcmk_host_argument", "") if host_map.entries else ""
+    argument = argument or _plug_parameter(resource)
+    has_plug = argument == "none" or not {argument, "plug", "port"}.isdisjoint(parameters)
     for key in [key for key in parameters if key.startswith("pcmk_host")]:
         dropped.append(f"{key} of '{resource.id}'")
         del parameters[key]
     fencing["agent"] = agent
-    fencing.setdefault("nodes", {})[name] = parameters
+    for name in names:
+        plug = None if has_plug else host_map.ports.get(name.lower())
+        fencing.setdefault("nodes", {})[name] = parameters | ({argument: plug} if plug else {})
+
+
+def _why_not_described(agent: str, names: tuple[str, ...], fencing: TomlTable) -> str:
+    if not names:
+        return "it has neither pcmk_host_list nor pcmk_host_map"
+    if fencing.get("agent", agent) != agent:
+        return "all devices must have the same agent"
+    covered = [name for name in names if name in fencing.get("nodes", {})]
+    return f"another device already fences {listed(covered)}" if covered else ""
+
+
+def _plug_parameter(device: Resource) -> str:
+    metadata = device.agent_metadata
+    return "plug" if metadata and "plug" in metadata.parameters else "port"

@@ -127,6 +127,26 @@ def test_what_is_no_floating_address(tmp_path: Path) -> None:
         assert words in told
 
 
+@pytest.mark.parametrize(
+    ("devices", "nodes"),
+    [
+        (["pcmk_host_map=a:1", "pcmk_host_map=b:2"], {"a": {"plug": "1"}, "b": {"plug": "2"}}),
+        (["pcmk_host_map='a:1;b:2,3'"], {"a": {"plug": "1"}, "b": {"plug": "2,3"}}),
+        (["pcmk_host_map=a:1 plug=7"], {"a": {"plug": "7"}}),
+        (["pcmk_host_map=a:1 pcmk_host_argument=switch"], {"a": {"switch": "1"}}),
+        (["pcmk_host_list='a b' pcmk_host_map=b:2"], {"a": {}, "b": {"plug": "2"}}),
+    ],
+)
+def test_a_host_map_becomes_the_plug_of_each_node(tmp_path, devices, nodes):
+    (tmp_path / "corosync.conf").write_text(CONF)
+    lines = (
+        f"primitive pdu{number} stonith:fence_apc params {parameters}\n"
+        for number, parameters in enumerate(devices)
+    )
+    (tmp_path / "cluster.crm").write_text("".join(lines))
+    assert started(tmp_path).data["fencing"] == {"agent": "fence_apc", "nodes": nodes}
+
+
 def test_nothing_there(tmp_path: Path) -> None:
     assert isinstance(
         describe_existing_cluster(subjects_at_paths([str(tmp_path)], DEFAULT_TARGETS)), str
