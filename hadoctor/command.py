@@ -164,6 +164,46 @@ def _separator(before: str, after: str) -> str:
     return ", " if after.startswith("and ") else "; "
 
 
+def step_rows(step: str) -> Iterator[tuple[str, str]]:
+    """Yields the rows of a step, each as its indentation or mark and its sentence or command.
+
+    A command by itself has no condition, which `$` shows. Sentences without a command share a row."""
+    if not isinstance(step, Instructions):
+        yield "$ " if isinstance(step, Command) else "", step
+        return
+    words = ""
+    for part in step.steps:
+        if isinstance(part, Instruction):
+            words = str(in_order(words, part.heading))
+            if not part.commands:
+                continue
+        if words:
+            yield "", words if words.endswith((":", ".", "?")) else f"{words}:"
+        words = ""
+        if isinstance(part, Instruction):
+            yield from (("  ", command) for command in part.commands)
+        else:
+            yield from _choice_rows(part)
+    if words:
+        yield "", words
+
+
+def _choice_rows(choice: Choice) -> Iterator[tuple[str, str]]:
+    for number, way in enumerate(choice.ways):
+        label = "OR " if number else "EITHER "
+        for prefix, text in step_rows(way):
+            if isinstance(text, Command) and label.strip():
+                yield label, ""
+                label = " " * len(label)
+            yield label + prefix, text
+            label = " " * len(label)
+
+
+def plain_lines(steps: Iterable[str]) -> tuple[str, ...]:
+    """Returns the rows of a procedure as text, as machine formats have them."""
+    return tuple(prefix + text for step in steps for prefix, text in step_rows(step))
+
+
 def commands_in(text: str) -> list[Command]:
     """Returns the commands of some instructions. Plain text has none."""
     return [part for part in line_parts(_steps_of(text)) if isinstance(part, Command)]

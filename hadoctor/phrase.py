@@ -18,16 +18,9 @@ SAME_FILE = "all nodes need the same file"
 LIVE_CIB = "cibadmin --query"
 """The suffix of `Source.name` for a CIB that was read from a running cluster."""
 FIX_COMMAND = sh("hadoctor diagnose --fix")
-WITH_FIX = f"with '{FIX_COMMAND}'"
-"""Follows the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced
-or replace the CIB; the command checks first."""
+"""Ends the advice to start, restart or reload the cluster's daemons. By hand, that can get a node fenced or
+replace the CIB; the command checks first."""
 PLAN_STOP = sh("hadoctor plan --stop NODE")
-AFTER_PROBE = (
-    "after you have refreshed each resource started or stopped by hand:"
-    " crm_resource --refresh -r NAME"
-)
-"""The condition for the end of maintenance: without it, a service that was moved by hand starts twice. A
-refresh of all resources would also erase the history by which the cluster stops an edited or deleted one."""
 PREDICTION_HEADING = "Pacemaker's scheduler predicts:"
 """The heading of the scheduler's prediction for a repair."""
 IF_WANTED = "If it should run, on this node:"

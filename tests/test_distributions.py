@@ -120,7 +120,7 @@ def test_the_timer_of_dnf_that_always_installs() -> None:
 
 def test_derivatives_and_unknown_distributions() -> None:
     derived = identity(Constructed("rhel", files={"/etc/os-release": 'ID=x\nID_LIKE="y rhel"\n'}))
-    assert distribution_lines(derived, lambda row: row.install) == ["$ dnf install"]
+    assert distribution_lines(derived, lambda row: row.install) == ["dnf install"]
     assert distribution_lines(Identity("n1", os_id="arch"), lambda row: row.install) == [
         "On Debian and Ubuntu: apt-get install",
         "On RHEL: dnf install",

@@ -332,7 +332,7 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
 def _say_how_to_use(baseline_path: str, options: Options, config: Config) -> None:
     """Prints what makes later runs read a new baseline, unless the settings already name it."""
     if options.no_config:
-        say(sh("to use the baseline, add this option: --baseline {}", baseline_path))
+        say(f"to use the baseline, add this option: {sh('--baseline {}', baseline_path)}")
     elif not config.baseline or os.path.realpath(config.baseline) != os.path.realpath(
         baseline_path
     ):

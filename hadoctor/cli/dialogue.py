@@ -48,12 +48,11 @@ class Dialogue:
 
     def show(self, lines: Iterator[list[Piece]]) -> None:
         """Prints styled lines, but only in the human format."""
-        from hadoctor.report.command_rows import with_command_rows
         from hadoctor.report.terminal import write_terminal
 
         if self.human:
             lines = (without_values(line, self.withheld) for line in lines)
-            write_terminal(with_command_rows(lines), sys.stdout, color=self._color)
+            write_terminal(lines, sys.stdout, color=self._color)
             sys.stdout.flush()
 
 

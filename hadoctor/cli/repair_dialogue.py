@@ -14,7 +14,7 @@ from hadoctor.cli.output import write_report
 from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
 from hadoctor.collect.sudo_user import as_typed, sudo_account
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, prefixed, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.advice import fencing_after_fix
 from hadoctor.diagnosis.run import Diagnosis
@@ -410,7 +410,7 @@ class RepairDialogue(Dialogue):
         with progress_paused():
             self.say(first)
             for line in more:
-                self.say(f"  {line}")
+                self.say(prefixed("  ", line))
 
     def _say_recovered(self, node: str, entry: JournalEntry) -> None:
         where = "" if self._scope.is_local else f" on {node}"

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import left_out_jobs, log_lines
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, joined, sh
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.run import Diagnosis
@@ -43,7 +43,7 @@ from hadoctor.report.ending import Ending, ending_lines, with_outages
 from hadoctor.report.job_change import job_name
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import state_sentences, unexamined_remark
-from hadoctor.report.text import Advice, Lines, Piece, indented_line, plural
+from hadoctor.report.text import Lines, Piece, indented_line, plural
 
 _MAX_SERIOUS_CAUSES = 3
 """The ending lists this many of the serious causes that remain, and counts the others."""
@@ -147,7 +147,7 @@ def _steps_by_hand(
     for work in remainder.to_follow:
         procedure, place = work.procedure, _place(work, dialogue)
         is_last = work == way.work and bool(procedure.way_forward)
-        if not procedure.lines:
+        if not procedure.steps:
             yield indented_line("plain", f"not done{place}: {procedure.title}: {procedure.why}", 0)
         elif not remainder.lists_all_steps or (is_last and dialogue.is_brief):
             continue
@@ -201,7 +201,7 @@ def _how_to_enable(to_enable: Mapping[str, tuple[str, ...]]) -> Iterator[str]:
         nodes = listed(node for node in to_enable if to_enable[node] == units)
         verb = "are" if units[1:] else "is"
         yield f"{listed(units)} {verb} disabled on {nodes}, and will be down again after the next boot."
-        yield Advice(f"To prevent that, run on {nodes}: {sh('systemctl enable {}', units)}")
+        yield in_order(f"To prevent that, run on {nodes}", sh("systemctl enable {}", units))
 
 
 def _intended_standby(outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
@@ -282,10 +282,10 @@ def _remarks(
         yield from (f"not done, as it may be intentional: {name}" for name in names)
     if codes := codes_left_on_other_nodes(outcome, planner.scope):
         command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
-        yield Advice(f"before a failover, on each other node: {command}")
+        yield in_order("before a failover, on each other node", command)
     # While something is down, a person gets one step.
     if not (dialogue.is_brief and way.steps and has_problem(diagnosis)):
-        with_steps = (work for work in remainder.to_follow if work.procedure.lines)
+        with_steps = (work for work in remainder.to_follow if work.procedure.steps)
         unlisted = () if remainder.lists_all_steps else with_steps
         others = [work for work in (*unlisted, *remainder.to_mention) if work != way.work]
         yield from _left_to_do(others, dialogue)
@@ -302,8 +302,8 @@ def _cleanups_to_type(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
     for cleanup in outcome.last_plan.typed_cleanups:
         if cleanup.is_suggested:
             warning = f" ({cleanup.warning})" if cleanup.warning else ""
-            command = " && ".join(sh("{}", words) for words in cleanup.commands)
-            yield Advice(f"if you know that the cause is gone{warning}: {command}")
+            command = joined(" && ", (sh("{}", words) for words in cleanup.commands))
+            yield instruction("", command, condition=f"if you know that the cause is gone{warning}")
         elif cleanup.warning and not dialogue.asks:
             yield f"before you type the cleanup of {cleanup.resource}: {cleanup.warning}"
 
@@ -318,8 +318,8 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
         if outcome.ssh_failed:
             yield f"a service may run twice unnoticed, as hadoctor could not look at {listed(nodes)}"
         else:
-            look = f"to look at {listed(nodes)}: {dialogue.all_nodes_command}"
-            yield Advice(f"a service may run twice unnoticed; {look}")
+            look = in_order(f"to look at {listed(nodes)}", dialogue.all_nodes_command)
+            yield in_order("a service may run twice unnoticed", look)
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
     if services and (not dialogue.asks or any(join.unchecked_starts for join in joins)):
         yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
@@ -332,7 +332,7 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
             yield f"refused{place}: {procedure.title}: {procedure.why}"
         elif procedure.cures:
             command = dialogue.diagnose_command("--fix", "--select", selection_of(procedure))
-            yield Advice(f"left to do{place}: {procedure.title}: {command}")
+            yield in_order(f"left to do{place}: {procedure.title}", command)
         else:
             yield f"left to do{place}: {procedure.title}"
 
@@ -364,9 +364,9 @@ def _other_findings(
     recommendations = plural(len(rest) - len(serious), "recommendation")
     if serious:
         more = f", and {recommendations}" if rest != serious else ""
-        yield Advice(f"to see what to do about that{more}: {command}")
+        yield in_order(f"to see what to do about that{more}", command)
     elif rest:
-        yield Advice(f"{recommendations} can wait: {command}")
+        yield in_order(f"{recommendations} can wait", command)
 
 
 def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:
@@ -381,4 +381,4 @@ def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:
     if offer.needs_no_quorum:
         limits.append("not while the cluster has quorum")
     label = f"undo ({'; '.join(limits)})" if limits else "undo"
-    return f"{label}: {dialogue.undo_of(offer.reversible)}"
+    return in_order(label, dialogue.undo_of(offer.reversible))

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor.cli.exit import Exit
 from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.command import in_order
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.phrase import listed
@@ -16,7 +17,6 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.outcome import Reason, RepairOutcome
 from hadoctor.repair.remainder import Remainder, has_worked, is_only_advice
 from hadoctor.report.job_result import failure_state
-from hadoctor.report.text import Advice
 from hadoctor.rule import When
 
 _WHY_LEFT_OUT = {
@@ -55,7 +55,7 @@ def log_lines(
     if remainder.later_codes:
         command = dialogue.diagnose_command("--fix", "--select", ",".join(remainder.later_codes))
         label = "to repair that" if remainder.later_defects else "to repair what is left"
-        yield Advice(f"{label}: {command}")
+        yield in_order(label, command)
     if exit_code and (outcome.failed or not outcome.why_no_changes):
         yield f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
 

@@ -25,7 +25,7 @@ from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult, Survey
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import instruction, sh
+from hadoctor.command import instruction, prefixed, rewritten, sh
 from hadoctor.engine.withholding import withheld_values, without_values
 from hadoctor.facts import Facts
 from hadoctor.repair.apply.sessions import local_access, read_history
@@ -39,7 +39,6 @@ from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoRun, UndoState, m
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.report.change import change_lines, question
-from hadoctor.report.command_rows import message_rows
 from hadoctor.report.ending import Ending, ending_lines
 from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import printable
@@ -101,11 +100,11 @@ def undo(
                     )
                 )
     except UsageError as error:
-        fail(message_rows(str(error)), Exit.USAGE)
+        fail(error.args[0], Exit.USAGE)
     except RefusedError as error:
         extent = "nothing more" if done else "nothing"
-        why = printable(dialogue.withheld.mask(str(error)))
-        fail(message_rows(f"{extent} was undone: {why}"), Exit.CHANGE_FAILED)
+        why = rewritten(error.args[0], dialogue.withheld.mask)
+        fail(prefixed(f"{extent} was undone: ", why), Exit.CHANGE_FAILED)
 
 
 def _list_repairs(dialogue: _UndoDialogue) -> None:

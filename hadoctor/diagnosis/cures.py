@@ -46,7 +46,7 @@ def cure_of(root: Reported, diagnosis: Diagnosis, *, with_cleanup: bool = True) 
     if is_resource_trouble(root) and _names_its_node(root):
         same = (item for item in alike if _resources(item) == _resources(root))
         texts = (_advice(item, is_local=is_local, with_cleanup=with_cleanup) for item in same)
-        advice = "; ".join(filter(None, dict.fromkeys((advice, *texts))))
+        advice = in_order(*dict.fromkeys((advice, *texts)))
         return Cure(advice) if advice else None
     same = (
         item for item in alike if item.finding.fix and _advice(item, is_local=is_local) == advice
@@ -128,7 +128,7 @@ def with_predicted_cleanups(diagnosis: Diagnosis) -> Diagnosis:
     def replaced(reported: Reported) -> Reported:
         fix = reported.finding.fix
         if is_corrected(reported):
-            fix = guided(f"try it again: {command}")
+            fix = guided("try it again", command)
         elif fix and fix.before_cleanup and is_resource_trouble(reported):
             fix = cure_and_cleanup(fix.before_cleanup, command)
         return reported._replace(finding=reported.finding._replace(fix=fix))

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
-from hadoctor.command import in_order, sh
+from hadoctor.command import commands_in, in_order, instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import AwaitsRecovery, KeptFromRunning
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
@@ -54,7 +54,11 @@ _AFTER_CORRECTION = "after the correction"
 _TO_SEE_STEPS = "to see the steps"
 _FOR_PLANNED_WORK = "if the standby is for planned work"
 _ASK_A_MEMBER = Cure(
-    f"if this node was installed anew, run this on a member of its cluster: {FIX_COMMAND}"
+    instruction(
+        "run this on a member of its cluster",
+        FIX_COMMAND,
+        condition="if this node was installed anew",
+    )
 )
 _OUTPUTS_TO_PASTE = (
     sh("crm_mon -1 -r"),
@@ -111,7 +115,7 @@ def next_command(
 
 
 def _diagnose_again(diagnosis: Diagnosis) -> str:
-    return sh("hadoctor diagnose {}", diagnosis.node_options).strip()
+    return sh("hadoctor diagnose {}", diagnosis.node_options)
 
 
 def step_for_a_person(
@@ -136,7 +140,7 @@ def step_for_a_person(
         then = step.command if step.is_repair else ""
         if then and needs_no_cleanup(root):
             then = _diagnose_again(diagnosis)
-        elif cure and FIX_COMMAND in cure.advice:
+        elif cure and any(command.startswith(FIX_COMMAND) for command in commands_in(cure.advice)):
             then = ""
         return cure._replace(then=then) if cure else step
     if step and step.node not in _nodes_that_may_be_off(diagnosis):
@@ -195,11 +199,11 @@ def _leading_command(
         return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else None
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
         # --fix does not ask the devices, and so would find nothing.
-        test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
+        test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options)
         return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
     is_down = causal_role(root).shows & Condition.COROSYNC_DOWN
     if is_down and _is_live(diagnosis) and _is_start_rejected(diagnosis):
-        start = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+        start = sh("hadoctor diagnose --fix {}", diagnosis.node_options)
         return NextCommand(start, purpose=_AFTER_CORRECTION, is_repair=True)
     if step := _with_all_nodes_named(diagnosis):
         return step
@@ -211,7 +215,7 @@ def _leading_command(
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         if beyond := _repair_beyond_this_node(causes[0], diagnosis):
             return beyond
-        repair = sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip()
+        repair = sh("hadoctor diagnose --fix {}", diagnosis.node_options)
         return NextCommand(repair, purpose=_TO_SEE_STEPS if _has_only_steps(diagnosis) else "")
     if after_fix and snapshots.is_local_only and (idle := peers_without_pacemaker(diagnosis.facts)):
         return NextCommand(FIX_COMMAND, listed(idle))
@@ -295,13 +299,13 @@ def _step_for_faulty_resource(
         return NextCommand(sh("hadoctor diagnose --fix {}", (*options, "--select", code)))
     has_offer = any(remedy.is_automatic for remedy in remedies) or _is_in_maintenance(diagnosis)
     if has_offer and not after_fix:
-        repair = sh("hadoctor diagnose --fix {}", options).strip()
+        repair = sh("hadoctor diagnose --fix {}", options)
         needs_correction = not isinstance(root.finding.data, AwaitsRecovery)
         purpose = _AFTER_CORRECTION if needs_correction else ""
         return NextCommand(repair, purpose=purpose, is_repair=True)
     if not (options or ssh_denied) and causal_role(root).is_peer_symptom:
         options = ("--all",)
-    return NextCommand(sh("hadoctor diagnose {}", options).strip(), purpose=_AFTER_CORRECTION)
+    return NextCommand(sh("hadoctor diagnose {}", options), purpose=_AFTER_CORRECTION)
 
 
 def _is_in_maintenance(diagnosis: Diagnosis) -> bool:
@@ -530,7 +534,7 @@ def _history_of_incident(diagnosis: Diagnosis) -> NextCommand | None:
     cause, snapshots = diagnosis.report.causes[0], diagnosis.snapshots
     if cause.incident and not cause.incident.is_orderly:
         if snapshots.live:
-            return NextCommand(sh("hadoctor history {}", _sources(snapshots)).strip())
+            return NextCommand(sh("hadoctor history {}", _sources(snapshots)))
         if paths := bundle_paths(snapshots):
             return NextCommand(sh("hadoctor history -- {}", paths))
     return None

@@ -51,7 +51,7 @@ def why_untrusted(config: Config) -> str:
         return why
     if _trust_entry(config.path) in _trusted_entries():
         return ""
-    return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
+    return f"they are code; if they are yours, run: {sh('hadoctor rule trust -- {}', config.path)}"
 
 
 def why_services_untrusted(config: Config) -> str:

@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor import thing
-from hadoctor.command import Command, in_order, sh
+from hadoctor.command import Command, in_order, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
 from hadoctor.diagnosis.cures import (
@@ -505,26 +505,22 @@ def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
     condition = _unless_corrected(cause, outcome, diagnosis)
     if moving := end.jobs(Reason.WITHHELD):
         command = end.run.diagnose_command("--fix", "--select", moving[0].selection)
-        first = f"{condition}{cure.advice}; then, " if cure else ""
-        return NextStep(
-            BY_HAND,
-            f"{first}to try it there, which interrupts the service",
-            (command,),
-            has_condition=True,
-        )
+        advice = "to try it there, which interrupts the service"
+        if cure:
+            advice = in_order(prefixed(condition, cure.advice), f"then, {advice}")
+        return NextStep(BY_HAND, advice, (command,), has_condition=True)
     if cure is None:
         return None
     if not is_offered:
         step = _with_predicted_cleanup(cause, outcome, diagnosis) or NextStep(
             cure.label, cure.advice
         )
-        return step._replace(advice=condition + step.advice)
+        return step._replace(advice=prefixed(condition, step.advice))
     fix = root.finding.fix
     if not (fix and (fix.before_cleanup or _has_failed_because_of(cause))):
         return NextStep(cure.label, cure.advice)
-    if condition:
-        return NextStep(cure.label, f"{condition}{cure.advice}; in either case, run this again")
-    return NextStep(cure.label, f"{cure.advice}; then run this again")
+    again = "in either case, run this again" if condition else "then run this again"
+    return NextStep(cure.label, in_order(prefixed(condition, cure.advice), again))
 
 
 def _has_failed_because_of(cause: Cause) -> bool:
@@ -565,11 +561,11 @@ def _with_predicted_cleanup(
     if not warnings:
         return None
     cure = cure_of(cause.finding, diagnosis, with_cleanup=False)
-    first = f"{cure.advice}; then " if cure else ""
+    advice = f"type this cleanup, if you accept that {warnings}"
     commands = tuple(sh("{}", command) for item in typed for command in item.commands)
     return NextStep(
         BY_HAND,
-        f"{first}type this cleanup, if you accept that {warnings}",
+        in_order(cure.advice, f"then {advice}") if cure else advice,
         commands,
         has_condition=True,
     )
@@ -585,7 +581,7 @@ def _procedure(end: _End) -> ManualWork | None:
         # The search for a missing node ends with the way to go on without it.
         is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)
         if (
-            procedure.lines
+            procedure.steps
             and _may_cure(procedure.cures, cause)
             and not (end.has_fix and is_general)
         ):
@@ -599,7 +595,7 @@ def _procedure_step(work: ManualWork, diagnosis: Diagnosis, remainder: Remainder
     if remainder.lists_all_steps:
         return NextStep(f"{BY_HAND}{place}", f"{procedure.title}, with the steps above")
     advice = f"{procedure.title} (not automatic: {procedure.why})"
-    return NextStep(f"next{place}, as root", advice, instructions=procedure.lines)
+    return NextStep(f"next{place}, as root", advice, instructions=procedure.steps)
 
 
 def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
@@ -617,7 +613,7 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         step = cure_of(cause.finding, diagnosis) or step
     if isinstance(step, Cure):
         yield NextStep(
-            step.label, f"{step.advice}; then run this again" if step.then else step.advice
+            step.label, in_order(step.advice, "then run this again") if step.then else step.advice
         )
     elif step:
         yield _command_step(step, diagnosis)

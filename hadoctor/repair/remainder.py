@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+from hadoctor.command import in_order, instruction
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import endangers_takeover
 from hadoctor.diagnosis.health import Operation, judge_operation
@@ -30,7 +31,7 @@ from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import WITH_SSH
 from hadoctor.rule import When
 
-_AGAIN = ("Then repair again here:", f"  {FIX_COMMAND}")
+_AGAIN = (instruction("Then repair again here", FIX_COMMAND),)
 _KERNEL_SETTING_CODES = ("RES028", "RES029")
 _DISAGREEMENT_CODES = ("RUN350",)
 """These rules find that two nodes have different settings. Only a node without quorum adopts those of the
@@ -198,10 +199,10 @@ def _is_offered(procedure: Procedure, offered: Collection[object]) -> bool:
 
 def _without_ssh(work: ManualWork) -> ManualWork:
     procedure, count = work.procedure, len(WITH_SSH)
-    if procedure.lines[:count] != WITH_SSH:
+    if procedure.steps[:count] != WITH_SSH:
         return work
     rest = procedure._replace(
-        lines=procedure.lines[count:], way_forward=procedure.way_forward[count:]
+        steps=procedure.steps[count:], way_forward=procedure.way_forward[count:]
     )
     return work._replace(procedure=rest)
 
@@ -264,7 +265,7 @@ def _open_work(
     advice = [symptom.message for symptom in symptoms if symptom.code not in serious_codes]
     first = tuple(cause.finding for cause in serious) if is_repaired else ()
     steps = _steps_to_follow(urgent, outcome, scope, referral)
-    has_steps = any(work.procedure.lines for work in steps)
+    has_steps = any(work.procedure.steps for work in steps)
     return Remainder(
         # If there are steps for this node, the user is not sent to another node as well.
         referral=None if has_steps and referral and referral.may_need_ssh else referral,
@@ -323,7 +324,7 @@ def _referral(outcome: RepairOutcome, diagnosis: Diagnosis) -> Referral | None:
         finding = cause.finding.finding
         if cause.finding.code in _DISAGREEMENT_CODES and finding.fix and not has_quorum(diagnosis):
             advice = finding.fix.with_all_nodes or finding.fix.title
-            return Referral(absent, manual_fix="; ".join(filter(None, (finding.why, advice))))
+            return Referral(absent, manual_fix=in_order(finding.why, advice))
     return Referral(absent, is_certain=bool(results), may_need_ssh=not results)
 
 

@@ -13,12 +13,14 @@ from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.command import instruction
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.apply import sessions
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.status import NodeAccess
@@ -117,7 +119,7 @@ def _plan_remotely(
         if connection.lost is not None:
             raise connection.lost
     masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
-    lines = ("Make this change on the node itself, or run there:", "  hadoctor diagnose --fix")
+    lines = (instruction("Make this change on the node itself, or run there", FIX_COMMAND),)
     local_only = (Procedure(repair.title, repair.cures, AFFECTS_SECRET, lines) for repair in masked)
     repairs = tuple(repair for repair in planned.repairs if repair not in masked)
     return planned._replace(repairs=repairs, procedures=(*local_only, *planned.procedures))

@@ -80,4 +80,4 @@ def _clears(procedure: Procedure, resource: str) -> bool:
 def _warned(procedure: Procedure, typed: Sequence[TypedCleanup]) -> Procedure:
     warnings = (item.warning for item in typed if _clears(procedure, item.resource))
     lines = (f"Before you type the cleanup: {warning}." for warning in warnings if warning)
-    return procedure._replace(lines=(*lines, *procedure.lines))
+    return procedure._replace(steps=(*lines, *procedure.steps))

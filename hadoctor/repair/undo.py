@@ -8,6 +8,7 @@ from enum import Enum, auto
 from typing import NamedTuple, Protocol
 
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.command import in_order
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
@@ -152,7 +153,7 @@ class UndoRun:
         if identity is None and (missing := [*unreachable, *sessions.unreachable]):
             where = listed(missing)
             raise RefusedError(
-                f"the latest repair may be on {where}, so name one: {operator.list_command}"
+                in_order(f"the latest repair may be on {where}, so name one", operator.list_command)
             )
         candidates = self._candidates(undo_items(journals, runs), identity)
         for number, item in enumerate(reversed(candidates)):
@@ -179,7 +180,9 @@ class UndoRun:
         candidates = [item for item in items if identity in (item.name, item.identity)]
         if not candidates:
             how_to_list = self._operator.list_command
-            raise UsageError(f"unknown repair {identity!r}; to list all repairs: {how_to_list}")
+            raise UsageError(
+                in_order(f"unknown repair {identity!r}; to list all repairs", how_to_list)
+            )
         if len(candidates) > 1:
             names = " or ".join(item.name for item in candidates)
             raise UsageError(f"several nodes have a repair with this ID: use {names}")

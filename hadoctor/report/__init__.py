@@ -14,7 +14,7 @@
   what was not checked, and `health` puts the verdict on health into words.
 * `cluster_state` describes a cluster in a few words, `node_messages` names the nodes of a finding,
   `older_releases` has the words for old releases, and `rule_urls` finds a rule's page.
-* `text`, `terminal`, `wrap` and `color` prepare lines for a terminal."""
+* `text`, `command_rows`, `terminal`, `wrap` and `color` prepare lines for a terminal."""
 
 from __future__ import annotations
 

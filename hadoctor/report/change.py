@@ -9,8 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.phrase import either, listed
 from hadoctor.repair.work.step import Harm
-from hadoctor.report.command_rows import with_command_rows
-from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 from hadoctor.report.wrap import wrap_text
 
 QUESTION_COLUMNS = 79
@@ -84,8 +83,7 @@ def change_lines(change: Change, shown: Change | None = None, *, is_asked: bool 
         number = f"{change.number}. " if change.number else ""
         yield [("code", number), HANG, ("code", printable(capitalized(change.title)))]
     yield from change.steps
-    notes = (_labelled("note", Advice(printable(text)), "plain") for text in change.notes)
-    yield from with_command_rows(notes)
+    yield from (_labelled("note", text, "plain") for text in change.notes)
     yield from (_labelled("effect", text, "plain") for text in change.effects)
     if change.outages and not is_asked:
         services = listed(change.outages, len(change.outages))

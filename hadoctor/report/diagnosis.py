@@ -16,7 +16,6 @@ from hadoctor.hint import Hint
 from hadoctor.report import board
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.command_rows import split_at_commands, with_command_rows
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import has_lines, labelled_alternatives
 from hadoctor.report.hints import hint_lines
@@ -31,7 +30,7 @@ from hadoctor.report.short_entry import (
 from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
-from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
@@ -78,24 +77,7 @@ def render_diagnosis(
         from hadoctor.report.cluster_board import document
 
         lines = document(diagnosis, short, columns, verbose=verbose)
-    if _has_plain_names(diagnosis):
-        lines = with_command_rows(lines)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
-
-
-def _has_plain_names(diagnosis: Diagnosis) -> bool:
-    """Returns whether no name could pass for the start of a command. A bundle may come from a stranger.
-
-    A message tells nobody what to type. So a command that it shares with the advice is part of a name."""
-    findings = diagnosis.report.findings
-    names = [name for item in findings for name in item.on]
-    names += (thing.name for item in findings for thing in item.finding.about)
-    return not any(": " in name or " '" in name for name in names) and not any(
-        f": {command}" in finding.message
-        for finding in (item.finding for item in findings)
-        for text in (finding.why, finding.fix.title if finding.fix else "")
-        for command in split_at_commands(text or "")[1::2]
-    )
 
 
 class ShortCause(NamedTuple):
@@ -109,7 +91,7 @@ class ShortCause(NamedTuple):
         """Yields what a plain diagnosis says about the cause besides its fix: why, and what has changed."""
         reported = with_reason_once(self.reported)
         if reported.finding.why and with_why:
-            yield _detail_line("why", Advice(printable(reported.finding.why)))
+            yield _detail_line("why", reported.finding.why)
         yield from hint_lines(reported, self.hints, Detail.SHORT)
 
     def elsewhere_lines(self) -> Lines:
@@ -122,7 +104,7 @@ class ShortCause(NamedTuple):
             alternatives = []
         elif fix and fix.before_cleanup and not with_cleanup:
             alternatives = [("fix", fix.before_cleanup)]
-        return (_detail_line(word, Advice(printable(text))) for word, text in alternatives)
+        return (_detail_line(word, text) for word, text in alternatives)
 
 
 def _detail_line(label: str, text: str) -> list[Piece]:

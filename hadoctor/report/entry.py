@@ -20,7 +20,7 @@ from hadoctor.finding import Anchor, Applicability, FindingKind, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.frame import FrameMark, frame, gutter, line_text
-from hadoctor.report.text import HANG, Advice, Piece, printable
+from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.rule import Trait
 from hadoctor.source import Evidence
 from hadoctor.util.edit_distance import count_equal_at_start
@@ -78,8 +78,7 @@ def labelled_alternatives(fix: Fix) -> list[tuple[str, str]]:
 
 def labelled(label: str, text: str, margin: str = " ") -> list[Piece]:
     """Returns a line below a finding, such as `= fix: start corosync`."""
-    shown = Advice(printable(text)) if label in ("fix", "or", "why") else printable(text)
-    return [("gutter", f"{margin} = "), ("plain", f"{label}: "), HANG, ("plain", shown)]
+    return [("gutter", f"{margin} = "), ("plain", f"{label}: "), HANG, ("plain", printable(text))]
 
 
 def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:

@@ -372,7 +372,7 @@ def _count_full_entries(
 ) -> int:
     """Returns how many findings fit in full. The others go into the compact list, where findings that share
     a row stay together."""
-    from hadoctor.report.command_rows import with_instruction_rows
+    from hadoctor.report.command_rows import with_command_rows
     from hadoctor.report.listing import count_before_shared_row
     from hadoctor.report.wrap import wrapped
 
@@ -386,7 +386,7 @@ def _count_full_entries(
         *range(min(count_before_shared_row(shown), len(shown) - 1), minimum, -1),
     ):
         if number <= maximum:
-            lines = with_instruction_rows(_finding_lines(shown, number, columns, fixable))
+            lines = with_command_rows(_finding_lines(shown, number, columns, fixable))
             if sum(1 for _ in wrapped(lines, columns)) <= FINDING_LINES:
                 return number
     return minimum

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.run_record import RunState
@@ -38,7 +38,10 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
         yield f"done; this node waits for {listed(result.awaited)}"
         if result.can_start_without:
             nodes = listed(result.awaited)
-            yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
+            yield in_order(
+                f"only if {nodes} is switched off, and may be fenced",
+                sh("systemctl start pacemaker"),
+            )
     elif result.succeeded and result.retry and (action := result.retry.unfinished):
         yield f"done, but the {action.task} of {result.retry.resource} has not finished yet"
     elif result.succeeded and (open_start := _unconfirmed_start(result)):

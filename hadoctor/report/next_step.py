@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.command import in_order, sh
+from hadoctor.command import commands_in, in_order, instruction, prefixed, sh
 from hadoctor.diagnosis.cures import Cure
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
-from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
-from hadoctor.report.command_rows import command_row, instruction_lines
-from hadoctor.report.text import HANG, Advice, Lines, Piece, printable
+from hadoctor.phrase import FIX_COMMAND, after_probe
+from hadoctor.report.command_rows import command_row, instruction_lines, titled_rows
+from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.next_command import NextCommand
@@ -22,16 +22,19 @@ if TYPE_CHECKING:
 def next_line(step: NextCommand | Cure) -> list[Piece]:
     """Returns the next step in one line. A command is never wrapped, so that it can be copied."""
     if isinstance(step, Cure):
-        then = f"; then: {step.then}" if step.then else ""
-        return [HANG, ("plain", Advice(printable(f"{step.label}: {step.advice}{then}")))]
+        then = in_order("then", step.then) if step.then else ""
+        return [
+            HANG,
+            ("plain", printable(in_order(prefixed(f"{step.label}: ", step.advice), then))),
+        ]
     return [("plain", printable(f"{step.label}: ")), ("fixed", printable(step.command))]
 
 
 def next_rows(step: NextCommand | Cure) -> list[list[Piece]]:
     """Returns the end of a diagnosis, where a command has a row of its own."""
     if isinstance(step, Cure) and step.steps:
-        title = step._replace(advice=f"{step.advice}:")
-        return [next_line(title), *instruction_lines(step.steps, indent=2)]
+        title = titled_rows(step.label, step.advice, is_continued=True)
+        return [*title, *instruction_lines(step.steps, indent=2)]
     if isinstance(step, Cure):
         return [next_line(step)]
     label = [HANG, ("plain", printable(f"{step.label}:"))]
@@ -69,11 +72,11 @@ def with_next_step(
         remedy = None
     keeps_fix = fix and (fix.edits or fix.alternatives[1:])
     if remedy and remedy.is_automatic and not (verbose or keeps_fix):
-        needs_check = fix and FIX_COMMAND in fix.title
-        title = f"{remedy.title} {WITH_FIX}" if needs_check else remedy.title
+        needs_check = fix and FIX_COMMAND in commands_in(fix.title)
+        title = instruction(f"{remedy.title} with", FIX_COMMAND) if needs_check else remedy.title
     elif fix and fix.edits and any(intent.unwatched for intent in reported.finding.intents):
         # The rule cannot say this, as its title also describes the edit of a file.
-        fix = fix._replace(title=f"{fix.title}, {AFTER_PROBE}")
+        fix = fix._replace(title=after_probe(f"{fix.title},"))
         return reported._replace(finding=reported.finding._replace(fix=fix))
     elif fix is not None and (rule is None or fix.title != rule.advice):
         # A fix whose title is the rule's general advice is not specific to this finding.
@@ -84,5 +87,7 @@ def with_next_step(
             steps = sh("hadoctor diagnose --fix --select {}", reported.code)
             title = in_order(remedy.title, "to see the steps", steps)
     else:
-        title = fix.title if fix else f"read more: hadoctor rule {reported.code}"
+        title = (
+            fix.title if fix else instruction("read more", sh("hadoctor rule {}", reported.code))
+        )
     return reported._replace(finding=reported.finding._replace(fix=guided(title)))

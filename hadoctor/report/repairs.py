@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.command import sh
+from hadoctor.command import Command, plain_lines, rewritten, sh
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
@@ -21,7 +21,7 @@ from hadoctor.repair.work.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.command_rows import instruction_lines, masked_command, step_as_typed
+from hadoctor.report.command_rows import instruction_lines, masked_command
 from hadoctor.report.text import HANG, Lines, Piece, difference, printable
 
 if TYPE_CHECKING:
@@ -63,7 +63,7 @@ def procedure_lines(procedure: Procedure) -> Lines:
     yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
-    yield from instruction_lines(procedure.lines)
+    yield from instruction_lines(procedure.steps)
 
 
 def selection_of(procedure: Procedure) -> str:
@@ -83,9 +83,9 @@ def colored_step(step: Step) -> Lines:
     from hadoctor.repair.work.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []
-    lines = ["change the CIB:", *map(masked_command, changes)] if changes else step_lines(step)
+    lines = ["change the CIB:", *map(masked_command, changes)] if changes else _step_rows(step)
     if isinstance(step, Run) and step.awaited_members > 1:
-        lines[0] += "    # as soon as it would fence no node"
+        lines[0] = rewritten(lines[0], "{}    # as soon as it would fence no node".format)
     return colored_lines(lines)
 
 
@@ -93,11 +93,18 @@ def colored_lines(texts: Iterable[str]) -> Lines:
     """Yields the lines of a diff, indented and coloured."""
     for text in texts:
         style = {"+": "good", "-": "error", "@": "note"}.get(text[:1], "plain")
-        yield [("plain", "     "), (style, step_as_typed(text) if text.startswith("$ ") else text)]
+        if isinstance(text, Command):
+            yield from instruction_lines([text])
+        else:
+            yield [("plain", "     "), (style, text)]
 
 
 def step_lines(step: Step) -> list[str]:
     """Returns a step as text: its command or its diff."""
+    return list(plain_lines(_step_rows(step)))
+
+
+def _step_rows(step: Step) -> list[str]:
     if isinstance(step, WriteFile):
         name = printable(step.path)
         old = "/dev/null" if step.before is None else name
@@ -107,9 +114,7 @@ def step_lines(step: Step) -> list[str]:
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]
     if isinstance(step, MakeFolder):
         return [f"create the folder {printable(step.path)} ({step.access})"]
-    if isinstance(step, NftRule):
-        return ["$ " + command_line(step.command)]
-    return ["$ " + command_line(step.do)]
+    return [command_line(step.command if isinstance(step, NftRule) else step.do)]
 
 
 def command_line(words: Argv) -> str:

@@ -73,7 +73,7 @@ def _first_finding(section: str, selection: RuleSelection) -> str:
     from tempfile import TemporaryDirectory
 
     from hadoctor.engine.examples.run import run_example
-    from hadoctor.report.command_rows import with_instruction_rows
+    from hadoctor.report.command_rows import with_command_rows
     from hadoctor.report.entry import finding_lines
     from hadoctor.report.wrap import wrapped
 
@@ -90,7 +90,7 @@ def _first_finding(section: str, selection: RuleSelection) -> str:
     scaffolding = re.compile("|".join((re.escape(f"{folder}/"), *suffixes)))
     lines = (
         [(style, scaffolding.sub("", text)) for style, text in line]
-        for line in with_instruction_rows(finding_lines(report.findings[0], COLUMNS))
+        for line in with_command_rows(finding_lines(report.findings[0], COLUMNS))
     )
     rows = ("".join(text for _, text in row).rstrip() for row in wrapped(lines, COLUMNS))
     return "\n".join(("hadoctor reports:", "", "```text", *rows, "```"))

@@ -360,9 +360,7 @@ def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
     path, gone = printable(baseline.path), baseline.gone
     yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
     if gone:
-        yield f"{plural(len(gone), 'known finding')} gone; " + sh(
-            "update with --write-baseline {}", path
-        )
+        yield f"{plural(len(gone), 'known finding')} gone; update with {sh('--write-baseline {}', path)}"
     for file, code, message in gone if verbose else gone[:MAX_GONE_FINDINGS]:
         yield printable(f"  {file}: {code} {message}")
     if len(gone) > MAX_GONE_FINDINGS and not verbose:

@@ -7,9 +7,9 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import TextIO
 
-from hadoctor.command import Instructions
+from hadoctor.command import commands_in
 from hadoctor.report.color import write_color
-from hadoctor.report.command_rows import with_instruction_rows
+from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.text import Piece, width
 from hadoctor.report.wrap import wrap_text, wrapped
 
@@ -29,7 +29,7 @@ def write_terminal(
 ) -> None:
     """Writes the lines. `pipe_width` is the width to use for a file or pipe; with 0, their lines stay whole
     and can be searched."""
-    rows = with_instruction_rows(lines)
+    rows = with_command_rows(lines)
     shown = rows if supports_unicode(stream) else map(in_ascii, rows)
     if columns := columns_of(stream) or pipe_width:
         shown = _fit_to_width(shown, columns)
@@ -43,7 +43,7 @@ def write_terminal(
 def print_text(text: str, stream: TextIO | None = None, *, flush: bool = False) -> None:
     """Prints a message on `stream`, or on standard output. On a terminal, it is wrapped between words."""
     stream = stream or sys.stdout
-    if isinstance(text, Instructions):
+    if commands_in(text):
         write_terminal([[("plain", text)]], stream)
         stream.flush()
     else:

@@ -4,9 +4,8 @@ sequences to the terminal."""
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
-from hadoctor.command import Choice, Instructions, rewritten
+from hadoctor.command import rewritten
 
 
 def printable(text: str) -> str:
@@ -63,19 +62,6 @@ Lines = Iterator[list[Piece]]
 HANG: Piece = ("hang", "")
 """The marker for a hanging indent: if a line is wrapped, its continuation lines begin here. Lines without
 it are never wrapped."""
-
-
-class Advice(str):
-    """Text in which hadoctor tells the user what to do. Unlike a message, it quotes no log, so
-    `command_rows` may take a command from it."""
-
-    __slots__ = ()
-
-    def __new__(cls, text: str) -> Any:
-        is_data = isinstance(text, Instructions) and any(
-            isinstance(step, Choice) or step.commands for step in text.steps
-        )
-        return text if is_data else super().__new__(cls, text)
 
 
 def difference(

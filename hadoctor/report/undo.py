@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.command import in_order
 from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
@@ -11,7 +12,7 @@ from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import with_prediction
-from hadoctor.report.text import Advice, Piece
+from hadoctor.report.text import Piece
 
 _DISRUPTIONS = {
     Disruption.RELOAD: "a daemon reloads its configuration",
@@ -83,7 +84,7 @@ def undo_ending(
         step = NextStep("next", "find out what is wrong now", (diagnose_command,))
         return ending._replace(steps=(step,))
     if any(other.state is UndoState.UNDONE for other in (*earlier, outcome)):
-        return ending._replace(later=(Advice(f"to see what is wrong now: {diagnose_command}"),))
+        return ending._replace(later=(in_order("to see what is wrong now", diagnose_command),))
     return ending
 
 

@@ -73,7 +73,9 @@ def test_failed_resources_in_a_cib_are_mentioned(cli):
     path = FIXTURES / "nodes" / "cib-with-failures.xml"
     done = cli(f"check {path}")
     assert done.code == 0
-    assert "letters (start on oak1, start on oak2)" in done.out.splitlines()[-1]
+    *_, sentence, command = done.out.splitlines()
+    assert "letters (start on oak1, start on oak2)" in sentence
+    assert command == f"  hadoctor diagnose {path}"
     assert "letters" in cli(f"check {path} --format brief").err
     put("cib.xml", path.read_text().replace('rc-code="5"', 'rc-code="0"'))
     assert "failed resource" not in cli("check cib.xml").out

@@ -1,11 +1,13 @@
 """`hadoctor why` as a command: sources, names, exit codes and JSON."""
 
 import json
+import re
 import shutil
 
 import pytest
 
 from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
+from hadoctor.collect import sudo_user
 from hadoctor.collect.probe import configuration
 from hadoctor.scheduler import simulate
 from tests.scheduler.verdict import available
@@ -118,3 +120,19 @@ def test_names_are_completed(monkeypatch):
     monkeypatch.setattr(configuration, "CIB_PATH", str(CIB))
     assert complete_resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
     assert complete_nodes("b") == ["beta"]
+
+
+def test_an_id_from_a_file_stays_in_its_sentence(cli, write):
+    cib = CIB.read_text()
+    write({"cib.xml": re.sub(r'(<rsc_location id=")[^"]*', r"\1keep': ls /tmp/mark; y", cib)})
+    rows = [row.strip() for row in cli("diagnose cib.xml").out.splitlines()]
+    assert any("ls /tmp/mark" in row for row in rows)
+    assert not any(row.startswith(("ls ", "$ ls ")) for row in rows)
+
+
+@pytest.mark.parametrize("line", ["why web", "diagnose", "plan --stop beta --against"])
+def test_each_report_prints_its_commands_with_sudo(line, cli, monkeypatch):
+    monkeypatch.setattr(sudo_user, "sudo_account", lambda: "admin")
+    out = cli(f"{line} {CIB}").out
+    assert re.search(r"(?m)^ +(\$ )?sudo ", out)
+    assert not re.search(r"(?m)^ +(\$ )?crm", out)

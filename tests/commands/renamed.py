@@ -5,26 +5,17 @@ from __future__ import annotations
 import re
 from functools import cache, partial
 
-from hadoctor.report.wrap import PROGRAM
+from hadoctor.command import commands_in
 from tests.commands.bash import started
 
 MARK = "zq"
 _HOSTILE = ("{}zq $(hit);hit `hit` *", "{}zq'$(hit)", "-zq{}", '{}zq"\\\nhit\n')
 """The first three are valid in a corosync.conf and in XML."""
-_QUOTED = r"""\$'[^']*'|'[^']*'|"[^"]*"|\$\([^)]*\)"""
-_IN_A_SENTENCE = re.compile(rf"(?<!'){PROGRAM}(?: (?:{_QUOTED}|[^\s(),;'\"]|[,;](?=\S))+)+")
 _TAKES_A_VALUE = re.compile(r"-[CdeIiklotu]|--(?:query|target)")
 _SPLITS_VALUES = ("crm_", "cibadmin", "stonith_admin")
 """Pacemaker's tools turn `--node -zq` into `--node -z -q`."""
 _LISTS = ("tc", "nft")
 _NO_LATE_OPTIONS = ("ip", "test", *_LISTS)
-
-
-def commands_in(text):
-    """A line of a procedure is one command. In a sentence, each ends at a comma or a bracket."""
-    if text.startswith("$ ") or re.match(rf"  (?:\(|for |{PROGRAM})", text):
-        return [text[2:]]
-    return _IN_A_SENTENCE.findall(text)
 
 
 def check_names(printed, names):

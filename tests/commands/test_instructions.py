@@ -2,10 +2,20 @@
 
 import pickle
 
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
 from hadoctor.command import commands_in, in_order, instruction, one_of, prefixed, sh
+from hadoctor.engine.withholding import without_values
 from hadoctor.facts.logs.explanations import fill_steps
-from hadoctor.finding import guided
+from hadoctor.finding import Finding, Fix, guided
+from hadoctor.model.public.messages import WithheldValues
+from hadoctor.model.public.parts import Part
+from hadoctor.model.redaction import redact_finding
 from hadoctor.report.command_rows import instruction_lines
+from hadoctor.source import Source
+from tests.generated import rounds
 from tests.repair.tables import table
 
 LIST, REMOVE = sh("ls -l a"), sh("rm -f a")
@@ -75,3 +85,50 @@ def test_a_value_from_a_log_cannot_become_a_command():
     steps = fill_steps("check {path}: `ls {path}`; then wait", {"path": "a`; rm b`"})
     assert commands_in(steps) == ["ls 'a`; rm b`'"]
     assert steps == "check 'a`; rm b`': ls 'a`; rm b`'; then wait"
+
+
+SECRET = "Xk3vQ9zLw2"
+_WORDS = st.lists(
+    st.sampled_from(["on", "it", "with", "n1", "'", ":", "a.", SECRET, f"-p{SECRET}", "Secret7 Words8"]),
+    max_size=4,
+).map(" ".join)  # fmt: skip
+_COMMANDS = st.lists(_WORDS.map(lambda words: sh("ls {}", words.split())), max_size=2)
+_STEPS = st.recursive(
+    st.builds(
+        lambda text, commands, condition, node: instruction(text, *commands, condition=condition, node=node),
+        _WORDS, _COMMANDS, _WORDS, _WORDS,
+    ),
+    lambda steps: st.builds(
+        lambda combine, parts: combine(*parts),
+        st.sampled_from([in_order, one_of]),
+        st.lists(steps, min_size=1, max_size=3),
+    ),
+    max_leaves=5,
+)  # fmt: skip
+
+
+def withheld(finding):
+    values = [SECRET.encode(), b"Secret7 Words8"]
+    return without_values(finding, WithheldValues((data, [Part(0, len(data))]) for data in values))
+
+
+@pytest.mark.parametrize("mask", [withheld, redact_finding])
+@settings(deadline=None, max_examples=rounds(150))
+@given(steps=_STEPS)
+def test_steps_are_masked_like_their_line(mask, steps):
+    at = Source("a.crm", f"primitive a Dummy params password={SECRET}\n".encode()).whole
+
+    def masked(text):
+        return mask(Finding("m", at, why=text, fix=Fix(text, ())))
+
+    plain, finding = masked(f"see {steps}"), masked(prefixed("see ", steps))
+    for text in (finding.why, finding.fix.title):
+        assert SECRET not in repr(in_order(text).steps) + "".join(rows_of(text))
+        assert text.count("*") == plain.why.count("*")
+
+
+@pytest.mark.parametrize("mask", [withheld, redact_finding])
+def test_a_masked_step_keeps_its_commands(mask):
+    at = Source("a.crm", f"primitive a Dummy params password={SECRET}\n".encode()).whole
+    finding = mask(Finding("m", at, fix=guided(f"replace {SECRET}", sh("ls {}", SECRET))))
+    assert rows_of(finding.fix.title) == ["replace **********:", "  ls **********"]

@@ -42,8 +42,8 @@ def test_a_name_is_one_word(name):
 def test_masking_a_secret_leaves_the_quotes(name):
     line = sh("show {0} {1} && show {0}    # {1}", name, "' $(hit)")
     (shown,) = plan_object(Plan((), (Procedure("", (), "", (line,)),)))["protocols"][0]["lines"]
-    assert shown != line
-    assert {one[0] for one in started(shown)} == {"show"}
+    assert shown != f"$ {line}"
+    assert {one[0] for one in started(shown.removeprefix("$ "))} == {"show"}
 
 
 def test_ordinary_names_stay_plain():

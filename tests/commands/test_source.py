@@ -7,10 +7,10 @@ import re
 
 import pytest
 
-from hadoctor.report.wrap import PROGRAM
 from tests.test_architecture import FILES, ROOT, RULE_FILES, tree_of
 
-_COMMAND = re.compile(rf"(?:{PROGRAM}(?: (?!on |with )[^\s,;:`']+)*? |^\$ .*?)[^\s,;]*\{{\}}")
+_COMMAND = re.compile(r"^\$ |(?:^|: )[a-z][\w-]*(?: [a-z]+)? --?[a-z][\w-]*[ =]\{\}")
+"""Matches a prompt, or a program with a value for an option."""
 NOT_PRINTED = (
     "hadoctor/command.py",
     # Adds sudo to a command that is complete.
@@ -19,6 +19,7 @@ NOT_PRINTED = (
     "hadoctor/collect/remote/route.py",
     "hadoctor/repair/on_node/install.py",
     "hadoctor/collect/bundle/",
+    "hadoctor/collect/probe/conf_test.py",
     "hadoctor/collect/probe/tasks/recent_logs.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.
     *(
@@ -43,9 +44,7 @@ def form_of(node):
     if isinstance(node, ast.JoinedStr):
         return "".join(map(form_of, node.values))
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):
-        # What follows a procedure's "$ " is left to the tests with hostile names.
-        left = form_of(node.left)
-        return (left if left != "$ " else "") + form_of(node.right)
+        return form_of(node.left) + form_of(node.right)
     if isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "format":
         return re.sub(r"\{\w*\}", "{}", form_of(node.func.value))
     return (
@@ -66,6 +65,8 @@ def mistakes(tree):
                 yield node, "the form must be a literal"
             elif re.search(r"""['"]\{\d?\}|\{\d?\}['"]""", getattr(form, "value", "")):
                 yield node, "sh() adds the quotes"
+            elif re.match(r"\$ |  |[A-Z][a-z]|[a-z ,]+: [a-z-]", getattr(form, "value", "")):
+                yield node, "a command has no prompt and no sentence: use instruction()"
         elif isinstance(node, ast.JoinedStr | ast.BinOp | ast.Call) and _COMMAND.search(
             form_of(node)
         ):
@@ -88,9 +89,10 @@ def test_no_command_is_put_together_by_hand():
     [
         'f"then: stonith_admin --reboot={node}"',
         'f"$ new-program {path}"',
-        '"systemctl stop " + unit',
-        '"mkdir {folder}".format(folder=folder)',
-        'f"ssh root@{node} true"',
+        '"journalctl -u " + unit',
+        '"mkdir -p {folder}".format(folder=folder)',
+        'sh("$ ls {}", path)',
+        'sh("look at it: ls {}", path)',
         'sh(f"ls {path}")',
         """sh("ls '{}'", path)""",
         "shlex.quote(name)",

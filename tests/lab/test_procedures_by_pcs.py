@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from hadoctor.command import Command
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
 from hadoctor.repair.observe.cluster_context import ClusterContext
@@ -57,7 +58,7 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
 
 
 def typed(cluster: Cluster, site: ClusterContext, *actions: Action) -> list[Result]:
-    commands = [line[2:] for line in script(site, *actions).lines if line.startswith("$ ")]
+    commands = [step for step in script(site, *actions).steps if isinstance(step, Command)]
     return [cluster["n1"].run("bash", "-c", command, timeout=240) for command in commands]
 
 

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.report.wrap import PROGRAM
 from tests.tiers import by_tier
 
 from . import by_hand, service_faults
@@ -24,7 +23,7 @@ __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm]
 BROKEN = tuple(fault for fault in FAULTS if fault.kind is Kind.REPLICATION)
 _COMMAND = re.compile(
-    rf"(?:\bon (n\d): )?((?:{PROGRAM}|\b(?:pg_\w+|redis-cli|psql|sudo|runuser)(?= -)).*?)"
+    r"(?:\bon (n\d): )?(\b(?:pg_\w+|redis-cli|psql|sudo|runuser)(?= -).*?)"
     r"(?=[;,] (?:then|and|or)\b|\. | \(|$)"
 )
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 
+from hadoctor.command import commands_in
 from hadoctor.facts import Facts
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.node_plan import plan_node
 from hadoctor.repair.work.allowlist import violations
-from hadoctor.report.wrap import PROGRAM
-from tests.commands.renamed import check_names, commands_in
+from tests.commands.renamed import check_names
 
 _SEEN = set()
 
@@ -32,8 +32,8 @@ def _is_new(shape):
 
 def _outline(procedure):
     """Its programs and their options. Many procedures only differ in what they write to a file."""
-    commands = "\n".join(one for line in procedure.lines for one in commands_in(line))
-    return tuple(one[0] for one in re.finditer(rf"{PROGRAM}| --?[a-z][\w-]*", commands))
+    commands = "\n".join(command for step in procedure.steps for command in commands_in(step))
+    return tuple(re.findall(r"(?m)(?:^|[;&|(] ?)[a-z][\w-]*| --?[a-z][\w-]*", commands))
 
 
 def _check(report, facts, world, targets):
@@ -45,7 +45,7 @@ def _check(report, facts, world, targets):
         made = plan_node(
             report._replace(findings=findings), Facts(known), world, targets, lambda _: True
         )
-        return [line for one in made.procedures for line in one.lines]
+        return [line for one in made.procedures for line in one.steps]
 
     strings = set()
     _deep(given, lambda text: strings.add(text) or text)

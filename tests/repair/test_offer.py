@@ -10,6 +10,7 @@ from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import NextCommand, next_command, step_for_a_person
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause
@@ -52,7 +53,7 @@ def local(plan: Plan, *findings: Reported) -> Diagnosis:
     [
         Plan((repair(CAUSE),), ()),
         Plan((), ()),
-        Plan((), (TOLD._replace(lines=("$ systemctl start corosync",)),)),
+        Plan((), (TOLD._replace(steps=(sh("systemctl start corosync"),)),)),
     ],
 )
 def test_a_current_problem_leads_to_the_repair_but_not_twice(plan: Plan) -> None:
@@ -93,7 +94,7 @@ def test_without_root_the_next_step_is_sudo() -> None:
 
 
 def test_a_procedure_is_not_passed_off_as_a_repair() -> None:
-    steps = procedure(OTHER)._replace(lines=("Stop the cluster.", "$ corosync-keygen"))
+    steps = procedure(OTHER)._replace(steps=("Stop the cluster.", sh("corosync-keygen")))
     render_diagnosis(local(Plan((), (steps,)), OTHER), stream := io.StringIO())
     assert stream.getvalue().endswith(
         f"\nnext, to see the steps:\n  $ {FIX_COMMAND} --select SEC001\n"

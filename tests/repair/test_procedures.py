@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from hadoctor.command import Command, plain_lines
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.shell import Shell
@@ -58,9 +59,8 @@ TEXTS = b"totem {\n}\n", b"totem {\n    token: 5000\n}\n"
 def printed(
     site: ClusterContext, needs: Requires, target=DEFAULT_COROSYNC, texts=TEXTS
 ) -> tuple[str, ...]:
-    return script(
-        site, Require(Need.MEMBERS, site.nodes), *conf_change(site, needs, *texts, target)
-    ).lines
+    change = conf_change(site, needs, *texts, target)
+    return plain_lines(script(site, Require(Need.MEMBERS, site.nodes), *change).steps)
 
 
 def commands(procedure: Procedure) -> list[str]:
@@ -185,7 +185,7 @@ def test_the_path_of_the_key_is_no_command(maker) -> None:
 def test_who_stops_corosync_starts_the_quorum_device_again() -> None:
     stopped = Observed(SITE._replace(all_are_members=False), (), ())
     down = script(SITE, *converge(stopped, {}, start=SITE.nodes))
-    for lines in (printed(SITE, Requires.FULL_STOP), down.lines):
+    for lines in (printed(SITE, Requires.FULL_STOP), plain_lines(down.steps)):
         assert "systemctl start corosync corosync-qdevice pacemaker" in "\n".join(lines)
 
 
@@ -246,26 +246,26 @@ def test_a_primary_needs_a_successor_before_each_standby() -> None:
 )
 def test_a_line_that_stops_says_why(members: int, said: str) -> None:
     """No node ever comes online, and each sleep counts as 100 seconds."""
-    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *restart_all(PAIR)).lines[-1]
+    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *restart_all(PAIR)).steps[-1]
     stand_ins = (
         f"corosync-quorumtool() {{ echo Nodes: {members}; }}; sleep() {{ ((SECONDS+=100)); }};"
         ' pcs() { echo "$@"; }; crm_mon() { :; }; crm_resource() { :; };'
     )
-    ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
+    ran = subprocess.run(["bash", "-c", stand_ins + line], capture_output=True, text=True)
     assert (ran.returncode, ran.stdout.splitlines()[-1]) == (1, said)
 
 
 @pytest.mark.real
 def test_a_standby_ends_only_after_the_node_has_joined() -> None:
     """Here a node is pending until the first sleep."""
-    line = script(PAIR, drain_restart(PAIR, "n1")).lines[-1]
+    line = script(PAIR, drain_restart(PAIR, "n1")).steps[-1]
     node = '<node online="true" pending="%s" type="member"/>\\n'
     stand_ins = (
         "sleep() { echo sleep; slept=1; }; crm_resource() { echo idle; };"
         ' pcs() { echo "$2"; }; systemctl() { :; };'
         f" crm_mon() {{ printf '{node}' false $( ((slept)) && echo false || echo true); }};"
     )
-    ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
+    ran = subprocess.run(["bash", "-c", stand_ins + line], capture_output=True, text=True)
     assert ran.returncode == 0, ran
     steps = re.findall(r"(?m)^(?:standby|unstandby|idle|sleep)$", ran.stdout)
     assert steps == ["standby", "idle", "sleep", "unstandby"]
@@ -275,7 +275,7 @@ def test_a_standby_ends_only_after_the_node_has_joined() -> None:
 def test_crmsh_does_not_end_the_standby_after_a_restart(all_are_members: bool) -> None:
     """During a join, `crm node online` can write back an old status."""
     cluster = PAIR._replace(shell=Shell.CRM, all_are_members=all_are_members)
-    line = script(cluster, drain_restart(cluster, "n1")).lines[-1]
+    line = script(cluster, drain_restart(cluster, "n1")).steps[-1]
     assert "crm node standby n1" in line
     assert "crm_standby --node n1 --delete" in line
     assert "crm node online" not in line
@@ -298,8 +298,8 @@ def test_proxmox_has_its_own_file() -> None:
     observed = assume_alike(LiveHost("", Facts({}), DEFAULT_COROSYNC), site)
     lines = corosync_files._script(
         observed, Wanted(conf, dict.fromkeys(site.nodes, TextEdit(*TEXTS)))
-    ).lines
-    (command,) = [line for line in lines if line.startswith("$ ")]
+    ).steps
+    (command,) = [line for line in lines if isinstance(line, Command)]
     assert command.endswith("mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf)")
     assert "> /etc/corosync" not in command
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.command import plain_lines
 from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload
 from hadoctor.repair.work.procedure import repair_lines
 from hadoctor.repair.work.step import NO_EVENT, Access, Repair, SetAccess, WriteFile
@@ -17,7 +18,7 @@ def test_only_commands_with_an_effect() -> None:
     repair = Repair("x", (), and_reload(RELOAD, STEP, events=NO_EVENT))
     lines = ["".join(part[1] for part in line) for line in repair_details(repair)]
     assert [one.strip() for one in lines if "$ " in one] == ["$ systemctl daemon-reload"]
-    assert list(repair_lines(repair))[-1] == "$ systemctl daemon-reload"
+    assert plain_lines(repair_lines(repair))[-1] == "$ systemctl daemon-reload"
     assert len(list(repair_lines(repair))) == 2
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.command import sh
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair.gate.jobs import RepairPlan
@@ -29,7 +30,7 @@ def reported(code: str, severity: Severity = Severity.ERROR, *about: Thing) -> R
 
 
 def procedure(found: Reported) -> Procedure:
-    return Procedure(f"correct {found.code}", symptoms_of((found,)), "all nodes", ("$ true",))
+    return Procedure(f"correct {found.code}", symptoms_of((found,)), "all nodes", (sh("true"),))
 
 
 def by_urgency(plan, findings, **options):

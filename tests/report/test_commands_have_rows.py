@@ -14,5 +14,5 @@ def test_each_command_of_the_catalogue_has_its_row():
     ]
     assert len(set(templates)) > 100
     assert [text for text in templates if text.count("`") % 2] == []
-    advice = [*(fill_steps(text, {}) for text in templates if "`" in text), *SYSTEM_ERRORS.values()]
+    advice = [*(fill_steps(text, {}) for text in templates), *SYSTEM_ERRORS.values()]
     assert [(part, text) for text in advice for part in misplaced_parts(text)] == []

@@ -11,7 +11,7 @@ from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.edit import Edit
 from hadoctor.facts.logs.catalogue import message_kinds
 from hadoctor.finding import Applicability, Fix, guided
-from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
+from hadoctor.phrase import FIX_COMMAND, after_probe
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.report.next_step import with_next_step
 from rules.runtime.run001_stack_down import start_command
@@ -22,7 +22,7 @@ def test_the_title_of_a_repair_is_not_a_bare_start() -> None:
     down = reported("RUN017")
     down = down._replace(finding=down.finding._replace(fix=guided(start_command("pacemaker"))))
     remedy = KnownRemedy("start both", frozenset(cure.key for cure in symptoms_of((down,))), True)
-    assert with_next_step([remedy], down).finding.fix.title == f"start both {WITH_FIX}"
+    assert with_next_step([remedy], down).finding.fix.title == f"start both with '{FIX_COMMAND}'"
 
 
 def test_a_daemon_that_joins_nothing_is_started_by_hand() -> None:
@@ -37,7 +37,7 @@ def test_maintenance_ends_after_a_probe(unwatched: bool) -> None:
         intents=(Intent("id", "paused", unwatched),),
     )
     advice = with_next_step((), paused._replace(finding=finding)).finding.fix
-    assert (advice.title.endswith(AFTER_PROBE), advice.edits) == (unwatched, finding.fix.edits)
+    assert (advice.title.endswith(after_probe(",")), advice.edits) == (unwatched, finding.fix.edits)
 
 
 def test_no_log_message_advises_a_bare_start() -> None:

@@ -1,5 +1,6 @@
 """What an undo asks, and how it ends."""
 
+from hadoctor.command import sh
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
@@ -60,7 +61,7 @@ LOOK = ["next: find out what is wrong now:", "  $ diagnose"]
 })  # fmt: skip
 def test_the_ending_speaks_of_the_services_and_then_of_what_to_do(outcomes, lines):
     *earlier, last = outcomes
-    ending = undo_ending(last, earlier, (), diagnose_command="diagnose", fix_command="fix")
+    ending = undo_ending(last, earlier, (), diagnose_command=sh("diagnose"), fix_command="fix")
     assert ["".join(text for _, text in line) for line in ending_lines(ending)] == lines
 
 

@@ -8,10 +8,11 @@ import pytest
 
 from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
+from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.terminal import PAGE_WIDTH, write_terminal
 from hadoctor.report.text import HANG, width
 from hadoctor.report.wrap import wrapped
@@ -54,12 +55,12 @@ def test_the_width_can_be_chosen(monkeypatch):
 
 def rows(text, columns):
     line = [("plain", "  = fix: "), HANG, ("plain", text)]
-    return ["".join(part for _, part in row) for row in wrapped([line], columns)]
+    return ["".join(part for _, part in row) for row in wrapped(with_command_rows([line]), columns)]
 
 
-@pytest.mark.parametrize("form", ["then: {}", "run '{}' there", "the cause (on n1: {}); go on"])
+@pytest.mark.parametrize("form", ["see '{}'", "run '{}' there", "n1's log ('{}'); go on"])
 @pytest.mark.parametrize("command", ["crm_resource --cleanup -r web", "hadoctor history a b"])
-def test_a_command_stays_on_one_line(form, command):
+def test_a_quotation_stays_on_one_line(form, command):
     for filler in range(30):
         shown = rows("x " * filler + form.format(command), 50)
         assert any(command in row for row in shown), shown
@@ -71,8 +72,8 @@ def test_a_command_stays_on_one_line(form, command):
 def test_the_shell_reads_a_long_command_as_it_was(columns):
     names = ["two  blanks", "a; b: c, (d)", "it's", "tab\t x", *(f"node-{n}" for n in range(12))]
     command = sh("crm_node {}", names)
-    shown = rows(f"do this, which takes a while; then: {command}", columns)
-    assert max(map(len, shown)) <= columns
+    shown = rows(instruction("do this, which takes a while; then", command), columns)
+    assert shown[-1].strip() == command
     pasted = "\n".join(shown).partition("then:")[2]
     script = 'crm_node() { printf "%s\\n" "$@"; }\n' + pasted
     ran = subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=True)

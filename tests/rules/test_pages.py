@@ -14,6 +14,7 @@ from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.finding import FindingKind, Severity
 from hadoctor.report.rule_page import readable_page
 from hadoctor.rule import Rule, When
+from tests.commands.prose import misplaced_parts
 from tests.examples import check, codes
 from tests.rules.cases import HERE, examples, parse_examples
 from tests.rules.records import RECORDS, describe, read_records, record_path, write_record
@@ -102,6 +103,8 @@ def test_examples(rule: Rule, heading: str, tmp_path: Path) -> None:
             finding = reported.finding
             if about_a_node(rule) and reported.severity > Severity.INFO:
                 assert finding.fix, "no next step: give the finding a fix, or the rule advice="
+            if finding.fix:
+                assert not [*misplaced_parts(finding.fix.title)], "build each command with sh()"
             if "did you mean" in finding.message and reported.severity > Severity.INFO:
                 assert reported.kind is FindingKind.MISTAKE, "a misspelt name cannot work"
             for at in (finding.at, *(note.at for note in finding.notes)):

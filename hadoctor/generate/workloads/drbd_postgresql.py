@@ -78,9 +78,8 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         ports=((port, port),),
         preparations=tuple(_postgresql_preparations(resource, port, filesystem, parameters)),
         healthy_status="drbd promoted on one node, drbd-group started on the same node",
-        takeover_advice=sh(
-            "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
-        ),
+        takeover_advice=f"Before each test, wait until `{sh('drbdadm status {}', resource)}`"
+        " shows both disks UpToDate.",
     )
 
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import CommandResult, World
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
@@ -92,8 +92,10 @@ def addresses_before_first_start(
     for used in addresses_in_use(access, status, pacemaker, starting):
         way_forward = (
             *WITH_SSH,
-            f"If {either(unread)} has {used.address}, start Pacemaker on that node first:",
-            f"  {FIX_COMMAND}",
+            instruction(
+                f"If {either(unread)} has {used.address}, start Pacemaker on that node first",
+                FIX_COMMAND,
+            ),
         )
         why = f"{used}, and the first Pacemaker would start it a second time"
         yield Unmet(why, way_forward, needs_ssh=True)
@@ -113,8 +115,10 @@ def addresses_before_edit(
     """Judges a change of the CIB that starts these resources while a node was not read."""
     for used in addresses_in_use(access, status, pacemaker, starting):
         way_forward = (
-            "If that host is an online cluster node, let Pacemaker find the address:",
-            sh("  crm_resource --refresh --force --resource={}", used.resource),
+            instruction(
+                "If that host is an online cluster node, let Pacemaker find the address",
+                sh("crm_resource --refresh --force --resource={}", used.resource),
+            ),
             f"Otherwise, remove {used.address} from that host. Then repair again.",
         )
         why = f"{used}, and Pacemaker would start it a second time"

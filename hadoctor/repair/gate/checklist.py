@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.repair.gate.preconditions import PRECONDITIONS, EventContext
 from hadoctor.repair.gate.prediction import Concern, Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import Action, Execute, nodes_of
-from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
+from hadoctor.repair.work.refusal import Unmet, or_from_a_workstation
 from hadoctor.repair.work.step import Argv, ClusterEvent, Events, Run, Step
 from hadoctor.repair.work.step_events import step_events
 
 _BY_HAND = ("If you know that it is safe, do it by hand.",)
-_CONNECT = ("Find out why:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
+_CONNECT = (instruction("Find out why", or_from_a_workstation(sh("hadoctor diagnose --all"))),)
 
 
 class Checklist:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.phrase import listed
+from hadoctor.command import instruction, sh
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.cib_choice import PartitionCib, right_cib, wrong_cibs
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
@@ -14,16 +15,15 @@ from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import Harm
 
 COMPARE_CIBS = (
-    "Compare the copies of the cluster's configuration (CIB). The highest admin_epoch wins, and then"
-    " the highest epoch. On each node:",
-    f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
+    instruction(
+        "Compare the copies of the cluster's configuration (CIB). The highest admin_epoch wins, and then"
+        " the highest epoch. On each node",
+        sh("grep -E '<(cib|primitive) ' {}/cib.xml", PACEMAKER_FOLDER),
+    ),
     "If the right one would win, the nodes may join. Otherwise first run this where the wrong one is:",
     SET_ASIDE_BY_HAND,
 )
-_ON_A_TERMINAL = (
-    "On a terminal, hadoctor offers to set that CIB aside:",
-    "  hadoctor diagnose --fix",
-)
+_ON_A_TERMINAL = (instruction("On a terminal, hadoctor offers to set that CIB aside", FIX_COMMAND),)
 
 
 class CibMeeting(NamedTuple):
@@ -48,7 +48,7 @@ class CibMeeting(NamedTuple):
                 yield danger
             else:
                 why = "the nodes keep only the latest copy of the cluster's configuration"
-                way_forward = ("On a terminal, hadoctor asks:", "  hadoctor diagnose --fix")
+                way_forward = (instruction("On a terminal, hadoctor asks", FIX_COMMAND),)
                 # The danger's own reason would call Pacemaker's writes an edit.
                 yield Unmet(
                     why,

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.replicas import runs_as_primary
 from hadoctor.collect.probe.world import running_programs
-from hadoctor.command import sh
+from hadoctor.command import Command, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
@@ -33,7 +33,7 @@ from hadoctor.scheduler.history import last_operations
 
 _TYPE_FIRST = (
     "Pacemaker does not look again where services run; if you have moved or stopped one by hand, answer no"
-    " and type this first: crm_resource --refresh --resource={}"
+    " and type this first"
 )
 
 
@@ -44,7 +44,7 @@ class _Change(NamedTuple):
     why: str
     stale: tuple[Instance, ...] = ()
     """The places to probe, in order."""
-    stop: str = ""
+    stop: Command | None = None
     """The command that ends a second copy, with its node."""
     unsure: tuple[Instance, ...] = ()
     """The place of that copy, if it may be another instance of the same program."""
@@ -107,7 +107,8 @@ class EndOfMaintenance:
             yield _refusal(changes, self._state.cluster)
         yield from self._unsearched()
         if names := sorted({id_ for id_, _ in self._places} - self._not_to_probe):
-            yield Unchecked(sh(_TYPE_FIRST, self._name_to_type(names)))
+            refresh = sh("crm_resource --refresh --resource={}", self._name_to_type(names))
+            yield Unchecked(instruction(_TYPE_FIRST, refresh))
 
     def _name_to_type(self, names: list[str]) -> str:
         """Returns the only resource, or a placeholder. A unique clone is only known by its own name."""
@@ -193,7 +194,7 @@ class EndOfMaintenance:
             commands = dict.fromkeys(process.stop_command for process in processes)
             steps = (
                 f"Stop that process. Pacemaker will start {resource} when maintenance ends:",
-                *(sh("  {}    # on {}", command, node) for command in commands),
+                *(instruction("", sh("{}    # on {}", command, node)) for command in commands),
             )
             if place in self._recorded:
                 return _Change(resource, why, (place,), steps=steps)
@@ -203,9 +204,11 @@ class EndOfMaintenance:
         if first.pid_file and not processes[1:] and runs_as_primary(service, world) is not None:
             # The agent can already reach the process, and only lacks its PID.
             steps = (
-                f"Do not stop {resource}, because it may have the only copy of recent writes. In a root"
-                " shell, hand the process over to its agent:",
-                sh("  echo {} > {}    # on {}", first.pid, first.pid_file, node),
+                instruction(
+                    f"Do not stop {resource}, because it may have the only copy of recent writes. In a root"
+                    " shell, hand the process over to its agent",
+                    sh("echo {} > {}    # on {}", first.pid, first.pid_file, node),
+                ),
             )
             return _Change(resource, why, steps=steps)
         return _Change(resource, why, steps=(keep_running(resource, node),))
@@ -274,7 +277,7 @@ class EndOfMaintenance:
                 f" {listed(unread)} was not read"
             )
             risk = f"{why}; Pacemaker undoes that, and what was only written on {listed(wrong)} is lost"
-            way = (*WITH_SSH, f"Or run this on {unread[0]}:", f"  {FIX_COMMAND}")
+            way = (*WITH_SSH, instruction(f"Or run this on {unread[0]}", FIX_COMMAND))
             yield Unmet(why, way, needs_ssh=True, risk=risk, harm=Harm.WRITES, subjects=(resource,))
         elif wrong:
             # After a probe, the agent would let the replicas follow that second primary.
@@ -363,17 +366,21 @@ def _released_places(before: ClusterState, after: ClusterState) -> set[Instance]
 
 def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
     """Returns one refusal for all changes. Its steps only touch their resources."""
-    stops = [f"  {change.stop}" for change in changes if change.stop]
+    stops = [instruction("", change.stop) for change in changes if change.stop]
     stale = dict.fromkeys(place for change in changes for place in change.stale)
     steps = [line for change in changes for line in change.steps]
     if stops:
         steps += ("Stop the copy that is unknown to Pacemaker, or else the other one:", *stops)
     if unsure := [place for change in changes for place in change.unsure]:
         steps.append("If that process has nothing to do with the cluster, do this instead:")
-        steps += (sh("  {}", command) for command in refresh_commands(unsure, cluster))
+        steps += (
+            instruction("", sh("{}", command)) for command in refresh_commands(unsure, cluster)
+        )
     if stale:
         steps.append("Let Pacemaker find out what has changed:")
-        steps += (sh("  {}", command) for command in refresh_commands(stale, cluster))
+        steps += (
+            instruction("", sh("{}", command)) for command in refresh_commands(stale, cluster)
+        )
     why = "; ".join(change.why for change in changes)
     resources = tuple(change.resource for change in changes)
     return Unmet(why, (*steps, "Then repair again."), resources=resources)

@@ -64,7 +64,10 @@ def predict_takeover(
     risks = list(blind_promotions(before, after))
     if diagnosis is None:
         targets = listed(sorted({name for move in moves for name in move.to}))
-        text = f"not checked: whether {targets} can take over; to see that: hadoctor diagnose --all"
+        text = in_order(
+            f"not checked: whether {targets} can take over; to see that",
+            sh("hadoctor diagnose --all"),
+        )
         return Prediction(unchecked=(Unchecked(text),)).with_risks(risks)
     handover = handover_between(before.cluster, after.cluster, pacemaker, ())
     judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)

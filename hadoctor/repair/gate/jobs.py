@@ -12,6 +12,7 @@ from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
+from hadoctor.command import plain_lines
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import without_instance_number
@@ -416,7 +417,7 @@ class _WorkSorter:
 
     def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
         """Warns about printed steps to which the gate objects."""
-        is_printed = procedure.lines and procedure.urgency is not Urgency.LATER
+        is_printed = procedure.steps and procedure.urgency is not Urgency.LATER
         if not is_printed or procedure.way_forward:
             return procedure
         prediction = self._gate.procedure(node, procedure)
@@ -520,16 +521,18 @@ def _cluster_job(
                 is_proposed=procedure.is_proposed,
                 evidence=procedure.evidence,
             )
-        if prediction.applies or not procedure.lines:
-            lines = procedure.lines or _steps_after(prediction.way_forward, rollout)
-            return _mark_unsafe(procedure._replace(lines=lines), prediction)
+        if prediction.applies or not procedure.steps:
+            lines = procedure.steps or _steps_after(prediction.way_forward, rollout)
+            return _mark_unsafe(procedure._replace(steps=lines), prediction)
     return procedure
 
 
 def _steps_after(way_forward: tuple[str, ...], rollout: Rollout) -> tuple[str, ...]:
     """Returns the steps of refused work, unless its way forward ends with its only command."""
     steps = tuple(steps_on_each_node(rollout.actions))
-    is_covered = len(rollout.actions) == 1 and steps[-1:] == way_forward[-1:]
+    is_covered = (
+        len(rollout.actions) == 1 and plain_lines(steps)[-1:] == plain_lines(way_forward)[-1:]
+    )
     return () if is_covered else steps
 
 
@@ -554,12 +557,12 @@ def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Pred
 
 def _as_planned(procedure: Procedure, job: Job) -> Procedure:
     """Returns the procedure with the same steps as its job, and with what is unknown about them."""
-    if procedure.lines and job.prediction.unknown_effects:
+    if procedure.steps and job.prediction.unknown_effects:
         unknown = "; ".join(job.prediction.unknown_effects)
         procedure = procedure._replace(why=f"{procedure.why}; not predicted: {unknown}")
     variants = [with_standby(rollout) for rollout in procedure.rollouts]
-    if job.work in variants and procedure.lines_with_standby:
-        return procedure._replace(lines=procedure.lines_with_standby)
+    if job.work in variants and procedure.steps_with_standby:
+        return procedure._replace(steps=procedure.steps_with_standby)
     return procedure
 
 
@@ -574,10 +577,10 @@ def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str
 
 def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
-    lines = (_UNSAFE_WARNING, *without_prompt(procedure.lines)) if procedure.lines else ()
+    lines = (_UNSAFE_WARNING, *without_prompt(procedure.steps)) if procedure.steps else ()
     return procedure._replace(
         why="; ".join(prediction.objections),
-        lines=(*prediction.way_forward, *lines),
+        steps=(*prediction.way_forward, *lines),
         rollouts=(),
         unmet=prediction.unmet,
         way_forward=prediction.way_forward,
@@ -587,8 +590,8 @@ def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
 def _with_check(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Warns the person who follows a procedure. Its rollouts stay, as they are judged with all nodes."""
     why = "; ".join((procedure.why, *prediction.objections))
-    lines = _mark_unsafe(procedure, prediction).lines
-    return procedure._replace(why=why, lines=lines, way_forward=prediction.way_forward)
+    steps = _mark_unsafe(procedure, prediction).steps
+    return procedure._replace(why=why, steps=steps, way_forward=prediction.way_forward)
 
 
 def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:

@@ -13,7 +13,7 @@ from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.files.proxmox import is_installed
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import running_programs
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import AUTHKEY
@@ -22,7 +22,7 @@ from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.storage import holds_data
-from hadoctor.phrase import either, listed
+from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.gate.addresses_in_use import addresses_before_first_start
 from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
 from hadoctor.repair.gate.handover import starts_without_others
@@ -81,18 +81,22 @@ from hadoctor.repair.work.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, WITH_SSH, Unmet
+from hadoctor.repair.work.refusal import WITH_SSH, Unmet, or_from_a_workstation
 from hadoctor.repair.work.step import Argv, ClusterEvent, Harm, Run, Step
 from hadoctor.repair.work.step_events import step_events
 from hadoctor.scheduler.cib_xml import expected_members, in_maintenance
 
 _RESTART_IF_ALL_ARE_SILENT = (
-    "If 'crm_mon -1' still fails on every node after a minute, no service can move. If you accept that"
-    " they may stop, run this on all nodes at once:",
-    "  systemctl restart pacemaker",
+    instruction(
+        "If 'crm_mon -1' still fails on every node after a minute, no service can move. If you accept that"
+        " they may stop, run this on all nodes at once",
+        sh("systemctl restart pacemaker"),
+    ),
 )
-_FIX = "  hadoctor diagnose --fix"
-_FIND_CAUSE = ("Find out why, as root:", f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}")
+_FIX = instruction("", FIX_COMMAND)
+_FIND_CAUSE = (
+    instruction("Find out why, as root", or_from_a_workstation(sh("hadoctor diagnose --all"))),
+)
 
 
 class EventContext(NamedTuple):
@@ -155,10 +159,10 @@ def _reload(context: EventContext) -> Iterator[Unmet]:
         return
     paths = _files_of_reload(context, settings)
     by_hand = (
-        "By hand, check that this prints the same on all nodes:",
-        sh("  sha256sum -- {}", paths),
-        "Only then, on one node:",
-        "  corosync-cfgtool -R",
+        instruction(
+            "By hand, check that this prints the same on all nodes", sh("sha256sum -- {}", paths)
+        ),
+        instruction("Only then, on one node", sh("corosync-cfgtool -R")),
     )
     if len(members) != model.nodes[node].members:
         why = "a reload activates the files of all members, and not all of them could be read"
@@ -166,8 +170,10 @@ def _reload(context: EventContext) -> Iterator[Unmet]:
         return
     for path in paths:
         copy = (
-            "Give all nodes the same file first:",
-            f"  hadoctor diagnose --all --fix{OR_FROM_A_WORKSTATION}",
+            instruction(
+                "Give all nodes the same file first",
+                or_from_a_workstation(sh("hadoctor diagnose --all --fix")),
+            ),
         )
         if unread := [name for name in members if model.file(name, path) is None]:
             yield Unmet(f"{path} cannot be read on {listed(unread)}", copy)
@@ -387,8 +393,10 @@ def _quorum_gain(context: EventContext) -> Iterator[Concern]:
         if outside and not is_complete:
             why = f"{node} could get quorum while {listed(outside)} may run services"
             connect = (
-                "First connect the nodes:",
-                f"  hadoctor diagnose --all --fix{OR_FROM_A_WORKSTATION}",
+                instruction(
+                    "First connect the nodes",
+                    or_from_a_workstation(sh("hadoctor diagnose --all --fix")),
+                ),
             )
             yield Unmet(why, connect, needs_ssh=bool(unread))
     elif not any(other.quorate for other in status.nodes.values()):
@@ -474,9 +482,11 @@ def _fencing_of_healthy_nodes(context: EventContext) -> Iterator[Unmet]:
         fenced = _to_be_fenced(context, name, exposed)
         if fenced and context.model.may_have_quorum(name, status.nodes.keys() - absent):
             way_forward = (
-                f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
-                " starts Pacemaker when all nodes are members:",
-                "  systemctl stop pacemaker",
+                instruction(
+                    f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
+                    " starts Pacemaker when all nodes are members",
+                    sh("systemctl stop pacemaker"),
+                ),
             )
             yield Unmet(f"with quorum, {name} would fence {listed(sorted(fenced))}", way_forward)
             return
@@ -522,8 +532,10 @@ def _end_of_maintenance(context: EventContext) -> Iterator[Unmet]:
         return
     for loss in second_copies(state.cluster):
         way_forward = (
-            "That record may be out of date. Have the cluster probe again:",
-            sh("  crm_resource --refresh --force --resource={}", loss.subject),
+            instruction(
+                "That record may be out of date. Have the cluster probe again",
+                sh("crm_resource --refresh --force --resource={}", loss.subject),
+            ),
             "If it still runs twice, stop one copy by hand, and probe once more.",
         )
         yield Unmet(loss.text, way_forward, resources=(loss.subject,))
@@ -582,7 +594,7 @@ def _stop(context: EventContext) -> Iterator[Unmet]:
     if COROSYNC in step.units:
         objections += proxmox_stop_objections(access, status, step.nodes)
     objections += stop_objections(status, step, maintenance=context.in_maintenance)
-    plan = sh("  hadoctor plan --stop {}", step.nodes[0])
+    plan = instruction("", sh("hadoctor plan --stop {}", step.nodes[0]))
     is_silent = status.running(PACEMAKER) and status.pacemaker(step.nodes) is None
     if is_silent and PACEMAKER in step.units:
         yield from _each(

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple, TypeVar
 
-from hadoctor.phrase import either, listed
+from hadoctor.command import commands_in, in_order, instruction, sh
+from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.health import (
     Approval,
     LiveLoss,
     LossKind,
 )
-from hadoctor.repair.work.refusal import OR_FROM_A_WORKSTATION, Unmet
+from hadoctor.repair.work.refusal import Unmet, or_from_a_workstation
 from hadoctor.repair.work.step import ClusterEvent, Disruption, Harm
 from hadoctor.scheduler.transition import ClusterAction
 
@@ -24,17 +25,26 @@ _OUTAGES = (
     LossKind.FENCED,
 )
 _RESOLVE_FIRST = (
-    "Resolve that first. This shows the state of all nodes:",
-    f"  hadoctor diagnose --all{OR_FROM_A_WORKSTATION}",
+    instruction(
+        "Resolve that first. This shows the state of all nodes",
+        or_from_a_workstation(sh("hadoctor diagnose --all")),
+    ),
 )
 
 
 _OUTDATED_PEERS = (
-    "The others may run with older settings than their files. Run this there, and decline ssh:",
-    "  hadoctor diagnose --fix",
+    instruction(
+        "The others may run with older settings than their files. Run this there, and decline ssh",
+        FIX_COMMAND,
+    ),
     "Or check that corosync.conf and the key are the same everywhere. Then stop the cluster on all nodes,"
     " which stops its services, and repair again.",
 )
+
+
+def _beginning(way_forward: tuple[str, ...]) -> tuple[str, ...]:
+    """Returns the first step if it has a command, and otherwise the first two."""
+    return way_forward[: 1 if any(map(commands_in, way_forward[:1])) else 2]
 
 
 class Risk(NamedTuple):
@@ -278,7 +288,7 @@ class Prediction(NamedTuple):
         """Returns each objection on one line with the first way forward."""
         ways = {item.why: item.way_forward for item in self.unmet}
         return tuple(
-            f"{why}. {' '.join(map(str.strip, ways.get(why, _RESOLVE_FIRST)[:2]))}"
+            in_order(f"{why}.", *_beginning(ways.get(why, _RESOLVE_FIRST)))
             for why in self.objections
         )
 

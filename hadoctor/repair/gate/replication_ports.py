@@ -8,6 +8,7 @@ from hadoctor.collect.probe.applications.drbd_status import drbd_with_links
 from hadoctor.collect.probe.firewall import firewall, firewall_units
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import World
+from hadoctor.command import prefixed
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_ports import ClosedDrbdPort, closed_drbd_ports, is_used
 from hadoctor.facts.node.drbd_status import Drbd
@@ -61,7 +62,7 @@ def _risk(node: str, port: ClosedDrbdPort) -> Risk:
         harm=Harm.WRITES,
         subjects=(node,),
         sentence=f"{text}; to avoid that, first {port.advice}",
-        way_out=f"on {node}, {port.advice}",
+        way_out=prefixed(f"on {node}, ", port.advice),
     )
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -62,7 +62,10 @@ def second_primaries(status: ClusterStatus) -> Iterator[Unmet]:
             " repair again:",
             # Its CIB names it as the primary, and could win when it joins again.
             SET_ASIDE_BY_HAND,
-            "When the repair has connected the nodes, and not before: systemctl start pacemaker",
+            in_order(
+                "When the repair has connected the nodes, and not before",
+                sh("systemctl start pacemaker"),
+            ),
         )
         yield Unmet(why, way_forward)
 
@@ -220,7 +223,12 @@ def mounts_before_join(
 def _hidden_mount(node: str, sighting: Sighting) -> Unmet:
     why = f"{node} has {sighting.evidence}, so {sighting.resource} could mount it a second time"
     return Unmet(
-        why, (f"Unmount it on {node}, and then repair again:", sh("  {}", sighting.stop_command))
+        why,
+        (
+            instruction(
+                f"Unmount it on {node}, and then repair again", sh("{}", sighting.stop_command)
+            ),
+        ),
     )
 
 
@@ -306,13 +314,15 @@ def objections_to(
         way_forward: tuple[str, ...] = (keep_running(listed(primaries), node), "Then repair again.")
     elif PACEMAKER in status.nodes[node].running:
         way_forward = (
-            f"Run this on {node}. Pacemaker then finds that copy, and may stop it until you repair again:",
-            sh("  crm_resource --refresh --node {}", status.uname(node)),
+            instruction(
+                f"Run this on {node}. Pacemaker then finds that copy, and may stop it until you repair again",
+                sh("crm_resource --refresh --node {}", status.uname(node)),
+            ),
         )
     else:
         way_forward = (
             f"Stop that copy on {node}, and then repair again:",
-            *(sh("  {}", copy.sighting.stop_command) for copy in copies),
+            *(instruction("", sh("{}", copy.sighting.stop_command)) for copy in copies),
         )
     yield Unmet(why, way_forward)
 

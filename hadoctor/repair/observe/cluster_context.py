@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, instruction, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
@@ -189,10 +189,10 @@ def local_name(
 def distribution_lines(
     identity: Identity | Unknown, command: Callable[[Distribution], Command]
 ) -> list[str]:
-    """Returns the command for this distribution as a line, or a choice of lines if it is unknown."""
+    """Returns the command for this distribution, or a step for each distribution if it is unknown."""
     if not isinstance(identity, Unknown) and identity.distribution:
-        return [sh("$ {}", command(identity.distribution))]
-    names: dict[str, list[str]] = {}
+        return [command(identity.distribution)]
+    names: dict[Command, list[str]] = {}
     for distribution in DISTRIBUTIONS:
         names.setdefault(command(distribution), []).append(distribution.name)
-    return [f"On {' and '.join(group)}: {line}" for line, group in names.items()]
+    return [instruction(f"On {' and '.join(group)}", line) for line, group in names.items()]

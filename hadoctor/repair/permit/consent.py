@@ -121,5 +121,5 @@ class StopConsent:
         if self._confirmed_by_option:
             return ""
         if yes:
-            return sh("it stops all nodes, which needs --stop-cluster {}", name)
+            return f"it stops all nodes, which needs {sh('--stop-cluster {}', name)}"
         return "" if operator.ask_cluster_name(name) in self._names else "its name was not typed"

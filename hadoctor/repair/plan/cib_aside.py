@@ -6,11 +6,14 @@ yes on each node could otherwise remove every copy of the resources.
 
 from __future__ import annotations
 
+from hadoctor.command import instruction, sh
 from hadoctor.repair.on_node.saved_cibs import EMPTY_CIB, PACEMAKER_FOLDER, SAVED_FOLDER
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.step import NO_EVENT, ClusterEvent, Disruption, Repair, Run
 
-SET_ASIDE_BY_HAND = f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside"
+SET_ASIDE_BY_HAND = instruction(
+    "", sh("systemctl stop pacemaker && mv {} /root/cib-aside", PACEMAKER_FOLDER)
+)
 STOP_PACEMAKER = Run(("systemctl", "stop", PACEMAKER), (ClusterEvent.STOP,), limit=1800.0)
 ASIDE_FOLDER = f"{SAVED_FOLDER}/aside"
 _INSTALL = ("install", "-o", "hacluster", "-g", "haclient", "-m")

@@ -71,10 +71,10 @@ class Context(NamedTuple):
             title,
             symptoms_of(self.findings if cures is None else cures),
             why,
-            tuple(line for script in scripts for line in script.lines),
+            tuple(line for script in scripts for line in script.steps),
             rollouts=tuple(script.rollout for script in scripts if script.rollout),
-            lines_with_standby=tuple(
-                line for script in scripts for line in script.lines_with_standby or script.lines
+            steps_with_standby=tuple(
+                line for script in scripts for line in script.steps_with_standby or script.steps
             ),
             actions=tuple(action for script in scripts for action in script.actions),
         )

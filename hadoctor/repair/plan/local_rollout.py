@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
+from hadoctor.command import instruction
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
@@ -201,7 +202,7 @@ def _refused_for_sbd(
     )
     lines = (*WITH_SSH, condition, *steps_on_each_node(actions))
     return procedure._replace(
-        why=why, lines=lines, rollouts=(), unmet=(Unmet(why, lines, needs_ssh=True),)
+        why=why, steps=lines, rollouts=(), unmet=(Unmet(why, lines, needs_ssh=True),)
     )
 
 
@@ -219,7 +220,7 @@ def _doubts_about_restart(
     services = "its services" if is_seen else "any services that it runs"
     yield Unmet(
         f"{services} would be down until {others} is back, and it is not known whether {others} runs",
-        (f"First run this on {others}:", f"  {FIX_COMMAND}"),
+        (instruction(f"First run this on {others}", FIX_COMMAND),),
         risk=f"{host.name} stops {services} until {others} is back, and {others} may not be running",
         harm=Harm.OUTAGE,
     )
@@ -276,7 +277,7 @@ def _local_procedure(
         title=f"{title} on {rollout.nodes[0]}",
         cures=cures,
         why="",
-        lines=(),
+        steps=(),
         urgency=Urgency.FIRST,
         rollouts=(rollout,),
     )

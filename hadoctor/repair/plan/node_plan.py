@@ -11,6 +11,7 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.world import World
+from hadoctor.command import Command, instruction, sh, step_rows
 from hadoctor.engine import Report
 from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.facts import Facts, Unknown
@@ -24,7 +25,7 @@ from hadoctor.repair.plan.context import Context, Planner
 from hadoctor.repair.plan.healthy_peers import HealthyPeers
 from hadoctor.repair.plan.intents import intent_of_finding
 from hadoctor.repair.work.actions import CONF, WhileStopped, flatten
-from hadoctor.repair.work.procedure import Procedure, repair_lines
+from hadoctor.repair.work.procedure import Procedure, repair_lines, without_prompt
 from hadoctor.repair.work.step import Repair, Run, Step, WriteFile
 from hadoctor.target import Targets
 from hadoctor.thing import Thing
@@ -131,7 +132,7 @@ def _with_unchecked_units(
     if not isinstance(units := dependents(), Unknown):
         return procedure
     note = f"Not checked: which other units stop with the cluster, and need a start ({units.why})."
-    return procedure._replace(lines=(*procedure.lines, note))
+    return procedure._replace(steps=(*procedure.steps, note))
 
 
 def _merge_duplicates(procedures: list[Procedure]) -> tuple[Procedure, ...]:
@@ -141,12 +142,22 @@ def _merge_duplicates(procedures: list[Procedure]) -> tuple[Procedure, ...]:
         key = (
             procedure.title,
             procedure.why,
-            *(line for line in procedure.lines if line.startswith(("$", " "))),
+            *(
+                text
+                for step in procedure.steps
+                for _, text in step_rows(step)
+                if _is_verbatim(text)
+            ),
         )
         first = merged.setdefault(key, procedure)
         new_cures = tuple(symptom for symptom in procedure.cures if symptom not in first.cures)
         merged[key] = first._replace(cures=first.cures + new_cures)
     return tuple(merged.values())
+
+
+def _is_verbatim(row: str) -> bool:
+    """Returns whether a row is a command, or quotes a file."""
+    return isinstance(row, Command) or row.startswith(" ")
 
 
 def _arguments(planner: Planner, facts: Facts) -> dict[str, Any] | None:
@@ -161,15 +172,19 @@ _STOP_LINE = re.compile(r"\b(?:stop|restart) (?:pacemaker )?corosync(?![\w-])|co
 def with_ha_paused(procedure: Procedure) -> Procedure:
     """Pauses the HA manager of Proxmox VE in a procedure that stops corosync, as its watchdog resets a node
     without quorum. The commands lose their `$` prompt, which would mark them as safe to paste."""
-    if not any(map(_STOP_LINE.search, procedure.lines)):
+    if not any(map(_STOP_LINE.search, procedure.steps)):
         return procedure
     lines = (
         f"Before corosync stops, {PAUSE_HA}.",
-        *(re.sub(r"^\$ ", "  ", line) for line in procedure.lines),
+        *without_prompt(procedure.steps),
         "When all nodes have quorum again, start pve-ha-crm and pve-ha-lrm on them.",
-        "If you have disarmed the HA manager instead: ha-manager crm-command arm-ha",
+        instruction(
+            "",
+            sh("ha-manager crm-command arm-ha"),
+            condition="If you have disarmed the HA manager instead",
+        ),
     )
-    return procedure._replace(lines=lines)
+    return procedure._replace(steps=lines)
 
 
 KEYS = ("/etc/corosync/authkey", "/etc/pacemaker/authkey")

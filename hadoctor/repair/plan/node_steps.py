@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NoReturn
 
-from hadoctor.command import sh
+from hadoctor.command import Command, Instructions, instruction, sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.phrase import either, listed
 from hadoctor.repair.work.actions import (
@@ -31,7 +31,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.step import check_command
 
-_WAIT_FOR_IDLE = "  crm_resource --wait"
+_WAIT_FOR_IDLE = instruction("", sh("crm_resource --wait"))
 _WHEN_ONLINE = "Wait until 'crm_mon -1' shows all nodes again."
 
 
@@ -46,7 +46,7 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
             case Require(need, nodes):
                 yield f"Check {listed(nodes, len(nodes))}, and continue only if {need.value}."
             case Expect(nodes, command, text):
-                yield from _on(nodes, sh("{}", command))
+                yield _on(nodes, sh("{}", command))
                 yield (
                     f"Continue only if that shows '{text}'."
                     if text
@@ -56,29 +56,29 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
                 yield from _install(action)
             case Reload(node):
                 yield "Continue only if all members have the same corosync.conf and the same key."
-                yield from _on([node], "corosync-cfgtool -R")
+                yield _on([node], sh("corosync-cfgtool -R"))
             case Start(nodes, units):
                 yield from _start(nodes, units)
             case Execute(nodes, command):
-                yield from _on(nodes, sh("{}", command))
+                yield _on(nodes, sh("{}", command))
             case SetProperty(name, value):
-                yield from _set_property(name, value)
+                yield _set_property(name, value)
             case WhileStopped(nodes, units, inner):
                 # Pacemaker must have left all nodes before any of them loses quorum.
                 for unit in reversed(units):
-                    yield from _on(nodes, sh("systemctl stop -- {}", unit))
+                    yield _on(nodes, sh("systemctl stop -- {}", unit))
                 yield from steps_on_each_node(inner)
                 yield from _start(nodes, units)
             case InMaintenance(inner):
-                yield from (*_set_property("maintenance-mode", "true"), _WAIT_FOR_IDLE)
+                yield from (_set_property("maintenance-mode", "true"), _WAIT_FOR_IDLE)
                 yield from (*steps_on_each_node(inner), _WHEN_ONLINE)
                 yield "Leave the next step out if maintenance mode was on before."
-                yield from _set_property("maintenance-mode", "false")
+                yield _set_property("maintenance-mode", "false")
             case OnStandby(node, inner):
                 yield f"Continue only if the other nodes can take over from {node}, with current data."
-                yield from (*_on([node], "crm_standby --lifetime reboot -v on"), _WAIT_FOR_IDLE)
+                yield from (_on([node], sh("crm_standby --lifetime reboot -v on")), _WAIT_FOR_IDLE)
                 yield from (*steps_on_each_node(inner), _WHEN_ONLINE)
-                yield from _on([node], "crm_standby --lifetime reboot --delete")
+                yield _on([node], sh("crm_standby --lifetime reboot --delete"))
             case _:
                 # mypy rejects a kind of action that is missing above.
                 _: NoReturn = action
@@ -89,20 +89,20 @@ def diff_lines(path: str, edit: TextEdit) -> list[str]:
     return [f"  {line}" for line in changes]
 
 
-def _on(nodes: Sequence[str], command: str) -> tuple[str, str]:
-    return f"On {listed(nodes, len(nodes))}:", f"  {command}"
+def _on(nodes: Sequence[str], command: Command) -> Instructions:
+    return instruction(f"On {listed(nodes, len(nodes))}", command)
 
 
-def _set_property(name: str, value: str) -> tuple[str, str]:
+def _set_property(name: str, value: str) -> Instructions:
     change = f"--update={value}" if value else "--delete"
-    return "On one node:", sh("  {}", ["crm_attribute", f"--name={name}", change])
+    return instruction("On one node", sh("{}", ["crm_attribute", f"--name={name}", change]))
 
 
 def _start(nodes: Sequence[str], units: Sequence[str]) -> Iterator[str]:
     for unit in units:
         if unit == PACEMAKER and COROSYNC in units:
             yield "Wait until 'corosync-quorumtool' lists all nodes, or Pacemaker may fence them."
-        yield from _on(nodes, sh("systemctl start -- {}", unit))
+        yield _on(nodes, sh("systemctl start -- {}", unit))
 
 
 def _install(file: Install) -> Iterator[str]:
@@ -112,7 +112,7 @@ def _install(file: Install) -> Iterator[str]:
         case PeerCopy(sources):
             yield f"Copy {file.path} from {either(sources)} to {nodes}, {access}."
         case NewKey(maker):
-            yield from _on([maker], sh("corosync-keygen -k {}", file.path))
+            yield _on([maker], sh("corosync-keygen -k {}", file.path))
             yield f"Copy that file to the other nodes, {access}."
         case TextEdit() if file.keeps_text:
             yield f"Check that {file.path} is the same on {nodes}."
@@ -120,4 +120,4 @@ def _install(file: Install) -> Iterator[str]:
             yield f"On {nodes}, change {file.path}:"
             yield from diff_lines(file.path, edit)
     if file.check:
-        yield from _on(file.nodes, check_command(file.check, file.path))
+        yield _on(file.nodes, check_command(file.check, file.path))

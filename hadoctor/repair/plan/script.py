@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.command import Command, is_plain, sh
+from hadoctor.command import Command, in_order, is_plain, sh
 from hadoctor.finding import Reported
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, with_standby
@@ -118,10 +118,12 @@ def _all_lines(writer: ShellWriter, actions: Sequence[Action]) -> Iterator[str]:
         key = writer.cluster.key_file
         reloads = any(isinstance(action, Reload) for action in flat)
         if key and reloads and all(file.path != key for file in files):
-            yield sh("First check that this prints the same on all nodes: sha256sum {}", key)
+            yield in_order(
+                "First check that this prints the same on all nodes", sh("sha256sum {}", key)
+            )
     if files:
         yield _preparation_heading(files, required)
-        yield "$ " + fail_fast(
+        yield fail_fast(
             *variable,
             sh("rm -f -- {}", [new_path(file) for file in files]),
             *map(writer.requirement_check, required),
@@ -129,9 +131,9 @@ def _all_lines(writer: ShellWriter, actions: Sequence[Action]) -> Iterator[str]:
             *map(writer.create_file, files),
         )
     yield from _announcement(writer.cluster, flat)
-    yield "$ " + _join_commands([*variable, *writer.commands(actions)])
+    yield _join_commands([*variable, *writer.commands(actions)])
     if any(isinstance(action, Reload) for action in actions):
-        yield "$ corosync-quorumtool -s"
+        yield sh("corosync-quorumtool -s")
 
 
 def _join_commands(commands: list[Command]) -> Command:

@@ -28,7 +28,7 @@ class Outage(NamedTuple):
     text: str
     way_back: tuple[str, ...] = ()
     """The commands that bring it back, for any member. There are none if the cause is not known."""
-    later: tuple[str, ...] = ()
+    later: tuple[Command, ...] = ()
     """The commands that take those back, once the cause is corrected."""
 
 

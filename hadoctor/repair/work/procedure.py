@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Command, in_order, instruction, plain_lines, sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.repair.work import cib_patch
 from hadoctor.repair.work.actions import Action, Rollout
@@ -26,8 +26,9 @@ from hadoctor.repair.work.step import (
     check_command,
 )
 
-PROBE_AGAIN = (
-    "First, for each resource that was started or stopped by hand: crm_resource --refresh -r NAME"
+PROBE_AGAIN = in_order(
+    "First, for each resource that was started or stopped by hand",
+    sh("crm_resource --refresh -r NAME"),
 )
 
 
@@ -46,8 +47,8 @@ class Procedure(NamedTuple):
     cures: tuple[CuredSymptom, ...]  # the findings that it fixes
     why: str
     """Why it is not done automatically."""
-    lines: tuple[str, ...]
-    """The steps; a line that begins with `$ ` is a command."""
+    steps: tuple[str, ...]
+    """Sentences, `Instructions`, and commands. A command by itself is safe without a condition."""
     urgency: Urgency = Urgency.AFTER
     rollouts: tuple[Rollout, ...] = ()
     """The same steps as data, in alternatives. hadoctor carries out the first one whose requirements hold."""
@@ -55,7 +56,7 @@ class Procedure(NamedTuple):
     """The title when hadoctor carries it out, if `title` asks a human to decide."""
     repair: Repair | None = None
     """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
-    lines_with_standby: tuple[str, ...] = ()
+    steps_with_standby: tuple[str, ...] = ()
     """The steps to print instead, if the gate only allows the restarts with a standby of each node."""
     is_proposed: bool = False
     """Whether it rests on a choice to which a person must agree."""
@@ -64,7 +65,7 @@ class Procedure(NamedTuple):
     unmet: tuple[Unmet, ...] = ()
     """The preconditions for which the gate has refused it."""
     way_forward: tuple[str, ...] = ()
-    """If the gate objects: the first of `lines`, which say what to do instead of the refused steps."""
+    """If the gate objects: the first of `steps`, which say what to do instead of the refused steps."""
     evidence: tuple[str, ...] = ()
     """What speaks for a proposed change."""
     later_effect: str = ""
@@ -78,12 +79,17 @@ class Procedure(NamedTuple):
     who: str = ""
     """A state that it ends, and that somebody may have set on purpose."""
     edit_commands: tuple[str, ...] = ()
-    """If it edits the CIB: the commands among `lines` that do so."""
+    """If it edits the CIB: the commands among `steps` that do so."""
+
+    @property
+    def lines(self) -> tuple[str, ...]:
+        """Returns the steps as lines of text, for machine formats."""
+        return plain_lines(self.steps)
 
 
-def without_prompt(lines: Iterable[str]) -> list[str]:
-    """Removes the `$` from commands, to show that a human must first check the condition above them."""
-    return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
+def without_prompt(steps: Iterable[str]) -> list[str]:
+    """Takes the `$` from commands, to show that a human must first check the condition above them."""
+    return [instruction("", step) if isinstance(step, Command) else step for step in steps]
 
 
 def repair_lines(repair: Repair) -> Iterator[str]:
@@ -102,23 +108,23 @@ def _step_lines(step: Step) -> Iterator[str]:
         if _is_text(before + after):
             yield from masked_diff(before, after, step.path, step.path, 1, is_own_edit=True)
         if step.check:
-            yield "$ " + check_command(step.check, step.path)
+            yield check_command(step.check, step.path)
     elif isinstance(step, SetAccess):
         path, access = step.path, step.after
         yield sh(
-            "$ chown -- {0}:{1} -- {2}; chmod {3} {2}",
+            "chown -- {0}:{1} -- {2}; chmod {3} {2}",
             access.owner,
             access.group,
             path,
             f"{access.mode:04o}",
         )
     elif isinstance(step, MakeFolder):
-        yield sh("$ mkdir -- {}    # {}", step.path, str(step.access))
+        yield sh("mkdir -- {}    # {}", step.path, str(step.access))
     elif isinstance(step, Run) and (changes := cib_patch.patch_diff(step)):
         yield "Change the CIB:"
         yield from (f"  {line}" for line in changes)
     elif isinstance(step, NftRule) or step.do != NO_OP:
-        yield sh("$ {}", step.command if isinstance(step, NftRule) else step.do)
+        yield sh("{}", step.command if isinstance(step, NftRule) else step.do)
 
 
 def _is_text(data: bytes) -> bool:
@@ -130,21 +136,21 @@ def _is_text(data: bytes) -> bool:
 
 
 class Script(NamedTuple):
-    """A part of a procedure: lines, and the rollout from which they were written."""
+    """A part of a procedure: steps, and the rollout from which they were written."""
 
-    lines: tuple[str, ...]
+    steps: tuple[str, ...]
     rollout: Rollout | None
     """None if hadoctor must not carry it out."""
-    lines_with_standby: tuple[str, ...] = ()
-    """The lines for the same restarts with a standby of each node; empty if there is no such variant."""
+    steps_with_standby: tuple[str, ...] = ()
+    """The steps for the same restarts with a standby of each node; empty if there is no such variant."""
     actions: tuple[Action, ...] = ()
 
     def after_human_check(self) -> Script:
         """Returns the script without the `$` that marks commands as safe to paste, as a human must check a
         condition first. The rollout stays, because hadoctor can check that condition itself."""
         return self._replace(
-            lines=tuple(without_prompt(self.lines)),
-            lines_with_standby=tuple(without_prompt(self.lines_with_standby)),
+            steps=tuple(without_prompt(self.steps)),
+            steps_with_standby=tuple(without_prompt(self.steps_with_standby)),
         )
 
     def for_human_only(self) -> Script:

@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.command import Command, instruction, sh
 from hadoctor.repair.work.step import Harm
 
-OR_FROM_A_WORKSTATION = "    # from a workstation, add --on NODE"
-"""Follows a command with --all in a way forward, as the gate does not know where its user is."""
-WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
+WITH_SSH = (instruction("With ssh, hadoctor can check this", sh("hadoctor diagnose --all --fix")),)
 """Begins a way forward, and is left out for a user whose ssh has just failed."""
+
+
+def or_from_a_workstation(command: Command) -> Command:
+    """Adds a comment to a command with --all, as the gate does not know where its user is."""
+    return sh("{}    # from a workstation, add --on NODE", command)
 
 
 class Unmet(NamedTuple):

@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TextIO
 
+from hadoctor.command import plain_lines
 from hadoctor.diagnosis.cures import Cure
 from hadoctor.diagnosis.current_transition import headline_without_results
 from hadoctor.diagnosis.health import judge_health
@@ -135,7 +136,7 @@ def document(
 def _next_step(step: NextCommand | Cure) -> Html:
     if isinstance(step, Cure):
         advice = tag("p", styled(next_line(step)[1:]))
-        steps = "\n".join(map(printable, step.steps))
+        steps = "\n".join(map(printable, plain_lines(step.steps)))
         return tag("div", advice, tag("pre", steps)) if steps else advice
     return tag("p", styled(next_line(step)[:-1]), code(step.command))
 

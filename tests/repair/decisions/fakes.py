@@ -25,6 +25,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.command import sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
@@ -439,7 +440,7 @@ class FakePlanner:
         works = (job.work for job in self._jobs if job.node == "n1")
         procedures = (
             Procedure(
-                job.title, job.cures, "it needs all nodes", ("$ ssh n2",), rollouts=(job.work,)
+                job.title, job.cures, "it needs all nodes", (sh("ssh n2"),), rollouts=(job.work,)
             )
             for job in self._jobs
             if isinstance(job.work, Rollout)

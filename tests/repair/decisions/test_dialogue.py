@@ -10,6 +10,7 @@ import pytest
 
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.command import sh
 from hadoctor.engine import Cause
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
@@ -446,7 +447,7 @@ def test_the_undo_names_a_repair_from_before_the_connection_without_its_node(dia
 
 @table("options, asked", {"plain": ("--fix", "ssh"), "selected": ("--fix --select RUN017", "")})
 def test_steps_that_only_a_person_can_take_are_shown(diagnose, monkeypatch, options, asked):
-    steps = Procedure("look", repair(code="RUN017").cures, "it needs eyes", ("$ look here",))
+    steps = Procedure("look", repair(code="RUN017").cures, "it needs eyes", (sh("look here"),))
     diagnosis = FakeCluster().diagnosis(NODE)._replace(report=report_with("RUN017"))
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     monkeypatch.setattr(FakePlanner, "plan_here", lambda *_: Plan((), (steps,)))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.command import commands_in, sh
 from hadoctor.diagnosis.health import Operation
 from hadoctor.engine import Cause
 from hadoctor.finding import Applicability, Fix, Severity, guided
@@ -151,8 +152,8 @@ def disagreement():
     return Cause(reported._replace(finding=reported.finding._replace(why="ports differ", fix=fix)))
 
 
-SEARCH = Procedure("look there", repair(code="RUN029").cures, "", ("$ ssh n2",))
-START = Procedure("start pacemaker", repair("b").cures, "", ("$ start",))
+SEARCH = Procedure("look there", repair(code="RUN029").cures, "", (sh("ssh n2"),))
+START = Procedure("start pacemaker", repair("b").cures, "", (sh("start"),))
 COPY = EDIT.work._replace(actions=(Install(("n1",), "/key", PeerCopy(ABSENT)),))
 UNSURE = Referral(ABSENT, may_need_ssh=True)
 
@@ -239,7 +240,7 @@ def test_nobody_is_sent_to_a_node_that_is_off(diagnose, monkeypatch, typed, is_s
 @table("unmet, is_named", {"no refusal": ((), True), "a refusal": ((Unmet("unsafe", ()),), False)})
 def test_pcs_is_no_way_round_the_gate(diagnose, monkeypatch, unmet, is_named):
     diagnosis = diagnosed(NODE, "RUN029")
-    plan = RepairPlan((), (), {"n1": Plan((), (START._replace(lines=(), unmet=unmet),))}, ABSENT)
+    plan = RepairPlan((), (), {"n1": Plan((), (START._replace(steps=(), unmet=unmet),))}, ABSENT)
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: plan)
     monkeypatch.setattr(type(diagnosis), "facts", facts_with_pcsd({}))
@@ -255,7 +256,7 @@ def test_the_question_about_ssh_follows_the_finding_that_needs_it(diagnose, monk
 
 
 def test_a_refused_change_without_steps_is_not_called_the_next_one(diagnose, monkeypatch):
-    refused = START._replace(why="it is unsafe", lines=())
+    refused = START._replace(why="it is unsafe", steps=())
     plan = RepairPlan((), (), {"n1": Plan((), (refused,))}, ABSENT)
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: plan)
     said = diagnose(FakeCluster(), "--fix", "n\n").stdout
@@ -325,7 +326,7 @@ def test_a_resource_has_a_cause_on_each_node(diagnose, monkeypatch, code, about,
 
 
 def test_a_refusal_has_a_way_forward_for_a_workstation():
-    assert "add --on NODE" in Prediction().way_forward[1]
+    assert "add --on NODE" in commands_in(Prediction().way_forward[0])[0]
 
 
 def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypatch):
@@ -551,7 +552,10 @@ def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
 def test_a_refusal_ends_with_its_way_forward(diagnose, monkeypatch, options, typed, has_steps):
     way = ("Stop the copy.",)
     refused = START._replace(
-        why="it is unsafe", lines=(*way, "$ start"), unmet=(Unmet("unsafe", way),), way_forward=way
+        why="it is unsafe",
+        steps=(*way, sh("start")),
+        unmet=(Unmet("unsafe", way),),
+        way_forward=way,
     )
     monkeypatch.setattr(
         FakePlanner, "plan", lambda *_: RepairPlan((), (), {"n1": Plan((), (refused,))})

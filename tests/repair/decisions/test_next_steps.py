@@ -57,7 +57,7 @@ def steps(code, *, refused=False, **fields):
     way = ("Stop the copy on n2.",) if refused else ()
     unmet = (Unmet("it is unsafe", way),) if refused else ()
     cures = repair(code=code).cures
-    lines = (*way, "$ restart it")
+    lines = (*way, sh("restart it"))
     return Procedure("restart", cures, "why", lines, unmet=unmet, way_forward=way, **fields)
 
 
@@ -111,7 +111,7 @@ ABSENT = cause("RUN029", guided("switch it on"))
 HARD_ERROR = steps("RUN044", is_cleanup=True)
 FAILED_FIX = JobResult(OPEN, "id", Status.UNDONE, "it did not help")
 BY_SSH = (*WITH_SSH, "Compare them.")
-NEEDS_SSH = steps("RUN432", refused=True)._replace(lines=BY_SSH, way_forward=BY_SSH)
+NEEDS_SSH = steps("RUN432", refused=True)._replace(steps=BY_SSH, way_forward=BY_SSH)
 IN_CIB = Source(LIVE_CIB, b"<cib/>").span(0, 1)
 WRONG_NIC = cause("RES014", guided("remove nic"), about=tuple(resources("db")), at=IN_CIB)._replace(
     consequences=(failure().finding,)
@@ -164,7 +164,7 @@ def with_risk(job, **fields):
     "the cause has a fix": (ended(), (PORT,), "next, by hand, on n1: accept tcp/80"),
     "on two nodes": (ended(), (PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
-    "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), "$ restart it"),
+    "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), sh("restart it")),
     "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
     "it has neither": (ended(), (cause("RUN432"),), "correct line 1 of x, as RUN432 reports"),
     "its job was not tried": (ended(jobs=(OPEN,)), (PORT,), "diagnose --fix"),

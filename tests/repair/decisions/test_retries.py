@@ -3,6 +3,7 @@
 from types import SimpleNamespace
 
 from hadoctor import thing
+from hadoctor.command import instruction, sh
 from hadoctor.repair import retry_planner
 from hadoctor.repair.gate.cib_effects import cleanups_of
 from hadoctor.repair.gate.jobs import RepairPlan
@@ -191,7 +192,9 @@ def test_the_steps_for_a_cleanup_begin_with_its_prediction(
     resource, is_cleanup, prediction, is_warned
 ):
     cures = (CuredSymptom("RUN044", "", thing.resources(resource)),)
-    procedure = Procedure("clear", cures, "", ("  clear",), is_cleanup=is_cleanup)
+    procedure = Procedure(
+        "clear", cures, "", (instruction("", sh("clear")),), is_cleanup=is_cleanup
+    )
     plan = typed("? ?", prediction, (procedure,))
     assert ("moves ip" in plan.by_node["n1"].procedures[0].lines[0]) is is_warned
     assert not any(item.is_suggested for item in plan.typed_cleanups)

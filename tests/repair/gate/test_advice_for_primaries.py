@@ -1,5 +1,6 @@
 """No advice says to stop an instance that may be a primary with the only copy of recent writes."""
 
+from hadoctor.command import commands_in
 from hadoctor.repair.gate.second_copies import Copy, objections_to
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.strays import examine
@@ -46,7 +47,7 @@ def test_an_instance_outside_the_cluster(resource, is_replicated, daemons):
     pacemaker = resource_health(cluster.access, cluster.status).pacemaker
     copies = [Copy(sighting, True) for sighting in examine(cluster.nodes["n3"], pacemaker)]
     (unmet,) = objections_to("n3", copies, cluster.status)
-    has_command = any(line.startswith(" ") for line in unmet.way_forward)
+    has_command = any(map(commands_in, unmet.way_forward))
     assert (has_command, WARNING in unmet.way_forward[0]) == (not is_replicated, is_replicated)
 
 

@@ -14,6 +14,7 @@ import pytest
 import hadoctor
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.pacemaker import CRM_MON
+from hadoctor.command import commands_in
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.apply.refresh import probe_again
 from hadoctor.repair.apply.run import run_rollout
@@ -250,9 +251,7 @@ def test_a_permission_needs_each_piece_of_its_evidence(cluster, step, evidence):
     for nodes, gap in evidence:
         refusal = answer(deepcopy(cluster).on(nodes, **gap).gate)
         assert refusal.unmet, (nodes, gap)
-        assert all(
-            any(line.startswith("  ") for line in item.way_forward) for item in refusal.unmet
-        )
+        assert all(any(map(commands_in, item.way_forward)) for item in refusal.unmet)
 
 
 def running_twice(**flags) -> Cluster:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from hadoctor.command import commands_in, plain_lines
 from hadoctor.repair.gate import end_of_maintenance
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job, RepairPlan
@@ -47,7 +48,10 @@ def judge(monkeypatch):
 def commands(prediction):
     """Returns the steps of the refusal, with a probe as its resource and node."""
     lines = [
-        line.strip() for unmet in prediction.unmet for line in unmet.way_forward if line[0] == " "
+        command
+        for unmet in prediction.unmet
+        for step in unmet.way_forward
+        for command in commands_in(step)
     ]
     refresh = "crm_resource --refresh --force --resource="
     return [line.removeprefix(refresh).replace(" --node=n", "") for line in lines]
@@ -216,7 +220,7 @@ def test_a_new_primary_whose_old_one_was_not_read_asks_for_ssh(judge, monkeypatc
     prediction = judge(pair(REPLICAS._replace(promoted="2")), asked="n1")
     (unmet,) = prediction.unmet
     assert (unmet.needs_ssh, unmet.harm) == (True, Harm.WRITES)
-    assert "Or run this on n2:" in unmet.way_forward
+    assert "Or run this on n2:" in plain_lines(unmet.way_forward)
     assert not prediction.with_doubts_as_risks().objections
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from hadoctor.collect.probe.world import Mounts
+from hadoctor.command import plain_lines
 from hadoctor.repair.gate.cib_effects import Cleanup, cib_effect, unsimulated_commands
 from hadoctor.repair.gate.erased_history import after_restart, stops_before_probe
 from hadoctor.repair.gate.gate import Gate
@@ -197,7 +198,9 @@ def test_a_disk_that_is_mounted_elsewhere_gets_no_second_mount(
     links = {"/dev/link": "/dev/sdb", "/dev/disk/by-label/data": "/dev/sdb"}
     together = Cluster("12").running(resource).on("2", links=links)
     concerns = list(copies_after_edit(together.access, together.status, {("data", "n1")}))
-    assert [item.way_forward[-1] for item in concerns] == ["  umount /mnt"] * is_refused
+    assert [plain_lines(item.way_forward)[-1] for item in concerns] == [
+        "  umount /mnt"
+    ] * is_refused
     join = apart(resource).on("2", links=links).gate.preconditions(restart("12"))
     assert any("second time" in why for why in join.objections) is is_refused
 

@@ -1,6 +1,7 @@
 """The first Pacemaker takes over what runs on its own node, and does not see a node that stays out."""
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.command import plain_lines
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.step import Harm
 from tests.repair.changes import start
@@ -38,7 +39,9 @@ def judged(resource, nodes, *, nginx_on="", meta="", units=(PACEMAKER,), **prope
 def test_an_address_that_was_added_by_hand(nodes, options, is_refused):
     prediction = judged(ADDRESS, nodes, **options)
     assert bool(prediction.objections) is is_refused
-    assert ("  ip address del 10.0.0.2/24 dev eth0" in prediction.way_forward) is is_refused
+    assert (
+        "  ip address del 10.0.0.2/24 dev eth0" in plain_lines(prediction.way_forward)
+    ) is is_refused
 
 
 @table("resource, nodes, options, harms", {

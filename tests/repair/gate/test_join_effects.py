@@ -6,6 +6,7 @@ from hadoctor.collect.inputs.snapshot import ADDRESSES, NodeSnapshot, NodeText
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots
+from hadoctor.command import plain_lines
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
@@ -99,7 +100,7 @@ def test_a_file_system_that_was_mounted_by_hand(monkeypatch):
 })  # fmt: skip
 def test_the_refusal_of_a_second_copy_has_its_command(daemons, command):
     gate = apart(ADDRESS_OF_N2).on("2", daemons=daemons).gate
-    assert command in gate.repair("n1", OPEN_FIREWALL).way_forward
+    assert command in plain_lines(gate.repair("n1", OPEN_FIREWALL).way_forward)
 
 
 @table("starts, is_refused", {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.command import plain_lines
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.gate.objections import (
     stop_objections,
@@ -424,4 +425,4 @@ def test_the_name_under_which_a_node_joins(uname, running_id, expected):
 })  # fmt: skip
 def test_the_way_to_a_restart_needs_no_broken_daemon(cluster, command):
     rollout = Rollout(tuple(cluster.nodes), (restart("1"),), Disruption.RESTART)
-    assert cluster.gate.rollout(rollout).way_forward[1].strip() == command
+    assert plain_lines(cluster.gate.rollout(rollout).way_forward)[1].strip() == command

@@ -171,6 +171,6 @@ def test_a_unit_that_the_run_could_not_see_is_a_loss():
 
 def test_a_printed_procedure_notes_and_starts_them():
     restarts = maintenance(restart("1"), restart("2"))
-    line = script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).lines[-1]
+    line = script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).steps[-1]
     assert line.index(NOTIFYD) < line.index("systemctl stop") < line.index("xargs")
-    assert "xargs" not in script(SITE, restarts).lines[-1]
+    assert "xargs" not in script(SITE, restarts).steps[-1]

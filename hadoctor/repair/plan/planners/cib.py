@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.command import instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import EndsLoneStart, KeptFromRunning, TransientNodeState
 from hadoctor.diagnosis.graph import causal_role
@@ -47,7 +48,7 @@ MAX_FIXES = 8
 MAX_CIB = 512 * 1024
 """With a CIB of more bytes, simulating the change is too slow for a suggestion."""
 IF_HEALTHY = "Only if the cluster is healthy and idle:"
-_CHECK_IDLE = "$ crm_simulate --live-check --simulate    # must show no pending actions"
+_CHECK_IDLE = sh("crm_simulate --live-check --simulate    # must show no pending actions")
 _IF_FENCING_IS_WANTED = "Only if the device itself works, and the cluster may fence {} at once:"
 _IF_RESTART_IS_ACCEPTED = "Only if you accept that restart, or a move to where it was started:"
 PAUSE_CODES = ("PCM004", "PCM005", "RES022", "FEN008")  # maintenance, standby and stops
@@ -371,7 +372,7 @@ def _manual_procedure(
         why,
         *((PREDICTION_HEADING, *(f"  {line}" for line in lines)) if lines else ()),
         *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
-        "$ crm_mon --one-shot --inactive",
+        sh("crm_mon --one-shot --inactive"),
         *((condition,) if condition else (_CHECK_IDLE, IF_HEALTHY)),
         *patch_instructions(patch, before, after, cluster.shell),
         cures=(cure,),
@@ -405,9 +406,9 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
                 _TITLES[name].format(node),
                 why,
                 *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
-                "$ crm_mon --one-shot --inactive",
+                sh("crm_mon --one-shot --inactive"),
                 IF_HEALTHY,
-                f"  {cluster.shell.end_transient(node, name)}",
+                instruction("", cluster.shell.end_transient(node, name)),
                 cures=(cure,),
             )
         else:

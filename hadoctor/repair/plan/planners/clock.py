@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.clock.files import main_files
 from hadoctor.collect.probe.world import World, running_programs
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Stack
@@ -93,10 +93,10 @@ def start_time_service(
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].config_error}",
-            sh("$ {} -- {}", EDITOR, _config_path(context.world, usable[0].kind)),
-            "$ chronyd -p    # must show no error",
-            sh("$ systemctl reset-failed -- {}", unit),
-            sh("$ systemctl enable --now -- {}", unit),
+            sh("{} -- {}", EDITOR, _config_path(context.world, usable[0].kind)),
+            sh("chronyd -p    # must show no error"),
+            sh("systemctl reset-failed -- {}", unit),
+            sh("systemctl enable --now -- {}", unit),
         )
     elif usable:
         if not _is_skipped_on_this_host(usable[0]):
@@ -111,8 +111,8 @@ def start_time_service(
             "start a time service",
             masked_reason(masked),
             IF_WANTED,
-            sh("  systemctl unmask -- {}", masked),
-            sh("  systemctl enable --now -- {}", masked),
+            instruction("", sh("systemctl unmask -- {}", masked)),
+            instruction("", sh("systemctl enable --now -- {}", masked)),
         )
     elif not clock.container:  # a container uses its host's clock
         yield context.procedure(
@@ -124,7 +124,7 @@ def start_time_service(
                     "{} chrony && systemctl enable --now -- {}", row.install, row.chrony.unit
                 ),
             ),
-            "$ chronyc tracking    # after a minute it must show a source",
+            sh("chronyc tracking    # after a minute it must show a source"),
         )
 
 
@@ -223,8 +223,8 @@ def _manual_stop(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemo
         f"let only {keep.unit or keep.kind} set the clock",
         "systemd did not start the other time service and cannot stop it",
         "Find out what starts it, and disable it there:",
-        sh("$ ps -o pid,ppid,lstart,args -C {}", ",".join(names)),
-        sh("$ grep -rIls {} /etc/cron* /etc/rc.local /etc/systemd/system", patterns),
+        sh("ps -o pid,ppid,lstart,args -C {}", ",".join(names)),
+        sh("grep -rIls {} /etc/cron* /etc/rc.local /etc/systemd/system", patterns),
     )
 
 
@@ -256,8 +256,8 @@ def correct_clock(
     if kind == "chrony" and daemon.uses_nts:
         lines = [
             "See which of its sources answer (UDP port 123), and which have NTS keys (TCP port 4460):",
-            "$ chronyc -n sources -v",
-            "$ chronyc -N authdata",
+            sh("chronyc -n sources -v"),
+            sh("chronyc -N authdata"),
             "By default, chronyd selects no plain server while all NTS sources are silent.",
             "Open both ports, or replace all lines with 'nts', also in the included files:",
             *_edit_sources_lines(context.world),
@@ -266,12 +266,15 @@ def correct_clock(
         ]
     elif kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
-        lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
-        lines += ["  chronyc add server ADDRESS iburst"]
+        lines += [
+            sh("chronyc -n sources -v"),
+            "If none does, add another one, now and permanently:",
+        ]
+        lines += [instruction("", sh("chronyc add server ADDRESS iburst"))]
         lines += _edit_sources_lines(context.world)
-        lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
+        lines += [sh("chronyc -n waitsync 60 0.5    # corrects the clock slowly")]
     if mistakes := daemon.obstacles:
-        lines = [sh("$ {} -- {}    # line {}", EDITOR, item.path, item.line) for item in mistakes]
+        lines = [sh("{} -- {}    # line {}", EDITOR, item.path, item.line) for item in mistakes]
         lines += [_restart_line(daemon)]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
@@ -279,8 +282,8 @@ def correct_clock(
             "Compare the time of all nodes. If the others are right, correct this clock slowly:"
         ]
         others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
-        lines += [sh("$ date -u{}", others)]
-        lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
+        lines += [sh("date -u{}", others)]
+        lines += [sh("chronyc -n waitsync 60 0.5")] if kind == "chrony" else []
         if kind == "chrony" or not daemon.runs_outside_unit:
             lines += _step_clock_lines(kind, daemon.label, stack, cluster)
     yield context.procedure(
@@ -294,7 +297,7 @@ def correct_clock(
 def _restart_line(daemon: TimeDaemon) -> str:
     if daemon.runs_outside_unit:
         return f"Restart {TIME_SERVICES[daemon.kind].process} in the way that it was started."
-    return sh("$ systemctl restart -- {}", daemon.label)
+    return sh("systemctl restart -- {}", daemon.label)
 
 
 def _step_clock_lines(
@@ -303,9 +306,9 @@ def _step_clock_lines(
     step = ("chronyc", "makestep") if kind == "chrony" else ("systemctl", "restart", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
-        yield from while_stopped(cluster, step).lines
+        yield from while_stopped(cluster, step).steps
     else:
-        yield sh("$ {}", step)
+        yield sh("{}", step)
 
 
 def _config_path(world: World, kind: str) -> str:
@@ -319,8 +322,8 @@ def _edit_sources_lines(world: World) -> Iterator[str]:
     path = _config_path(world, "chrony")
     target = path_to_edit(CHRONY, path)
     if target != path:
-        yield sh("$ cp -n -- {} {}", path, target)
-    yield sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, target)
+        yield sh("cp -n -- {} {}", path, target)
+    yield sh("{} -- {}    # server ADDRESS iburst", EDITOR, target)
 
 
 @repairs("TIM004")
@@ -338,7 +341,7 @@ def prevent_jumps(context: Context, clock: Clock) -> Repairs:
                 "prevent clock jumps while the cluster runs",
                 INTENTIONAL,
                 *(
-                    sh("$ {} -- {}    # line {}: {}", EDITOR, path, step.line, step.text)
+                    sh("{} -- {}    # line {}: {}", EDITOR, path, step.line, step.text)
                     for step in steps
                 ),
                 cures=cures,

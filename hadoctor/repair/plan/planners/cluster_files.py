@@ -175,12 +175,11 @@ def repair_remote_key(context: Context, files: ClusterFiles, cluster: ClusterCon
     yield context.procedure(
         "copy the Pacemaker Remote key to all nodes",
         "it must be the same on all cluster nodes and remote nodes",
-        sh("$ {}; {}", folder, on_each(cluster.peers, sh("{} && {} && break", download, group)))
+        sh("{}; {}", folder, on_each(cluster.peers, sh("{} && {} && break", download, group)))
         if cluster.peers
-        else sh("$ {}", folder),
+        else sh("{}", folder),
         "If no other node has it, create one for all nodes. This stops if a node has the key:",
-        "$ "
-        + fail_fast(
+        fail_fast(
             sh("test ! -e {}", path),
             *([on_each(cluster.peers, remote(sh("test ! -e {}", path)))] if cluster.peers else []),
             sh("umask 077"),

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from hadoctor.collect.probe.conf_test import check_conf_quietly
 from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.collect.probe.world import CommandResult, World
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, instruction, sh
 from hadoctor.defect import Drift, RefusedReload
 from hadoctor.engine.sed import sed
 from hadoctor.facts import Unknown
@@ -213,11 +213,14 @@ def get_key(
     if not cluster.has_ssh:
         lines = (
             *steps_on_each_node([copy]),
-            sh("If no node has a key, first create it on one: corosync-keygen -k {}", copy.path),
-            "Then repair again:",
-            f"  {FIX_COMMAND}",
+            instruction(
+                "first create it on one",
+                sh("corosync-keygen -k {}", copy.path),
+                condition="If no node has a key",
+            ),
+            instruction("Then repair again", FIX_COMMAND),
         )
-        procedure = procedure._replace(lines=lines, lines_with_standby=())
+        procedure = procedure._replace(steps=lines, steps_with_standby=())
     yield procedure
 
 
@@ -399,9 +402,11 @@ def _start_parts(
     """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
     assert host.conf is not None
     if not cluster.all_nodes:
-        yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
-        yield sh("  {} && {}", _fetch_line(host.release), cluster.start)
-        yield "If there is none, write a new one: hadoctor generate"
+        yield instruction(
+            "This file names no node. Copy the file from one where corosync runs, or from a backup",
+            sh("{} && {}", _fetch_line(host.release), cluster.start),
+        )
+        yield instruction("write a new one", sh("hadoctor generate"), condition="If there is none")
         return
     if cluster.peers:
         yield from copy_and_start(cluster, host.release)
@@ -453,27 +458,37 @@ def _choice_parts(observed: Observed, wanted: Wanted, *, doubted: bool) -> Itera
     (`doubted`), hadoctor may only restore it from another node; otherwise it may only activate it."""
     cluster, activation = observed.cluster, _script(observed, wanted)
     if cluster.proxmox:
-        yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf_path, CONF)
-        yield "If they are the same, reload it: corosync-cfgtool -R"
+        yield instruction(
+            "only run",
+            sh("cp {} {}", cluster.conf_path, CONF),
+            condition=f"If it differs from {cluster.conf_path}",
+        )
+        yield instruction("reload it", sh("corosync-cfgtool -R"), condition="If they are the same")
     elif cluster.peers:
         restore = script(cluster, _peer_copy(cluster, wanted.conf.target))
         yield "If the file is wrong, only copy it from another node."
         yield restore.after_human_check() if doubted else restore.for_human_only()
-        yield "If the file is right, copy it to all nodes and continue below:"
-        yield "  " + on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers)))
+        yield instruction(
+            "If the file is right, copy it to all nodes and continue below",
+            on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers))),
+        )
     yield activation._replace(rollout=None) if doubted else activation
 
 
 def _copy_parts(cluster: ClusterContext, release: Target) -> Iterator[ProcedurePart]:
     if cluster.proxmox:
-        yield f"If {PROXMOX_CONF} does not have this error, only run:"
-        yield f"  cp {PROXMOX_CONF} {CONF}"
+        yield instruction(
+            f"If {PROXMOX_CONF} does not have this error, only run",
+            sh("cp {} {}", PROXMOX_CONF, CONF),
+        )
     elif cluster.peers:
         yield f"If another node has a {CONF} without this error, copy it from there:"
         yield script(cluster, _peer_copy(cluster, release))
     else:
-        yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
-        yield sh("  {} && systemctl stop corosync && {}", _fetch_line(release), cluster.start)
+        yield instruction(
+            "If this node belongs to a larger cluster, copy the file of another node and restart",
+            sh("{} && systemctl stop corosync && {}", _fetch_line(release), cluster.start),
+        )
 
 
 def _peer_copy(cluster: ClusterContext, release: Target) -> Install:
@@ -506,28 +521,29 @@ def _copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
         if cluster.peers
         else []
     )
-    return "  " + fail_fast(
+    command = fail_fast(
         SET_PATH,
         ShellWriter(cluster).requirement_check(Require(Need.DOWN, cluster.nodes)),
         _test_line(sh("$f"), corosync),
         *copy,
         on_all(cluster.local, cluster.all_nodes, cluster.start),
     )
+    return instruction("", command)
 
 
 def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
     cluster, (*keys, file) = observed.cluster, installs(observed, wanted)
     edit, new, writer = wanted.edits[file.nodes[0]], f"{PROXMOX_CONF}.new", ShellWriter(cluster)
     if keys:
-        yield from script(cluster, *keys).lines
+        yield from script(cluster, *keys).steps
     yield from diff_lines(PROXMOX_CONF, edit)
     members = writer.requirement_check(Require(Need.MEMBERS, cluster.nodes))
     if not file.keeps_text:
         if cluster.quorum and not cluster.quorum.quorate:
             yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
-            yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
+            yield sh("{} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
         yield f"Edit {PROXMOX_CONF}. Proxmox VE copies it to all nodes:"
-        yield "$ " + fail_fast(
+        yield fail_fast(
             SET_PATH,
             members,
             *writer.unchanged_check(file),

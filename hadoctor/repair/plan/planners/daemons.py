@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from hadoctor.collect.probe.conf_test import check_conf_quietly
 from hadoctor.collect.probe.systemd.unit_failures import LOADER_EXIT_CODE, VERSION_COMMANDS
 from hadoctor.collect.probe.world import World
-from hadoctor.command import sh
+from hadoctor.command import Command, instruction, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack, lacks_certificates
@@ -328,13 +328,13 @@ def _blocker(context: Context, stack: Stack) -> str:
     return ""
 
 
-def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[str]:
+def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[Command]:
     """Yields the commands that only a human needs before a start: hadoctor itself tests the file and resets
     failed units, and never halts (-H) a corosync that systemd did not start."""
     if "corosync" in names:
-        yield "corosync -t"
+        yield sh("corosync -t")
     if why == _NOT_BY_SYSTEMD:
-        yield "corosync-cfgtool -H"
+        yield sh("corosync-cfgtool -H")
     failed = (unit.name for unit in units if unit.result == "start-limit-hit")
     yield from (sh("systemctl reset-failed -- {}", name) for name in failed)
 
@@ -342,7 +342,7 @@ def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[
 def _start_procedure(
     context: Context,
     names: list[str],
-    lines: tuple[str, ...],
+    lines: tuple[Command, ...],
     cures: tuple[Reported, ...],
     why: str,
 ) -> Procedure:
@@ -351,13 +351,13 @@ def _start_procedure(
     return context.procedure(
         f"start {' and '.join(names)} on this node",
         why,
-        *(sh("$ {}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
+        *(sh("{}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
         *([STARTUP_FENCING] if "pacemaker" in names else []),
         "Start only if the reason above is resolved or acceptable,"
         f" and another node shows a healthy cluster ({status}) or all others are switched off:",
-        *(f"  {command}" for command in lines),
+        *(instruction("", command) for command in lines),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
-        "$ corosync-quorumtool -s",
+        sh("corosync-quorumtool -s"),
         cures=cures,
     )._replace(actions=(Start((), tuple(names)),))
 
@@ -419,7 +419,7 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
             title,
             why,
             "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
-            *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in online_peers),
+            *(remote(sh("corosync-quorumtool -s"), peer) for peer in online_peers),
             "If they do:",
             script(cluster, WhileStopped((cluster.local,), cluster.units)).for_human_only(),
             cures=cures,
@@ -431,7 +431,7 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
         title,
         why,
         f"{tool_node} must have a fence device for {name}:",
-        "$ " + remote(sh("stonith_admin --list {}", name), tool_node),
+        remote(sh("stonith_admin --list {}", name), tool_node),
         script(cluster, *members, drain_restart(cluster, cluster.local), tool_node=tool_node),
         cures=cures,
     )
@@ -451,5 +451,5 @@ def restart_corosync(context: Context, stack: Stack, cluster: ClusterContext) ->
         "it stops the services on this node" if stops else "it stops corosync",
         "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
         script(cluster, *actions).after_human_check(),
-        "$ corosync-cfgtool -s",
+        sh("corosync-cfgtool -s"),
     )._replace(job_title=f"restart corosync on {cluster.local}")

@@ -8,7 +8,7 @@ from hadoctor import thing
 from hadoctor.collect.probe.applications.agents import FENCE_AGENT_FOLDER, OCF_FOLDER
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
 from hadoctor.diagnosis.graph import causal_role
@@ -117,7 +117,7 @@ def _cleanup_procedure(
         f"the cause may still exist; when it failed, its exit code meant: {why}",
         *first_lines,
         "Only when the cause is fixed:",
-        *(sh("  {}", command) for command in commands),
+        *(instruction("", sh("{}", command)) for command in commands),
         cures=cures,
     )._replace(is_cleanup=not first_lines)
 
@@ -154,10 +154,10 @@ def _chmod_lines(
     if not path or not nodes:
         return
     if cluster.uname(cluster.local) in nodes:
-        yield from (sh("$ {}", command) for command in chmod_exec(context.world, path))
+        yield from (sh("{}", command) for command in chmod_exec(context.world, path))
     for node in sorted(nodes - {cluster.uname(cluster.local)}):
-        yield f"Is the agent executable on {node}? If not: " + sh("chmod 755 -- {}", path)
-        yield "$ " + remote(sh("ls -l -- {}", path), node)
+        yield in_order(f"Is the agent executable on {node}? If not", sh("chmod 755 -- {}", path))
+        yield remote(sh("ls -l -- {}", path), node)
 
 
 def is_cleanup(work: object) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
@@ -38,13 +38,19 @@ def fence_by_hand(context: Context, state: ClusterState, history: FenceHistory) 
         f"fence {' and '.join(lost)}",
         "only somebody at the machine can see whether it is off",
         f"The services of {' and '.join(lost)} stay down until it is fenced. Find out why that fails:",
-        *(sh("$ stonith_admin --list {}", name) for name in lost),
-        "$ stonith_admin --history '*' --verbose",
-        "When the device works again (Pacemaker gives up after ten attempts):",
-        *(sh("  stonith_admin --reboot {}", name) for name in lost),
+        *(sh("stonith_admin --list {}", name) for name in lost),
+        sh("stonith_admin --history '*' --verbose"),
+        instruction(
+            "",
+            *(sh("stonith_admin --reboot {}", name) for name in lost),
+            condition="When the device works again (Pacemaker gives up after ten attempts)",
+        ),
         "If you can't repair it now, power the machine off. The last writes of a primary there can be lost.",
-        "Only when it is off:",
-        *(sh("  stonith_admin --confirm {}", name) for name in lost),
+        instruction(
+            "",
+            *(sh("stonith_admin --confirm {}", name) for name in lost),
+            condition="Only when it is off",
+        ),
     )
 
 
@@ -73,11 +79,19 @@ def set_up_fencing(
         "only somebody at the machines can see whether the right one is switched off",
         *(() if pacemaker.fence_devices else _new_device_lines(cluster.shell, known)),
         "Each node needs a device that another node can use:",
-        *(sh("$ stonith_admin --list {}", name) for name in known),
-        "At a quiet time, fence each node once from another node, and check that the right machine restarts:",
-        f"  {cluster.shell.standby('NODE')} && crm_resource --wait && stonith_admin --reboot NODE",
-        "When it has rejoined the cluster, and before you test the next node:",
-        f"  {cluster.shell.online_after_start('NODE')}",
+        *(sh("stonith_admin --list {}", name) for name in known),
+        instruction(
+            "At a quiet time, fence each node once from another node, and check that the right machine"
+            " restarts",
+            sh(
+                "{} && crm_resource --wait && stonith_admin --reboot NODE",
+                cluster.shell.standby("NODE"),
+            ),
+        ),
+        instruction(
+            "When it has rejoined the cluster, and before you test the next node",
+            cluster.shell.online_after_start("NODE"),
+        ),
         *(_enable_lines(cluster.shell, pacemaker) if pacemaker.is_fencing_enabled is False else ()),
         cures=cures,
     )
@@ -90,18 +104,17 @@ def _enable_lines(shell: Shell, pacemaker: Pacemaker) -> Iterator[str]:
         if pacemaker.fencing_enabled_setting
         else "stonith-enabled"
     )
-    yield "When that works for all nodes:"
-    yield f"  {shell.set_property(name, 'true')}"
+    yield instruction("When that works for all nodes", shell.set_property(name, "true"))
 
 
 def _new_device_lines(shell: Shell, names: list[str]) -> Iterator[str]:
     yield "Choose the agent for your hardware:"
-    yield "$ crm_resource --list-agents stonith"
+    yield sh("crm_resource --list-agents stonith")
     if shell is Shell.NONE:
         yield "Install pcs or crmsh, and create a device for each node."
         return
     yield "Create a device for each node ('crm_resource --show-metadata stonith:AGENT' lists the parameters):"
-    yield from (f"  {shell.new_fence_device(name)}" for name in names or ["NODE"])
+    yield from (instruction("", shell.new_fence_device(name)) for name in names or ["NODE"])
 
 
 _LOGIND_FILE = "/etc/systemd/logind.conf.d/99-hadoctor.conf"
@@ -132,8 +145,8 @@ def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
         yield context.procedure(
             _IGNORE_POWER_KEY,
             f"{key.origin} overrides the setting",
-            sh("$ {} -- {}    # HandlePowerKey=ignore", EDITOR, key.origin),
-            sh("$ {}", _RELOAD_LOGIND),
+            sh("{} -- {}    # HandlePowerKey=ignore", EDITOR, key.origin),
+            sh("{}", _RELOAD_LOGIND),
         )
         return
     yield context.repair(

@@ -421,7 +421,7 @@ def open_at_boot(
         yield context.procedure(
             _REBOOT_TITLE,
             f"hadoctor cannot safely change the rules that {boot.unit} loads",
-            *(sh("$ {} -- {}", EDITOR, path) for path in boot.files),
+            *(sh("{} -- {}", EDITOR, path) for path in boot.files),
             "These packets must be accepted:",
             *packet_lines(group_flows(wanted)),
             cures=cures,

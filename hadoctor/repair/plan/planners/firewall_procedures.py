@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import FirewallUnits
 from hadoctor.facts.node.firewall_context import FirewallContext
@@ -52,7 +52,7 @@ def rule_procedure(
         why,
         f"The blocking rule in {rule.place}: {rule.text}",
         *_manual_steps(place, rule, why, flows),
-        "$ hadoctor diagnose",
+        sh("hadoctor diagnose"),
         cures=tuple(cure for cure in context.findings if cure.finding.data not in cured),
     )
 
@@ -64,10 +64,10 @@ def _manual_steps(
     tool = place.rule_manager.tool
     if "fail2ban" in why:
         yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
-        yield "$ fail2ban-client reload"
-        yield from (sh("$ fail2ban-client unban -- {}", peer) for peer in peers)
+        yield sh("fail2ban-client reload")
+        yield from (sh("fail2ban-client unban -- {}", peer) for peer in peers)
     elif "crowdsec" in why:
-        yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
+        yield from (sh("cscli decisions delete --ip {}", peer) for peer in peers)
         yield "Then add the nodes to a CrowdSec allowlist."
     elif tool == "ufw" and place.rule_manager.why_impossible:
         path = "/etc/ufw/before.rules" if flows[0].peer.family == 4 else "/etc/ufw/before6.rules"
@@ -75,22 +75,22 @@ def _manual_steps(
         yield from (
             f"  -A {rule.chain} {' '.join(iptables_match(flow))} -j ACCEPT" for flow in flows
         )
-        yield "$ ufw reload"
+        yield sh("ufw reload")
     elif tool == "ufw":
         yield "ufw already has these rules, but they come too late. Move them to the top:"
-        yield "$ ufw status numbered"
+        yield sh("ufw status numbered")
         for flow in flows:
             manager = place.rule_manager._replace(must_insert_first=True)
             (accept,) = accept_rules(place._replace(rule_manager=manager), flow, tag=f"{TAG}:FW001")
-            yield sh("$ {}", accept.undo)
-            yield sh("$ {}", accept.add_command)
+            yield sh("{}", accept.undo)
+            yield sh("{}", accept.add_command)
     elif tool == "firewalld" and "panic" in why:
-        yield "$ firewall-cmd --panic-off"
+        yield sh("firewall-cmd --panic-off")
     elif tool == "firewalld":
         yield "Find out what created this rule: zones, policies, direct rules or rp_filter."
-        yield "$ firewall-cmd --list-all-zones"
-        yield "$ firewall-cmd --list-all-policies"
-        yield "$ firewall-cmd --direct --get-all-rules"
+        yield sh("firewall-cmd --list-all-zones")
+        yield sh("firewall-cmd --list-all-policies")
+        yield sh("firewall-cmd --direct --get-all-rules")
         yield "These packets must be accepted:"
         yield from packet_lines(flows)
     else:
@@ -125,8 +125,8 @@ def check_uncertain_rules(
                 f"the effect of a rule is uncertain: {blocker.why}",
                 f"The rule in {blocker.place}: {blocker.text}",
                 "Do its counters grow while a link is down?",
-                "$ nft list ruleset",
-                "$ iptables-save --counters",
+                sh("nft list ruleset"),
+                sh("iptables-save --counters"),
                 "If so, these packets must be accepted before it:",
                 *packet_lines(group_flows(blocker.packets)),
                 cures=cures or context.findings,
@@ -176,7 +176,7 @@ def restrict_to_peers(
                 "Run this on every node. It allows the other nodes before it removes the old rule:"
                 if removal
                 else "Run this on every node. It allows the other nodes:",
-                "$ " + fail_fast(*allow_peers(table, exposed.rule, group_flows(allowed)), *removal),
+                fail_fast(*allow_peers(table, exposed.rule, group_flows(allowed)), *removal),
                 *_next_steps(manager, other_ports, by_service),
                 cures=cures,
             )
@@ -254,10 +254,12 @@ def _next_steps(manager: Manager, other_ports: tuple[str, ...], by_service: bool
     if by_service:
         yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."
     elif manager.tool == "ufw":
-        yield "Then remove the rule: ufw status numbered; ufw delete NUMBER"
+        yield instruction(
+            "Then remove the rule", sh("ufw status numbered"), sh("ufw delete NUMBER")
+        )
     elif manager.tool == "firewalld":
         remove = sh("firewall-cmd --permanent {} --remove-port=PORT/udp", manager.scope or [])
-        yield f"Then remove the rule: {remove}; firewall-cmd --reload"
+        yield in_order("Then remove the rule", remove, sh("firewall-cmd --reload"))
     elif other_ports and manager.tool != "nft":
         yield f"Then replace the rule with one that only allows port {', '.join(other_ports)}."
     if manager.tool not in ("ufw", "firewalld"):
@@ -270,17 +272,17 @@ def allow_neighbour_discovery(context: Context) -> Repairs:
         place = reported.finding.at.source.name
         chain = place.rpartition(" ")[2]
         if chain.isupper():  # iptables names its chains in capitals
-            command = sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
+            command = sh("ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
         else:
             kinds = "{ nd-neighbor-solicit, nd-neighbor-advert }"
-            command = sh("$ nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)
+            command = sh("nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)
         yield context.procedure(
             "allow IPv6 neighbour discovery",
             "hadoctor can only open ports, and neighbour discovery has none",
             f"The blocking rule in {place}: {reported.finding.at.text}",
             command,
             _AT_BOOT,
-            "$ ip -6 neigh    # the other nodes must be REACHABLE",
+            sh("ip -6 neigh    # the other nodes must be REACHABLE"),
             cures=(reported,),
         )
 
@@ -288,25 +290,25 @@ def allow_neighbour_discovery(context: Context) -> Repairs:
 @repairs("FW006")
 def keep_one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
     boots = [unit.name for unit in firewall.units if unit.starts_at_boot]
-    off = {"ufw": "ufw disable", "firewalld": "systemctl disable --now firewalld"}
+    off = {"ufw": sh("ufw disable"), "firewalld": sh("systemctl disable --now firewalld")}
     yield context.procedure(
         "manage the firewall with only one program",
         "hadoctor cannot know which rules you want",
         f"Several are loaded at boot: {', '.join(boots)}. Choose one and move all rules to it:",
-        *("$ " + _LIST_COMMANDS[name] for name in boots if name in _LIST_COMMANDS),
+        *(_LIST_COMMANDS[name] for name in boots if name in _LIST_COMMANDS),
         "Then disable the other one, on one node at a time. Work at the console:",
-        *("  " + off.get(name, sh("systemctl disable -- {}", name)) for name in boots),
-        "After each node, all links must be connected: corosync-cfgtool -s",
+        *(instruction("", off.get(name, sh("systemctl disable -- {}", name))) for name in boots),
+        in_order("After each node, all links must be connected", sh("corosync-cfgtool -s")),
     )
 
 
 _LIST_COMMANDS = {
-    "ufw": "ufw status verbose",
-    "firewalld": "firewall-cmd --list-all-zones",
-    "nftables": "nft list ruleset",
+    "ufw": sh("ufw status verbose"),
+    "firewalld": sh("firewall-cmd --list-all-zones"),
+    "nftables": sh("nft list ruleset"),
     # Reversed, so that a service for both families shows IPv4.
     **{
-        boot_file.unit: f"{boot_file.tool}-save"
+        boot_file.unit: sh("{}-save", boot_file.tool)
         for boot_file in reversed(BOOT_FILES)
         if boot_file.tool != "nft"
     },
@@ -322,9 +324,10 @@ def review_permanent(context: Context, firewall: FirewallUnits, corosync: Corosy
             yield context.procedure(
                 f"apply or remove firewalld's permanent {setting.entry}",
                 "it may have been removed from the running firewall on purpose",
-                "Either apply it now:",
-                sh("  {} {}", where, setting.option("add")),
-                "or remove it permanently:",
-                sh("  {} --permanent {}", where, setting.option("remove")),
+                instruction("Either apply it now", sh("{} {}", where, setting.option("add"))),
+                instruction(
+                    "or remove it permanently",
+                    sh("{} --permanent {}", where, setting.option("remove")),
+                ),
                 cures=cures,
             )

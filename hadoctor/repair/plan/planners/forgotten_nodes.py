@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -22,15 +22,17 @@ def purge_node(context: Context, state: ClusterState | Unknown, cluster: Cluster
                 f"remove the node {name} from Pacemaker, if it is gone for good",
                 "the removal cannot be undone",
                 "It must not answer, and no corosync.conf may contain it:",
-                sh("$ ping -c 2 -- {}", name),
-                "$ " + on_all(cluster.local, cluster.all_nodes, sh("grep -w -e {} {}", name, CONF)),
+                sh("ping -c 2 -- {}", name),
+                on_all(cluster.local, cluster.all_nodes, sh("grep -w -e {} {}", name, CONF)),
                 sh(
-                    "$ {} | grep -w -e {}    # its constraints and fence devices",
+                    "{} | grep -w -e {}    # its constraints and fence devices",
                     cluster.shell.show,
                     name,
                 ),
-                "If both are true, on one node:",
-                sh("  {} && stonith_admin --cleanup --history {}", forget, name),
+                instruction(
+                    "If both are true, on one node",
+                    sh("{} && stonith_admin --cleanup --history {}", forget, name),
+                ),
                 f"If it belongs to the cluster, add it to {cluster.conf_hint} instead.",
                 cures=cures,
             )

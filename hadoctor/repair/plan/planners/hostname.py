@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.correct_addresses import is_host_name
@@ -56,9 +57,15 @@ def keep_hostname(
         if cluster.proxmox
         else "Pacemaker must be stopped first: it treats a new name as a new node",
         "Use this node's name in corosync.conf" + (f" ({either(names)}):" if names else ":"),
-        "  hostnamectl set-hostname NAME && reboot    # this stops its guests"
+        instruction("", sh("hostnamectl set-hostname NAME && reboot    # this stops its guests"))
         if cluster.proxmox
-        else f"  systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {cluster.start}",
+        else instruction(
+            "",
+            sh(
+                "systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {}",
+                cluster.start,
+            ),
+        ),
     )
 
 

@@ -87,7 +87,7 @@ def correct_hosts_file(
             f"{HOSTS} and {CONF} have different ones, and either may be wrong",
             "The address that answers is right:",
             *(
-                sh("$ ping -c 2 -- {}    # in {}", str(address), path)
+                sh("ping -c 2 -- {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
             f"Correct the wrong one: {HOSTS} on all nodes, or {cluster.conf_hint}, then restart corosync.",
@@ -103,7 +103,7 @@ def correct_hosts_file(
             else "hadoctor cannot know the right addresses",
             f"{HOSTS} needs these lines on every node, with the node's address on that link:",
             *edit.lines(needed),
-            *(sh("$ getent ahosts -- {}", name) for name in needed),
+            *(sh("getent ahosts -- {}", name) for name in needed),
             cures=missing,
         )
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
@@ -82,8 +82,10 @@ def find_missing_nodes(
             f"bring {missing} back"
             + (f", or continue without {'it' if is_one else 'them'}" if way_out else ""),
             f"{'it shows' if is_one else 'they show'} no sign of life",
-            f"If {either(cluster.missing)} is only cut off, check its cable, and run this there:",
-            f"  {FIX_COMMAND}",
+            instruction(
+                f"If {either(cluster.missing)} is only cut off, check its cable, and run this there",
+                FIX_COMMAND,
+            ),
             *way_out,
             cures=cures,
         )
@@ -114,26 +116,26 @@ def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> It
     keys = [corosync.text("totem.keyfile") or AUTHKEY] if corosync.crypto.is_enabled else []
     if cluster.has_ssh:
         yield "Compare the files. These commands print nothing if they are the same:"
-        yield sh("$ {} | diff {} -", _on_peer(sh("cat {}", CONF), name), CONF)
+        yield sh("{} | diff {} -", _on_peer(sh("cat {}", CONF), name), CONF)
         for key in keys:
-            yield sh("$ {} | cmp -- {} -", _on_peer(sh("cat -- {}", key), name), key)
+            yield sh("{} | cmp -- {} -", _on_peer(sh("cat -- {}", key), name), key)
     else:
         yield f"Compare the files. This must print the same here and on {name}:"
-        yield sh("$ cksum -- {}", [CONF, *keys])
+        yield sh("cksum -- {}", [CONF, *keys])
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
 def _inspect_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
     if not cluster.has_ssh:
-        yield f"If {name} is switched on, run this there: {FIX_COMMAND}"
+        yield instruction("run this there", FIX_COMMAND, condition=f"If {name} is switched on")
         yield from _compare_lines(name, corosync, cluster)
         return
-    yield f"Also run this on {name}: {FIX_COMMAND}"
+    yield in_order(f"Also run this on {name}", FIX_COMMAND)
     yield "Does corosync run there?"
-    yield "$ " + _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
+    yield _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
     yield from _compare_lines(name, corosync, cluster)
     yield "Compare everything else:"
-    yield "$ hadoctor diagnose --all"
+    yield sh("hadoctor diagnose --all")
 
 
 def _on_peer(command: Command, name: str) -> Command:
@@ -151,12 +153,12 @@ def _link_test_lines(route: Route, corosync: Corosync) -> Iterator[str]:
     device = route.interface
     port = {link.number: link.port for link in corosync.links}.get(route.link) or DEFAULT_PORT
     yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
-    yield sh("$ ping -c 5 -- {}", route.peer)
-    yield sh("$ ping -c 3 -M do -s 1400 -- {}", route.peer)
+    yield sh("ping -c 5 -- {}", route.peer)
+    yield sh("ping -c 3 -M do -s 1400 -- {}", route.peer)
     if not route.gateway and ":" not in route.source:
-        yield sh("$ arping -D -c 3 -I {} -- {}", device, route.source)
+        yield sh("arping -D -c 3 -I {} -- {}", device, route.source)
     yield sh(
-        "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, route.peer, port
+        "timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, route.peer, port
     )
 
 
@@ -190,11 +192,16 @@ def _go_without(
         yield f"If {either(dead)} had the last primary of {either(replicated)}, recent writes may be lost."
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if only_waits:
-        yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+        yield instruction("", sh("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"))
     else:
-        yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
+        yield instruction(
+            f"Remove it from {CONF} on all remaining nodes. Then, on one", sh("corosync-cfgtool -R")
+        )
     if cluster.pacemaker:
-        yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, dead))
+        yield from (
+            instruction("", sh("stonith_admin --confirm {}", name))
+            for name in map(cluster.uname, dead)
+        )
 
 
 def _replicated_services(pacemaker: Pacemaker | Unknown) -> list[str]:

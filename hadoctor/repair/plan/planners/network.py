@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import joined, sh
+from hadoctor.command import instruction, joined, sh
 from hadoctor.defect import NotInNodelist, WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interface, Interfaces
@@ -19,7 +19,7 @@ from hadoctor.repair.work.actions import CONF, Execute, Expect
 from hadoctor.repair.work.procedure import ProcedurePart, Script
 
 _CONSOLE_ONLY = "a mistake can cut your connection: work at the console"
-_CHECK_LINKS = "$ corosync-cfgtool -s    # all links must be connected"
+_CHECK_LINKS = sh("corosync-cfgtool -s    # all links must be connected")
 
 
 @repairs("NET012")
@@ -32,7 +32,7 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
             yield context.procedure(
                 f"bring up {data.name}",
                 "it may be down on purpose",
-                sh("$ ip -s link show {}", device),
+                sh("ip -s link show {}", device),
                 "It is up but has no carrier: check the cable and the switch port."
                 if data.up
                 else run_local(cluster, (*link, "up"), (*link, "down")),
@@ -45,9 +45,9 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
                 f"make the addresses of this host and {CONF} match",
                 _CONSOLE_ONLY,
                 "Which of them is right?",
-                "$ ip -brief address",
-                f"$ grep -e ring._addr -e name: {CONF}",
-                "$ getent hosts $(uname -n)",
+                sh("ip -brief address"),
+                sh("grep -e ring._addr -e name: {}", CONF),
+                sh("getent hosts $(uname -n)"),
                 f"If the host is right, correct {cluster.conf_hint}, then restart corosync.",
                 "If the file is right, set the address in the network configuration of this host.",
                 cures=(reported,),
@@ -63,12 +63,15 @@ def make_addresses_static(context: Context) -> Repairs:
             f"make {local.literal} on {local.interface} a fixed address",
             _CONSOLE_ONLY,
             "Either reserve it for this interface on the DHCP server:",
-            sh("$ ip link show {}    # shows the MAC address", device),
-            "or set it by hand, with gateway and name servers. For example with NetworkManager:",
-            sh(
-                "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}", address
+            sh("ip link show {}    # shows the MAC address", device),
+            instruction(
+                "or set it by hand, with gateway and name servers. For example with NetworkManager",
+                sh(
+                    "nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
+                    address,
+                ),
+                sh("nmcli device reapply -- {}", device),
             ),
-            sh("  nmcli device reapply -- {}", device),
             "Then exclude it from the range of the DHCP server.",
             cures=cures,
         )
@@ -90,7 +93,7 @@ def correct_routes(
             *_route_lines(route, local),
             *_delete_host_route(route, cluster),
             sh(
-                "$ ip route get {} from {}    # must show the right interface",
+                "ip route get {} from {}    # must show the right interface",
                 route.peer,
                 route.source,
             ),
@@ -103,13 +106,15 @@ def correct_routes(
 def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
     ipv6 = ":" in route.peer
     ip = sh("ip -6") if ipv6 else sh("ip")
-    yield sh("$ {} -brief address", ip)
-    yield sh("$ {} route show table all", ip)
+    yield sh("{} -brief address", ip)
+    yield sh("{} route show table all", ip)
     if route.forbidden:  # by a route or rule such as blackhole
-        yield sh("$ {} rule", ip)
-        yield "Delete the route or rule of type blackhole, prohibit or unreachable that applies:"
-        yield sh("  {} route del ROUTE", ip)
-        yield sh("  {} rule del priority NUMBER", ip)
+        yield sh("{} rule", ip)
+        yield instruction(
+            "Delete the route or rule of type blackhole, prohibit or unreachable that applies",
+            sh("{} route del ROUTE", ip),
+            sh("{} rule del priority NUMBER", ip),
+        )
     elif route.why_unreachable:  # there is no route
         if local is None:
             yield "The interface of the link must be up, with its address and the right netmask."
@@ -119,14 +124,15 @@ def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
             remove = sh("ip address del {}/{} dev {}", route.source, local.prefix_length, device)
             add = sh("ip address add {}/LENGTH dev {}", route.source, device)
             # IPv4 allows it twice, so add it first and stay reachable. IPv6 does not.
-            yield "  " + joined(" && ", (remove, add) if ipv6 else (add, remove))
-        yield sh("If there is a router in between: {} route add {} via GATEWAY", ip, route.peer)
+            yield instruction("", joined(" && ", (remove, add) if ipv6 else (add, remove)))
+        via_router = sh("{} route add {} via GATEWAY", ip, route.peer)
+        yield instruction("", via_router, condition="If there is a router in between")
     else:
-        yield (
+        yield instruction(
             f"The network of {route.interface} overlaps with that of the link. Change one of them, or"
-            " delete the wrong route:"
+            " delete the wrong route",
+            sh("{} route del NETWORK dev {}", ip, route.interface),
         )
-        yield sh("  {} route del NETWORK dev {}", ip, route.interface)
 
 
 def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[ProcedurePart]:
@@ -177,11 +183,10 @@ def free_port(context: Context, cluster: ClusterContext) -> Repairs:
         yield context.procedure(
             f"free udp port {socket.port} for corosync",
             f"hadoctor cannot know whether '{socket.process}' is needed",
-            sh("$ systemctl status -- {}    # shows its service", socket.pid),
+            sh("systemctl status -- {}    # shows its service", socket.pid),
             "Configure another port for it, or stop it if nobody needs it.",
-            sh("$ ss -a -u -n -p {}    # must show nothing or corosync", f"sport = :{socket.port}"),
-            "Then, if corosync does not run:",
-            f"  {cluster.start}",
+            sh("ss -a -u -n -p {}    # must show nothing or corosync", f"sport = :{socket.port}"),
+            instruction("Then, if corosync does not run", cluster.start),
             cures=cures,
         )
 
@@ -199,8 +204,8 @@ def remove_duplicate_address(
             yield context.procedure(
                 f"find out which host {text} belongs to",
                 "you may be connected through this address",
-                sh("$ ip address show {}", device),
-                sh("$ arping -D -c 3 -I {} -- {}    # does another host answer?", device, text),
+                sh("ip address show {}", device),
+                sh("arping -D -c 3 -I {} -- {}    # does another host answer?", device, text),
                 "If it belongs to the other node, remove it here and from the network configuration:",
                 _remove_address(local, corosync, cluster),
                 cures=(reported,),
@@ -236,19 +241,26 @@ def match_nodelist(
         yield context.procedure(
             "make this host match an entry in the nodelist",
             "hadoctor cannot know which node this host should be",
-            "$ hostname",
-            "$ ip -brief address",
-            f"$ grep -e name: -e ring._addr {CONF}",
+            sh("hostname"),
+            sh("ip -brief address"),
+            sh("grep -e name: -e ring._addr {}", CONF),
             f"Addresses of this host: {', '.join(map(str, host_ips[:8])) or 'none'}",
             f"If the host has the wrong name or address, correct the host, not {CONF}.",
             *(
-                ["If this is a new node, add it with: pvecm add ADDRESS"]
+                [
+                    instruction(
+                        "add it with", sh("pvecm add ADDRESS"), condition="If this is a new node"
+                    )
+                ]
                 if cluster.proxmox
                 else [
                     f"If {CONF} is outdated or from another cluster, copy it from a cluster member.",
-                    "If this is a new node, add it there on all nodes. Then, on one: corosync-cfgtool -R",
+                    instruction(
+                        "add it there on all nodes. Then, on one",
+                        sh("corosync-cfgtool -R"),
+                        condition="If this is a new node",
+                    ),
                 ]
             ),
-            "When they match:",
-            f"  {cluster.start}",
+            instruction("When they match", cluster.start),
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import is_plain, sh
+from hadoctor.command import instruction, is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
@@ -20,7 +20,7 @@ from hadoctor.thing import daemon
 
 QDEVICE_DIR = "/etc/corosync/qdevice/net"
 RESTART_DEVICE = Run(("systemctl", "restart", DEVICE), start_events([DEVICE]), limit=60.0)
-CHECK_CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
+CHECK_CONNECTED = sh("corosync-qdevice-tool -s    # must show: State: Connected")
 
 
 @repairs("RUN004", "FW007")
@@ -54,12 +54,11 @@ def reconnect_qnetd(
     yield context.procedure(
         "restore the vote of the quorum device",
         "its server is another host",
-        f"On {host}:",
-        "  systemctl status corosync-qnetd; corosync-qnetd-tool -l",
+        instruction(f"On {host}", sh("systemctl status corosync-qnetd; corosync-qnetd-tool -l")),
         f"Its firewall and any others on the way must allow tcp/{port} from every cluster node.",
         "If it rejects a node, that node has the wrong certificates or a different cluster_name.",
         "On this node:",
-        "$ journalctl --no-pager --lines 10 --unit corosync-qdevice",
+        sh("journalctl --no-pager --lines 10 --unit corosync-qdevice"),
         CHECK_CONNECTED,
         cures=cures,
     )
@@ -73,11 +72,8 @@ def get_certificates(context: Context, corosync: Corosync, cluster: ClusterConte
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
             *certificate_lines(corosync, cluster),
-            "$ "
-            + on_all(
-                cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")
-            ),
-            "$ " + on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
+            on_all(cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")),
+            on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
             CHECK_CONNECTED,
             cures=cures,
         )
@@ -87,8 +83,10 @@ def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[s
     """Yields instructions to copy the quorum device's certificates from another node, or to create them."""
     host, label = (corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name"))
     if cluster.proxmox:
-        yield "Proxmox VE creates them when it sets up the quorum device. All nodes must be online:"
-        yield sh("  pvecm qdevice remove && pvecm qdevice setup -- {}", host or "ADDRESS")
+        yield instruction(
+            "Proxmox VE creates them when it sets up the quorum device. All nodes must be online",
+            sh("pvecm qdevice remove && pvecm qdevice setup -- {}", host or "ADDRESS"),
+        )
         return
     # The script hands these names to ssh and other shells without quotes.
     raw_names = (label or "", host or "", *cluster.all_nodes)
@@ -96,6 +94,6 @@ def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[s
     if cluster.peers:
         copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), QDEVICE_DIR)
         yield "If another node has the certificates, copy them from there:"
-        yield sh("$ mkdir -p {}; {}", QDEVICE_DIR, on_each(cluster.peers, copy))
+        yield sh("mkdir -p {}; {}", QDEVICE_DIR, on_each(cluster.peers, copy))
     yield "If no node has them, create them for all. This needs SSH access to the server:"
-    yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)
+    yield sh("corosync-qdevice-net-certutil -Q -n {}", names)

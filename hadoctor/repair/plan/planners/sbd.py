@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.processes import Stack
@@ -134,16 +134,16 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             if softdog.denied_by
             else f"{_MODULES_FILE} exists but does not load it",
             *(
-                [sh("$ {} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied_by)]
+                [sh("{} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied_by)]
                 if softdog.denied_by
                 else []
             ),
             *(
                 []
                 if softdog.loaded_at_boot_by
-                else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]
+                else [sh("echo softdog > /etc/modules-load.d/watchdog.conf")]
             ),
-            "$ systemctl restart systemd-modules-load",
+            sh("systemctl restart systemd-modules-load"),
             cures=cures,
         )
         return
@@ -157,10 +157,12 @@ def set_up_watchdog(context: Context) -> Repairs:
         yield context.procedure(
             "set up a watchdog",
             "hadoctor cannot know which driver fits this machine, and a wrong one can reset it",
-            "Load the driver of the hardware (iTCO_wdt, hpwdt, ipmi_watchdog, i6300esb …). If there is none,"
-            " use softdog:",
-            "  modprobe DRIVER && echo DRIVER > /etc/modules-load.d/watchdog.conf",
-            "$ cat /sys/class/watchdog/*/identity",
+            instruction(
+                "Load the driver of the hardware (iTCO_wdt, hpwdt, ipmi_watchdog, i6300esb …)."
+                " If there is none, use softdog",
+                sh("modprobe DRIVER && echo DRIVER > /etc/modules-load.d/watchdog.conf"),
+            ),
+            sh("cat /sys/class/watchdog/*/identity"),
         )
 
 
@@ -184,12 +186,14 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
         "initialize the SBD disk",
         "it erases the disks and stops the cluster on all nodes",
         "Are these the SBD disks, and are they the same on all nodes?",
-        "$ " + on_all(cluster.local, cluster.all_nodes, sh("lsblk --fs -- {}", paths)),
+        on_all(cluster.local, cluster.all_nodes, sh("lsblk --fs -- {}", paths)),
         "Only if they are, on one node:",
         script(
             cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))
         ).for_human_only(),
-        sh("  sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths]),
+        instruction(
+            "", sh("sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths])
+        ),
         cures=cures,
     )
 

@@ -109,7 +109,7 @@ def _device_timeout_lines(
         name, millis, _, on_device = effective_timeout(pacemaker, device)
         if device.is_sbd and on_device and (millis or 0) < 1000 * needed:
             yield f"First raise {name}, or fencing will time out with a msgwait of {msgwait} s:"
-            yield "$ " + cluster.shell.set_fence_parameter(device.id, name, str(needed))
+            yield cluster.shell.set_fence_parameter(device.id, name, str(needed))
 
 
 def _is_private(disk: SbdDisk, cluster: ClusterContext) -> bool:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from functools import partial
 
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.defect import StaleUnit, UnitSetting
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import FirewallUnits
@@ -168,8 +168,8 @@ def _enable_wait_online(context: Context, unit: str, reported: Reported) -> Repa
             f"wait for the network at boot ({unit})",
             masked_reason(unit),
             IF_WANTED,
-            sh("  systemctl unmask -- {}", unit),
-            sh("  systemctl enable -- {}", unit),
+            instruction("", sh("systemctl unmask -- {}", unit)),
+            instruction("", sh("systemctl enable -- {}", unit)),
             cures=(reported,),
         )
 
@@ -180,7 +180,7 @@ def _interface_procedure(context: Context, reported: Reported) -> Procedure:
     return context.procedure(
         "wait for the cluster's network interface at boot",
         "a mistake in the network configuration makes the node unreachable after a reboot",
-        sh("$ {} -- {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
+        sh("{} -- {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
         "This takes effect at the next reboot. Test it while the node is on standby.",
         cures=(reported,),
     )
@@ -301,10 +301,10 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
             yield context.procedure(
                 title,
                 "hadoctor does not change the file that sets it",
-                sh("$ systemctl cat -- {}.service", service.name),
+                sh("systemctl cat -- {}.service", service.name),
                 *(
                     sh(
-                        "$ {} -- {}    # {} as in the package",
+                        "{} -- {}    # {} as in the package",
                         EDITOR,
                         path,
                         ", ".join(setting_names),
@@ -312,9 +312,9 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
                     for path in (service.path, *service.drop_ins)
                     if path in service.drop_ins or path.startswith(("/etc/", "/run/"))
                 ),
-                sh("$ {}", RELOAD),
+                sh("{}", RELOAD),
                 sh(
-                    "$ systemctl show -p KillMode,SendSIGKILL,TimeoutStopUSec -- {}.service",
+                    "systemctl show -p KillMode,SendSIGKILL,TimeoutStopUSec -- {}.service",
                     service.name,
                 ),
                 cures=cures,

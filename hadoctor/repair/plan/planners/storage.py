@@ -7,12 +7,13 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.files.permissions import AGENT_STATE_FOLDER, SHARED_MEMORY
-from hadoctor.command import sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log_storage import LogStorage
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.observe.cluster_context import distribution_lines
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cluster_files import access_steps
@@ -95,21 +96,25 @@ def _create_account(context: Context, identity: Identity | Unknown) -> Repairs:
             "create Pacemaker's user and group",
             "hadoctor does not create users",
             *distribution_lines(identity, lambda distribution: distribution.create_account),
-            "$ getent passwd hacluster; getent group haclient",
-            f"$ chown -R hacluster:haclient {STATE_DIR} /var/log/pacemaker",
-            "$ test ! -e /etc/pacemaker/authkey || chgrp haclient /etc/pacemaker /etc/pacemaker/authkey",
-            "Then, to start Pacemaker: hadoctor diagnose --fix",
+            sh("getent passwd hacluster; getent group haclient"),
+            sh("chown -R hacluster:haclient {} /var/log/pacemaker", STATE_DIR),
+            sh(
+                "test ! -e /etc/pacemaker/authkey || chgrp haclient /etc/pacemaker /etc/pacemaker/authkey"
+            ),
+            in_order("Then, to start Pacemaker", FIX_COMMAND),
             cures=cures,
         )
 
 
 _FREE_SHARED_MEMORY_LINES = (
     "Never delete the files qb-*, which the cluster's daemons use. The largest others:",
-    "$ ls -lS /dev/shm | grep -v qb- | head",
+    sh("ls -lS /dev/shm | grep -v qb- | head"),
 )
 _FREE_LOGS_LINES = (
-    "Old logs are usually safe to delete, the cluster's files in /var/lib never are:",
-    "  journalctl --vacuum-size=200M",
+    instruction(
+        "Old logs are usually safe to delete, the cluster's files in /var/lib never are",
+        sh("journalctl --vacuum-size=200M"),
+    ),
 )
 
 
@@ -125,8 +130,8 @@ def free_disk_space(context: Context, storage: Storage) -> Repairs:
             yield context.procedure(
                 f"free disk space on {mount}",
                 "hadoctor cannot know which files can be deleted",
-                sh("$ df -h -- {0}; df -i -- {0}", mount),
-                sh("$ du -xh --max-depth=3 -- {} | sort -h | tail -n 20", mount),
+                sh("df -h -- {0}; df -i -- {0}", mount),
+                sh("du -xh --max-depth=3 -- {} | sort -h | tail -n 20", mount),
                 *(_FREE_SHARED_MEMORY_LINES if mount == "/dev/shm" else _FREE_LOGS_LINES),
                 cures=cures,
             )
@@ -135,10 +140,12 @@ def free_disk_space(context: Context, storage: Storage) -> Repairs:
             yield context.procedure(
                 f"make {space.path} writable again",
                 "its disk may have failed: the kernel then makes the file system read-only",
-                sh("$ findmnt --target {}", space.path),
-                "$ journalctl --dmesg --priority=err",
-                "If the disk is healthy (if not, move the node's resources away and replace it):",
-                sh("  mount -o remount,rw -- {}", mount),
+                sh("findmnt --target {}", space.path),
+                sh("journalctl --dmesg --priority=err"),
+                instruction(
+                    "If the disk is healthy (if not, move the node's resources away and replace it)",
+                    sh("mount -o remount,rw -- {}", mount),
+                ),
                 cures=read_only,
             )
 

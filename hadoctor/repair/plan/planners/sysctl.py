@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.probe.boot import stored_sysctl
-from hadoctor.command import sh
+from hadoctor.command import instruction, sh
 from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.phrase import EVERY_NODE
 from hadoctor.repair.plan.context import Context, Repairs, repairs
@@ -48,9 +48,11 @@ def _enable_sysctl(
         yield context.procedure(
             title,
             f"{others[0] if others else path} sets it, probably on purpose",
-            sh("$ grep -Hn -- {} {}", name.rpartition(".")[2], others or [path]),
-            "If nothing needs the old value, change it in that file. Then, on every node:",
-            sh("  sysctl -w {}=1", name),
+            sh("grep -Hn -- {} {}", name.rpartition(".")[2], others or [path]),
+            instruction(
+                "If nothing needs the old value, change it in that file. Then, on every node",
+                sh("sysctl -w {}=1", name),
+            ),
             cures=cures,
         )
         return

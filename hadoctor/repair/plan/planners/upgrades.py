@@ -40,12 +40,12 @@ def hold_packages(context: Context, upgrades: Upgrades, cluster: ClusterContext)
 def _exclude_lines(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
     patterns = [f"{name}*" for name in upgrades.packages]
     if upgrades.program == UNATTENDED_UPGRADES.program:
-        yield sh("$ {} -- {}    # {}", EDITOR, _APT_FILE, for_apt)
+        yield sh("{} -- {}    # {}", EDITOR, _APT_FILE, for_apt)
     elif upgrades.program == DNF_AUTOMATIC.program:
         yield f"Add this line to the section [base] of {DNF_AUTOMATIC.conf}:"
         yield f"  exclude={' '.join(patterns)}"
     else:
-        yield sh("$ zypper addlock -- {}    # to upgrade them: zypper removelock", patterns)
+        yield sh("zypper addlock -- {}    # to upgrade them: zypper removelock", patterns)
     if upgrades.program == OS_UPDATE.program:
         yield f"It also restarts services and reboots. To stop that, set in {OS_UPDATE.conf}:"
         yield "  RESTART_SERVICES=no REBOOT_CMD=none"
