@@ -155,7 +155,7 @@ def _replacement(name: str, member: PveNode, condition: str) -> Steps:
     if name in member.nodelist:
         yield from _removal([name], member, condition)
         yield from _guests_left_behind([name], member)
-    yield instruction("Then add it", _add(name, member), node=name)
+    yield instruction(f"Then add {name}.", _add(name, member), node=name)
 
 
 def add_anew(name: str, member: PveNode | None) -> Steps:
@@ -169,7 +169,7 @@ def add_anew(name: str, member: PveNode | None) -> Steps:
         text = "remove the old installation, which must never start again."
         condition, where = f"If {name} was installed anew", "a node of the cluster that has quorum"
         yield instruction(text, sh("pvecm delnode -- {}", name), condition=condition, node=where)
-        yield instruction("Then add it", _add(name, member), node=name)
+        yield instruction(f"Then add {name}.", _add(name, member), node=name)
     elif member.quorate:
         yield from _replacement(name, member, f"If {name} was installed anew")
     else:

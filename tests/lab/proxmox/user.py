@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Callable, Iterator
 
 from ..cluster import Cluster
@@ -15,6 +16,8 @@ from . import judge
 
 FIX = "hadoctor diagnose --fix"
 MOST_SCREENS = 5
+_SIGN_OF_LIFE_SECONDS = 30
+"""About how long the kernel remembers the last ARP reply of a node that is off."""
 _CONDITION = re.compile(r"\b(?:[Oo]nly (?:if|for)|[Ii]f) [^.:]*")
 _WAY = re.compile(r"\b(EITHER|OR) (.*)")
 _PLACE = re.compile(r"\b[Oo]n (n\d(?:(?:, | and )n\d)*|each node|all nodes)")
@@ -36,6 +39,8 @@ def obey(
             return screens
         for place, command in commands(cluster, node, screens[-1], true):
             if command.startswith("hadoctor"):
+                if place.name == node.name and "Wait a minute" in screens[-1].text:
+                    time.sleep(_SIGN_OF_LIFE_SECONDS)
                 node = place
                 break
             type_in(cluster, place, command)
