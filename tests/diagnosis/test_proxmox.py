@@ -384,7 +384,7 @@ def test_the_majority_is_only_switched_off_on_a_condition(tmp_path):
     survivor = PveNode("n3", facts)
     majority = " ".join(while_alive(["n1", "n2"], survivor))
     assert_in_order(
-        majority, ["only if you give up that side", "may be the cluster that works", "again"]
+        majority, ["only if you give up all guests", "may be the cluster that works", "again"]
     )
     assert "power" not in majority
     assert "power" in " ".join(while_alive(["n1"], survivor))

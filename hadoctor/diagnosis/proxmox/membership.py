@@ -136,8 +136,8 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
         )
         if has_majority:
             text = (
-                "only if you give up that side with all its guests, shut it down. It has the majority, and"
-                " may be the cluster that works."
+                f"only if you give up all guests on {listed(living)}, shut down that side. It has the"
+                " majority, and may be the cluster that works."
             )
         ways.append(
             instruction(

@@ -98,12 +98,12 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     causes = _with_managers_explained(causes)
     causes = [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
     causes = _way_back_before_votes(causes, nodes)
-    # The fix for pmxcfs frees the space, and then has the restart that must follow.
-    is_disk_full = bool(causes) and causes[0].finding.code == "SYS010"
+    # The fix for pmxcfs covers a full disk, and also has the restart that must follow.
+    is_host_first = bool(causes) and layer_of(causes[0].finding) == "host"
 
     def comes_first(cause: Cause) -> bool:
         # A node with an /etc/pve of its own must not join before that is saved.
-        return _PMXCFS in cause.finding.finding.about and (is_disk_full or bool(cause.steps))
+        return _PMXCFS in cause.finding.finding.about and (is_host_first or bool(cause.steps))
 
     return sorted(causes, key=comes_first, reverse=True)
 
