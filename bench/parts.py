@@ -157,6 +157,17 @@ def stop_of_a_node(folder: Path, rounds: int) -> list[Aim]:
     return [linear("plan --stop: 300 resources / 30, without start-up", many / few, 10)]
 
 
+def drift(folder: Path, rounds: int) -> list[Aim]:
+    seconds = []
+    for count in (10, 1000):
+        if not (runs := plan.drift_checks(folder, count)):
+            return []
+        times = in_turn(runs, min(rounds, 5))
+        table(f"the drift check with {count:,} resources", times, "crm_diff")
+        seconds.append(times["without start-up"])
+    return [linear("drift: 1,000 resources / 10, without start-up", seconds[1] / seconds[0], 100)]
+
+
 def hostile(folder: Path, _rounds: int) -> list[Aim]:
     _with_memory("20 MB of nonsense", resources.hostile(folder))
     return []
@@ -373,6 +384,7 @@ PARTS = {
     "why": reasons,
     "plan": prediction,
     "plan-script": long_script,
+    "plan-drift": drift,
     "plan-stop": stop_of_a_node,
     "history": large_logs,
     "history-report": incidents,

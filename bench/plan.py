@@ -63,6 +63,23 @@ def stops(folder: Path) -> dict[str, Callable[[], float]]:
     }
 
 
+def drift_checks(folder: Path, resources: int) -> dict[str, Callable[[], float]]:
+    """A cluster that matches its crm text; empty without crm_diff and crm_simulate.
+
+    crm_diff gets the same CIB twice, as it cannot read crm text."""
+    if not (shutil.which("crm_diff") and shutil.which("crm_simulate")):
+        return {}
+    warm_up, check = (
+        ["plan", str(cib.with_suffix(".crm")), "--against", str(cib), "--fail-on", "change"]
+        for cib in (running_cluster(folder, 5), running_cluster(folder, resources))
+    )
+    return {
+        "hadoctor plan": lambda: cpu([*beside("hadoctor"), *check]),
+        "without start-up": lambda: cpu_after_start(warm_up, check, "on return"),
+        "crm_diff": lambda: cpu(["crm_diff", "--original", check[3], "--new", check[3]]),
+    }
+
+
 def _plan(change: Path, cib: Path) -> Callable[[], float]:
     return lambda: cpu([*beside("hadoctor"), "plan", str(change), "--against", str(cib)])
 

@@ -108,6 +108,9 @@ GUIDES = {
             "What would this configuration do to the running cluster?": "hadoctor plan new.crm",
             "What would this command do?": "hadoctor plan 'pcs resource move web node2'",
             "The same question without a cluster": "hadoctor plan change.sh --against cib.xml",
+            "Does the cluster still match its files?": (
+                "hadoctor plan cluster/ --all --fail-on change"
+            ),
             "Does an edit of corosync.conf need a reload or a restart?": (
                 "hadoctor plan new.conf --against /etc/corosync/corosync.conf"
             ),

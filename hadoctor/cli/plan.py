@@ -1,7 +1,8 @@
-"""`hadoctor plan CHANGE [--against INPUT]`: predict what a change would do, without making it."""
+"""`hadoctor plan CHANGE... [--against INPUT]`: predict what a change would do, without making it."""
 
 from __future__ import annotations
 
+import os
 import sys
 from typing import Annotated
 
@@ -35,18 +36,19 @@ from hadoctor.source import TooLargeError
 
 FORMATS = ("human", "json", "markdown")
 LOAD_CHOICES = ("replace", "update")
-FAIL_ON_CHOICES = ("moves", "unsafe")
+FAIL_ON_CHOICES = ("moves", "unsafe", "change")
 
 
 @opens_logins_with("all_", "on")
 def plan(
-    change: Annotated[
-        str | None,
+    changes: Annotated[
+        list[str] | None,
         typer.Argument(
-            metavar="[CHANGE]",
+            metavar="[CHANGE]...",
             show_default=False,
             help="A command in quotes, or a file with the new configuration or with crm or pcs"
-            " commands; - for standard input. Nothing in it is run.",
+            " commands; - for standard input. Or a directory, or several files, with the"
+            " configuration of one cluster. Nothing is run.",
         ),
     ] = None,
     stop: Annotated[
@@ -63,7 +65,8 @@ def plan(
         choice_option(
             "--fail-on",
             FAIL_ON_CHOICES,
-            "For a stop: the mildest answer that makes the exit code 1.",
+            "With change, exit with 1 if the cluster differs from the files. For a stop, the"
+            " mildest answer that makes the exit code 1.",
         ),
     ] = FAIL_ON_CHOICES[0],
     against: Annotated[
@@ -98,14 +101,16 @@ def plan(
         bool, typer.Option("-v", "--verbose", help="Also show info findings, and all long lists.")
     ] = False,
 ) -> None:
-    if (change is None) == (not stop):
+    if bool(changes) == bool(stop):
         fail("give either a CHANGE or --stop NODE; see 'hadoctor plan --help'", Exit.USAGE)
     nodes = [name.strip() for names in stop or () for name in names.split(",")]
     if any(not name or name.startswith("-") for name in nodes):
         fail("--stop takes the name of a node", Exit.USAGE)
     if fail_on not in FAIL_ON_CHOICES:
         fail(f"--fail-on takes {', '.join(FAIL_ON_CHOICES)}, not {fail_on!r}", Exit.USAGE)
-    paths = [change, *(against or ())]
+    if fail_on == "change" and stop:
+        fail("--fail-on change compares files, and cannot be combined with --stop", Exit.USAGE)
+    paths = [*(changes or ()), *(against or ())]
     has_stdin_name = stdin_name != DEFAULT_OPTIONS.stdin_name
     warn_ineffective({"--stdin-name without - as a file": has_stdin_name and "-" not in paths})
     if format_ not in FORMATS:
@@ -121,7 +126,7 @@ def plan(
     if paths.count("-") > 1:
         fail("only one input can be read from standard input", Exit.USAGE)
     options = Options(
-        paths=() if change is None else (change,),
+        paths=tuple(changes or ()),
         format=format_,
         target=tuple(target or ()),
         config=config,
@@ -133,12 +138,14 @@ def plan(
         is_for_this_node=not (against or on),
     )
     predictor = Predictor(options, against or [], on or ([] if all_ else None))
+    mode = LoadMode(load) if load else None
     try:
-        forecast = (
-            predictor.stop(f"--stop {','.join(nodes)}", nodes)
-            if nodes
-            else predictor.forecast(LoadMode(load) if load else None)
-        )
+        if nodes:
+            forecast = predictor.stop(f"--stop {','.join(nodes)}", nodes)
+        elif fail_on == "change" or options.paths[1:] or os.path.isdir(options.paths[0]):
+            forecast = predictor.forecast_of_files(mode, finds_drift=fail_on == "change")
+        else:
+            forecast = predictor.forecast(mode)
     except TooLargeError as error:
         fail(str(error), Exit.INPUT)
     is_stop, allows_moves = "stop" in forecast.parts, fail_on == "unsafe"

@@ -53,6 +53,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.saved_cib import restored_cib
 from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
+from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
 from hadoctor.scheduler.plan.corosync.predict import predict as predict_corosync
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction, PredictionNote
@@ -72,6 +73,7 @@ from hadoctor.source import Source
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.diagnosis.survival import Survival
+    from hadoctor.scheduler.plan.drift import ClusterFiles, Drift
 
 COMMAND_NAME = "<command>"
 """What reports call a command that is given as the argument. Its text may have a password."""
@@ -163,6 +165,7 @@ class Predictor:
             and corosync_scripts
             and _changes_only_corosync(corosync_scripts[0], source)
         ):
+            change = change._replace(corosync=_new_votes(parts))
             parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
         elif change and (notes := tuple(non_corosync_notes(change.commands))):
             parts["pacemaker"] = PacemakerPrediction(LoadMode.COMMANDS, unknown=notes), ([], [])
@@ -172,6 +175,59 @@ class Predictor:
             if not isinstance(part, PacemakerPrediction):
                 part = PacemakerPrediction(LoadMode.COMMANDS)
             parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
+        return self._forecast(name, parts, [source, *configurations_of(subjects)])
+
+    def forecast_of_files(self, mode: LoadMode | None, *, finds_drift: bool) -> Forecast:
+        """Returns the forecast for the files of one cluster. With `finds_drift`, it begins with how the
+        cluster differs from them, and only predicts the effects on a program that differs."""
+        from hadoctor.cli.plan_files import read_cluster_files
+
+        files = read_cluster_files(self.options, self._loaded[0], self.targets, mode)
+        parts: dict[str, ProgramPrediction] = {}
+        programs, has_drift = {COROSYNC, PACEMAKER}, None
+        if finds_drift:
+            drift = self._find_drift(files, mode)
+            parts["drift"] = drift, ([], [])
+            programs = {difference.program for difference in drift.differences}
+            has_drift = bool(programs)
+        if files.conf and COROSYNC in programs:
+            parts[COROSYNC] = self._predict_corosync(files.conf)
+        if files.cib and PACEMAKER in programs:
+            change = ProposedChange(configuration_text(files.cib), None, corosync=_new_votes(parts))
+            parts[PACEMAKER] = self._predict_pacemaker(change, mode, [files.cib])
+        if not finds_drift:
+            for unused in files.unused:
+                if not unused.is_required:
+                    say(unused.text)
+            if notes := [
+                PredictionNote(unused.text) for unused in files.unused if unused.is_required
+            ]:
+                part, findings = parts.get(PACEMAKER, (None, ([], [])))
+                if not isinstance(part, PacemakerPrediction):
+                    part = PacemakerPrediction(LoadMode.REPLACE)
+                parts[PACEMAKER] = part._replace(unknown=(*part.unknown, *notes)), findings
+        sources = configurations_of(filter(None, (files.conf, files.cib)))
+        forecast = self._forecast(", ".join(self.options.names), parts, sources)
+        return forecast._replace(has_drift=has_drift)
+
+    def _find_drift(self, files: ClusterFiles, mode: LoadMode | None) -> Drift:
+        from hadoctor.scheduler.plan.drift import find_drift
+
+        current = self._current
+        if current.snapshots:
+            from hadoctor.diagnosis.cluster_members import absent_nodes
+
+            absent = current.snapshots.absent or absent_nodes(current.snapshots.members)
+            current = current._replace(snapshots=current.snapshots._replace(absent=absent))
+        self._cibs += configurations_of(current.subjects)
+        return find_drift(files, current, mode, why_rejected)
+
+    def _forecast(
+        self, name: str, parts: dict[str, ProgramPrediction], sources: Sequence[Source]
+    ) -> Forecast:
+        """Returns the forecast with these parts, without the withheld values of `sources` and the cluster."""
+        if PACEMAKER not in parts:
+            parts = parts | self._failover_with_new_votes(parts)
         differences = [difference for _, difference in parts.values()]
         forecast = Forecast(
             name,
@@ -186,9 +242,22 @@ class Predictor:
                 for node in part.broken_failovers
             ),
         )
-        configurations = [source, *configurations_of((*subjects, *self._old_subjects))]
+        configurations = [*sources, *configurations_of(self._old_subjects)]
         places = places_of((*forecast.new_findings, *forecast.removed))
         return without_values(forecast, withheld_values(places, [*configurations, *self._cibs]))
+
+    def _failover_with_new_votes(
+        self, parts: dict[str, ProgramPrediction]
+    ) -> dict[str, ProgramPrediction]:
+        """Returns a part for Pacemaker if a change of corosync.conf alone breaks the failover."""
+        corosync = _new_votes(parts)
+        if corosync and any(map(configuration_text, self._current.subjects)):
+            part, _ = self._predict_pacemaker(
+                ProposedChange(None, None, corosync=corosync), None, ()
+            )
+            if isinstance(part, PacemakerPrediction) and part.broken_failovers:
+                return {PACEMAKER: (part, ([], []))}
+        return {}
 
     def _read(self, path: str) -> tuple[bytes, list[Subject | Input]]:
         data = read_stdin() if path == "-" else read_bytes(path)
@@ -269,12 +338,16 @@ class Predictor:
     def _check(self, subject: Subject | Input) -> Sequence[Reported]:
         return run([subject], self.rules, self.targets, self.settings).findings
 
+    @cached_property
+    def _current(self) -> CurrentConfiguration:
+        if self._old_subjects:
+            return CurrentConfiguration(self.name, self._old_subjects)
+        snapshots = self._diagnosis.snapshots
+        inputs = (entry for member in snapshots.members for entry in member.inputs)
+        return CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
+
     def _predict_corosync(self, new: Subject) -> ProgramPrediction:
-        current = CurrentConfiguration(self.name, self._old_subjects)
-        if not self._old_subjects:
-            snapshots = self._diagnosis.snapshots
-            inputs = (entry for member in snapshots.members for entry in member.inputs)
-            current = CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
+        current = self._current
         part = predict_corosync(new, current, why_rejected)
         # The findings are compared with those of the first current corosync.conf, if there is one.
         for old in (subject for subject in current.subjects if subject.scope == COROSYNC):
@@ -312,7 +385,8 @@ class Predictor:
                     scheduler, change, old, objections_to_loss, mode
                 )
         except SchedulerError as error:
-            fail(str(error), Exit.INPUT)
+            unknown = (PredictionNote(str(error)),)
+            return PacemakerPrediction(mode or LoadMode.REPLACE, unknown=unknown), ([], [])
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         targets = cluster.file.targets
         return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
@@ -350,6 +424,12 @@ class Predictor:
             hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
             fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
         return cluster
+
+
+def _new_votes(parts: dict[str, ProgramPrediction]) -> Corosync | None:
+    """Returns the new corosync.conf, if its edits can change whether the nodes have quorum."""
+    plan, _ = parts.get(COROSYNC, (None, None))
+    return plan.with_new_votes if isinstance(plan, CorosyncPlan) else None
 
 
 def _status_may_prevent_takeover(cluster: ClusterInput) -> bool:

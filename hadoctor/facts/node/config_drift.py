@@ -31,6 +31,8 @@ from hadoctor.target import Target
 COMPARED_PREFIXES = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 RUNNING_SOURCE = "the running corosync"
 """The source name of a configuration that was generated from the running cmap."""
+LINK_NUMBER_KEYS = (".linknumber", ".ringnumber")
+"""The keys that only say which link a section is for. A generated configuration spells them its own way."""
 SECRET_KEYS = ("totem.key",)
 _GENERATED_KEY = re.compile(
     r"totem\.interface\.\d+\.member\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"

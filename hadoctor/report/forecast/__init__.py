@@ -1,7 +1,7 @@
 """Writes the result of `hadoctor plan` for the terminal, as JSON and as Markdown.
 
-The modules `corosync`, `pacemaker` and `stop` each format one part of a forecast. They are imported by name,
-and all provide `lines`, `document` and `markdown`."""
+The modules `corosync`, `drift`, `pacemaker` and `stop` each format one part of a forecast. They are imported
+by name, and all provide `lines`, `document` and `markdown`."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ def write_text(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool
 
 
 def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
-    for program, part in forecast.parts.items():
+    for number, (program, part) in enumerate(forecast.parts.items()):
+        if number:
+            yield []
         yield from _formatter_module(program).lines(part, verbose)
     for title, findings in _findings(forecast, infos=verbose):
         yield from ([], [("plain", f"{title}:")])

@@ -95,21 +95,21 @@ def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
     width = max((len(NEEDS[edit.required_action][1]) for edit in plan.edits), default=0)
     for edit in plan.edits:
         style, label, _ = NEEDS[edit.required_action]
-        what, place = _describe_edit(edit, _for_terminal), printable(_location(edit))
+        what, place = describe_edit(edit, for_terminal), printable(_location(edit))
         yield [(style, f"  {label:{width}}  "), HANG, ("", what), ("dim", f"  {place}")]
         for why in _reasons(edit):
             yield [("", " " * (width + 6)), HANG, ("note", why)]
     if plan.steps:
         yield []
-    for number, (text, quorum) in enumerate(_steps(plan, _for_terminal), 1):
+    for number, (text, quorum) in enumerate(_steps(plan, for_terminal), 1):
         style = "error" if quorum and not quorum.holds else "dim"
         yield [("", f"  {number}. "), HANG, ("", text), (style, _format_votes(quorum))]
     if plan.notes:
         yield []
     for note in plan.notes:
-        yield [("note", "  note: "), HANG, ("", _format_note(note, _for_terminal))]
+        yield [("note", "  note: "), HANG, ("", _format_note(note, for_terminal))]
     yield []
-    for sentence in _summary(plan, _for_terminal):
+    for sentence in _summary(plan, for_terminal):
         yield [HANG, ("path", sentence)]
 
 
@@ -117,26 +117,26 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
     yield from (
         f"### corosync.conf{_describe_baseline(plan)}",
         "",
-        " ".join(_summary(plan, _for_markdown)),
+        " ".join(_summary(plan, for_markdown)),
         "",
     )
     if plan.edits:
         rows = (
             (
                 NEEDS[edit.required_action][1],
-                _describe_edit(edit, _for_markdown),
+                describe_edit(edit, for_markdown),
                 code_span(_location(edit)),
                 "; ".join(_reasons(edit)),
             )
             for edit in plan.edits
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
-    for number, (text, quorum) in enumerate(_steps(plan, _for_markdown), 1):
+    for number, (text, quorum) in enumerate(_steps(plan, for_markdown), 1):
         yield f"{number}. {text}{_format_votes(quorum)}"
     if plan.steps:
         yield ""
     for note in plan.notes:
-        yield from (f"Note: {_format_note(note, _for_markdown)}", "")
+        yield from (f"Note: {_format_note(note, for_markdown)}", "")
 
 
 def document(plan: CorosyncPlan) -> dict[str, object]:
@@ -182,11 +182,11 @@ def _describe_baseline(plan: CorosyncPlan) -> str:
     return f" (corosync {plan.release}, compared with {basis})" if plan.release else ""
 
 
-def _for_terminal(text: str) -> str:
+def for_terminal(text: str) -> str:
     return printable(masked(text))
 
 
-def _for_markdown(text: str) -> str:
+def for_markdown(text: str) -> str:
     return code_span(masked(text))
 
 
@@ -205,7 +205,7 @@ def _location(edit: CorosyncChange) -> str:
     return name if name == RUNNING_SOURCE or not at.end else f"{name}:{at.line}"
 
 
-def _describe_edit(edit: CorosyncChange, quote: Quote) -> str:
+def describe_edit(edit: CorosyncChange, quote: Quote) -> str:
     if edit.key == NODE_PATH:
         return f"node {quote(edit.node)} is {'added' if edit.new else 'removed'}"
     key = quote(edit.key)

@@ -108,6 +108,8 @@ def _headline(prediction: PacemakerPrediction) -> Piece:
             else "the prediction is incomplete"
         )
         return "error", f"{head}; without those parts: {summary}" if summary else head
+    if not number and not summary and prediction.broken_failovers:
+        return "error", "the new corosync.conf affects Pacemaker:"
     if not number and not summary:
         return "good", "no edits: the configuration stays as it is"
     # The outcome HARMLESS is 0, and thus false.

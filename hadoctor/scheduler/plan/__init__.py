@@ -1,7 +1,7 @@
 """`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
 
 The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
-what `diagnosis.stop` needs to say whether nodes may be stopped.
+what `diagnosis.stop` needs to say whether nodes may be stopped. `drift` compares a cluster with its files.
 
 The scheduler gets two minutes for the change, and two more for the loss of nodes. To find the line behind
 an action, hadoctor tries at most 100 sets of edits per commit.
@@ -40,6 +40,7 @@ class Failure(Enum):
     DISRUPTION = "disruption"
     BROKEN_FAILOVER = "broken-failover"
     NEW_ERROR = "new-error"
+    DRIFT = "drift"
 
 
 class CurrentConfiguration(NamedTuple):
@@ -68,13 +69,15 @@ class Forecast(NamedTuple):
     compared_with: str
     """The name of the current configuration, with which the change is compared."""
     parts: dict[str, ForecastPart]
-    """By program, `pacemaker` or `corosync`; or the single part `stop`."""
+    """By program, `pacemaker` or `corosync`, after `drift` if that was checked; or the single part `stop`."""
     new_findings: tuple[Reported, ...] = ()
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()
     """The findings that only the current configuration has."""
     broken_failovers: tuple[str, ...] = ()
     """The nodes whose loss would leave resources down because of the change."""
+    has_drift: bool | None = None
+    """Whether the cluster is known to differ from the files; None if that was not the question."""
 
     @property
     def outcome(self) -> PlanOutcome:
@@ -82,7 +85,10 @@ class Forecast(NamedTuple):
 
     @property
     def failures(self) -> tuple[Failure, ...]:
-        """Returns the reasons for the exit code 1. A rejected or incomplete plan has another code."""
+        """Returns the reasons for the exit code 1. A rejected or incomplete plan has another code,
+        unless it has found drift."""
+        if self.has_drift is not None:
+            return (Failure.DRIFT,) if self.has_drift else ()
         if self.outcome > PlanOutcome.DISRUPTIVE:
             return ()
         applies = {
@@ -90,4 +96,4 @@ class Forecast(NamedTuple):
             Failure.BROKEN_FAILOVER: bool(self.broken_failovers),
             Failure.NEW_ERROR: any(new.severity is Severity.ERROR for new in self.new_findings),
         }
-        return tuple(failure for failure in Failure if applies[failure])
+        return tuple(failure for failure, is_true in applies.items() if is_true)

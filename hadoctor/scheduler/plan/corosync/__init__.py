@@ -9,6 +9,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import (
     AUTHKEY_OPTIONS,
     CIPHER_OPTIONS,
@@ -95,6 +96,8 @@ class CorosyncPlan(NamedTuple):
     text: Source | None = None
     """The new file, which pcs commands may have made."""
     proxmox: ProxmoxState | None = None
+    with_new_votes: Corosync | None = None
+    """The new configuration, if an edit can change whether the nodes have quorum."""
 
     @property
     def must_pause_ha(self) -> bool:

@@ -7,9 +7,11 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from hadoctor.facts.input_facts import AlteredConf
+from hadoctor.facts.node.config_drift import LINK_NUMBER_KEYS
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import (
+    NODE_PATH,
     CorosyncChange,
     find_changes,
 )
@@ -54,6 +56,8 @@ def predict(
     edit_by_key: dict[tuple[str, str], CorosyncChange] = {}
     for old in state.configurations:
         for edit in find_changes(old, new_file):
+            if state.running and edit.key.endswith(LINK_NUMBER_KEYS):
+                continue
             previous = edit_by_key.setdefault((edit.key, edit.node), edit)
             # The nodes may have different settings now. Keep the edit that is hardest to apply.
             if (edit.required_action, edit.fails_reload) > (
@@ -77,6 +81,8 @@ def predict(
         required_action=combined_action(ordered),
         steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
+    if any(edit.key == NODE_PATH or "quorum" in edit.key for edit in ordered):
+        plan = plan._replace(with_new_votes=new_file)
     if state.proxmox:
         plan = plan._replace(steps=with_copy_first(plan.steps))
     return plan._replace(notes=tuple(plan_notes(state.before, new_file, plan)))

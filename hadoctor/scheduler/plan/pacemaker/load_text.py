@@ -9,6 +9,7 @@ from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
+from hadoctor.model.versions.drift import AUTOMATIC_PROPERTIES
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import ConfigurationDraft, refusal_note
 from hadoctor.scheduler.plan.pacemaker.object_edits import put_object
@@ -19,11 +20,6 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import (
 from hadoctor.scheduler.plan.pacemaker.script import ScriptInterpreter
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
-
-AUTOMATIC_PROPERTIES = frozenset(
-    "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
-)
-"""Properties that the cluster writes itself."""
 
 
 def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:

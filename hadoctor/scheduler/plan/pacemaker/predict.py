@@ -145,11 +145,13 @@ def predict(
             dict.fromkeys(simulation.assumed if simulation.commits or simulation.pending else ())
         ),
     )
-    if simulation.commits:
+    if simulation.commits or change.corosync:
         prediction = with_failover(
             prediction,
             _loss_configuration(simulation, initial, old),
-            _loss_configuration(simulation, simulation.pacemaker, old),
+            _loss_configuration(simulation, simulation.pacemaker, old)._replace(
+                corosync=change.corosync or old.corosync
+            ),
             lambda configuration: simulate_losses(configuration, judge, route=old.route),
             old.present_state,
         )

@@ -12,6 +12,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.facts.templates import Template
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.scheduler.plan.pacemaker import LoadMode
 from hadoctor.scheduler.plan.pacemaker.commands import Commands, read_commands
@@ -40,6 +41,8 @@ class ProposedChange(NamedTuple):
     commands: Commands | Source | None
     """The commands of a script, a document or a playbook; or input for the crm shell."""
     corosync_predicted_separately: bool = False
+    corosync: Corosync | None = None
+    """The new corosync.conf, if the change also edits the votes or the nodes there."""
 
 
 def read_change(

@@ -1,0 +1,260 @@
+"""`plan` with the files of a cluster, and `--fail-on change`. The facts were saved on a real pair."""
+
+import json
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+
+from hadoctor.scheduler import simulate
+from tests.scheduler.plan.planning import VALIDATOR
+
+DEMO = Path(__file__).parents[2] / "fixtures/demo"
+CRM, CONF = ((DEMO / name).read_text() for name in ("cluster.crm", "corosync.conf"))
+PART = "primitive extra Dummy\n"
+SCRIPT = "#!/bin/sh\npcs resource create extra Dummy\n"
+
+
+@pytest.fixture(autouse=True)
+def cluster(request, monkeypatch, write):
+    """`git` has the files of the cluster whose facts are in `facts`. Only real tests have a scheduler."""
+    if not request.node.get_closest_marker("real"):
+        monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    directory = write({"git/cluster.crm": CRM, "git/corosync.conf": CONF})
+    shutil.copytree(DEMO / "before", directory / "facts")
+
+
+@pytest.fixture
+def drift(cli):
+    def run(paths="git", against="facts"):
+        done = cli(f"plan {paths} --against {against} --fail-on change --format json")
+        document = json.loads(done.out)
+        VALIDATOR.validate(document)
+        assert document["failures"] == ["drift"] * (done.code == 1)
+        return done.code, document["drift"]
+
+    return run
+
+
+def edit_facts(node, change):
+    path = Path(f"facts/{node}.json")
+    facts = json.loads(path.read_text())
+    change(facts)
+    path.write_text(json.dumps(facts))
+
+
+def edit_text(node, name, old, new):
+    def change(facts):
+        assert old in facts["texts"][name]["text"]
+        facts["texts"][name]["text"] = facts["texts"][name]["text"].replace(old, new, 1)
+
+    edit_facts(node, change)
+
+
+def places(result):
+    return {(entry["in"], *entry["nodes"]) for entry in result["differences"]}
+
+
+def test_a_cluster_matches_its_files(drift):
+    code, result = drift()
+    assert (code, result["differences"], result["not_compared"]) == (0, [], [])
+    assert {entry["in"]: entry["nodes"] for entry in result["compared"]} == {
+        layer: ["n1", "n2"] for layer in ("cib", "corosync.conf", "running-corosync")
+    }
+
+
+@pytest.mark.parametrize("form", ["human", "markdown"])
+def test_the_report_says_which_node_differs(cli, write, form):
+    edit_text("n2", "corosync.conf", "token: 3000", "token: 9000")
+    write({"git/cluster.crm": CRM.replace("deadtime=4s", "deadtime=5s")})
+    done = cli(f"plan git --against facts --fail-on change --format {form}")
+    out = done.out.replace("`", "")
+    assert done.code == 1
+    assert "corosync.conf on n2:" in out
+    assert "totem.token: 9000 → 3000" in out
+    assert "dc-deadtime changes from '4s' to '5s'" in out
+
+
+CONF_EDITS = [
+    ("token: 3000", "token: {n}"),
+    ("    token: 3000\n", ""),
+    ("token: 3000", "token: 3000\nconsensus: {n}0"),
+    ("token: 3000", "token: 3000\njoin: many"),
+    ("token: 3000", "token: 3000\ntokn: {n}"),
+    ("token: 3000", "token: 3000\ninterface {{\nlinknumber: 0\nmcastport: {n}\n}}"),
+    ("aes256", "aes128"),
+    ("10.10.0.1", "10.10.0.77"),
+    ("nodeid: 1", "nodeid: {n}"),
+    ("name: n1", "name: n1\nquorum_votes: 2"),
+    ("nodelist {", "nodelist {{\nnode {{\nname: n3\nnodeid: 3\nring0_addr: 10.10.0.3\n}}"),
+    ("two_node: 1", "two_node: 0"),
+    ("debug: off", "debug: off\nlogger_subsys {{\nsubsys: QUORUM\ndebug: on\n}}"),
+    ("logging {", "uidgid {{\nuid: {n}\n}}\nlogging {{"),
+    ("logging {", "service {{\nname: pacemaker\nver: 1\n}}\nlogging {{"),
+    ("logging {", "system {{\nsched_rr: no\n}}\nlogging {{"),
+    ("quorum {", "quorum"),
+]
+
+
+@pytest.mark.parametrize("seed", range(len(CONF_EDITS)))
+def test_each_edit_of_one_nodes_file_is_found(drift, seed):
+    chance, (old, new) = random.Random(seed), CONF_EDITS[seed]
+    node = chance.choice(("n1", "n2"))
+    edit_text(node, "corosync.conf", old, new.format(n=chance.randrange(4000, 5000)))
+    code, result = drift()
+    assert (code, places(result)) == (1, {("corosync.conf", node)})
+
+
+def test_comments_and_the_order_in_corosync_conf_are_not_drift(drift):
+    edit_text("n1", "corosync.conf", "name: n1\n        nodeid: 1", "# first\nnodeid:  1\nname: n1")
+    assert drift()[0] == 0
+
+
+def test_a_daemon_that_runs_with_another_value(drift):
+    edit_facts(
+        "n1", lambda saved: saved["facts"]["RunningMap"]["keys"].update({"totem.token": "9"})
+    )
+    code, result = drift()
+    assert (code, places(result)) == (1, {("running-corosync", "n1")})
+
+
+def test_the_number_of_a_link_is_not_an_edit(cli, write):
+    section = "token: 3000\ninterface {\nringnumber: 0\nmcastport: 5405\n}"
+    for node in ("n1", "n2"):
+        edit_text(node, "corosync.conf", "token: 3000", section.replace("3000", "9000"))
+    write({"git/corosync.conf": CONF.replace("token: 3000", section)})
+    assert "ringnumber" not in cli("plan git/corosync.conf --against facts").out
+
+
+def test_an_unread_node_gives_3_unless_a_difference_is_known(drift):
+    code, result = drift(against="facts/n1.json")
+    assert (code, [gap["node"] for gap in result["not_compared"]]) == (3, ["n2"])
+    edit_text("n1", "corosync.conf", "token: 3000", "token: 9000")
+    assert drift(against="facts/n1.json")[0] == 1
+
+
+def test_one_node_with_quorum_is_enough_for_the_cib(drift):
+    assert drift("git/cluster.crm", "facts/n1.json")[0] == 0
+    edit_text("n1", "cib.xml", 'have-quorum="1"', 'have-quorum="0"')
+    assert drift("git/cluster.crm", "facts/n1.json")[0] == 3
+
+
+def test_a_daemon_that_was_not_read_gives_3(drift):
+    edit_facts("n2", lambda saved: saved["facts"].pop("RunningMap"))
+    code, result = drift()
+    assert (code, [gap["node"] for gap in result["not_compared"]]) == (3, ["n2"])
+
+
+def test_a_cib_that_differs_on_one_node(drift):
+    edit_text("n2", "cib.xml", 'value="4s"', 'value="9s"')
+    assert places(drift()[1]) == {("cib", "n2")}
+
+
+def test_a_directory_needs_both_files(drift):
+    Path("git/corosync.conf").unlink()
+    assert drift()[0] == 3
+    code, result = drift("git/cluster.crm")
+    assert (code, [gap["required"] for gap in result["not_compared"]]) == (0, [False])
+
+
+def test_a_part_is_compared_as_far_as_it_goes(drift, write):
+    write({"same.crm": "property dc-deadtime=4s\n", "other.crm": "property dc-deadtime=9s\n"})
+    code, result = drift("same.crm")
+    assert (code, result["differences"]) == (3, [])
+    code, result = drift("other.crm")
+    assert (code, len(result["differences"])) == (1, 1)
+    assert drift("same.crm --load update")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new"),
+    [("cluster.crm", "group nginx", "gruop nginx"), ("corosync.conf", "3000", "many")],
+)
+def test_a_broken_file_is_not_a_match(cli, name, old, new):
+    path = Path("git", name)
+    path.write_text(path.read_text().replace(old, new))
+    assert cli("plan git --against facts --fail-on change").code == 3
+
+
+def test_a_secret_is_compared_but_not_printed(cli, write):
+    with_password = CRM.replace("pcmk_host_list=n1", "pcmk_host_list=n1 password={}")
+    write({"old.crm": with_password.format("Plugh7x"), "new.crm": with_password.format("Xyzzy9q")})
+    done = cli("plan new.crm --against old.crm --fail-on change")
+    assert done.code == 1
+    assert "Plugh7x" not in done.out + done.err
+    assert "Xyzzy9q" not in done.out + done.err
+    write({"new.crm": with_password.format('"******"')})
+    done = cli("plan new.crm --against old.crm --fail-on change")
+    assert done.code == 0
+    assert "not compared: password of 'fence-n1' is masked" in done.out
+
+
+@pytest.mark.parametrize("option", ["", "--fail-on change"])
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"git/old.crm": CRM},
+        {"git/n2/corosync.conf": CONF},
+        {"git/corosync.conf": CONF.replace("name: n", "name: db").replace(": lab", ": other")},
+    ],
+    ids=["two versions", "two copies", "two clusters"],
+)
+def test_several_candidates_are_listed(cli, write, files, option):
+    write(files)
+    done = cli(f"plan git --against facts {option}")
+    assert (done.code, done.out) == (2, "")
+    assert all(path in done.err for path in (*files, "git/cluster.crm"))
+
+
+@pytest.mark.parametrize("option", ["", "--fail-on change"])
+@pytest.mark.parametrize(("name", "text"), [("extra.crm", PART), ("setup.sh", SCRIPT)])
+def test_parts_and_scripts_are_not_a_whole_configuration(cli, write, name, text, option):
+    Path("git/cluster.crm").unlink()
+    write({f"git/{name}": text})
+    done = cli(f"plan git --against facts {option}")
+    said = " ".join((done.out + done.err).split())
+    assert done.code == 3
+    assert "not a whole configuration" in said
+    assert "removed" not in said
+
+
+def test_a_script_beside_the_configuration_is_only_listed(drift, write):
+    write({"git/setup.sh": SCRIPT})
+    code, result = drift()
+    assert code == 0
+    assert ["git/setup.sh" in gap["message"] for gap in result["not_compared"]] == [True]
+
+
+def test_a_stop_has_no_drift(cli):
+    assert cli("plan --stop n1 --against facts --fail-on change").code == 2
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("paths", ["git", "git/cluster.crm git/corosync.conf"])
+def test_both_programs_are_planned_together(cli, write, paths):
+    write(
+        {
+            "git/cluster.crm": CRM.replace("deadtime=4s", "deadtime=5s"),
+            "git/corosync.conf": CONF.replace("3000", "5000"),
+        }
+    )
+    done = cli(f"plan {paths} --against facts --format json")
+    document = json.loads(done.out)
+    VALIDATOR.validate(document)
+    assert (done.code, document["outcome"]) == (0, "harmless")
+    assert [edit["key"] for edit in document["corosync"]["edits"]] == ["totem.token"]
+    assert len(document["pacemaker"]["commits"][0]["harmless"]) == 1
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("paths", ["git", "git/corosync.conf"])
+def test_a_corosync_conf_that_ends_the_failover(cli, write, paths):
+    write({"git/corosync.conf": CONF.replace("two_node: 1", "")})
+    done = cli(f"plan {paths} --against facts --format json")
+    assert done.code == 1
+    document = json.loads(done.out)
+    assert (document["failures"], document["broken_failovers"]) == (
+        ["broken-failover"],
+        ["n1", "n2"],
+    )

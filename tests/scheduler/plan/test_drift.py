@@ -1,0 +1,283 @@
+"""What counts as a difference between a CIB and a file, and what the real shells make of both."""
+
+import os
+import random
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.public.saved_cib import withheld_cib
+from hadoctor.model.versions.drift import compare_cib
+from hadoctor.source import Source
+from hadoctor.syntax.xml_output import render
+from hadoctor.target import DEFAULT_TARGETS
+from tests.pcs.oracle import Pcs, why_not
+from tests.required import require, require_crm
+from tests.stacks.stack import HOST
+
+FIXTURES = Path(__file__).parents[3] / "fixtures"
+SHOP = (FIXTURES / "pcs-config/shop.xml").read_text()
+BASE = "node 1: n1\nnode 2: n2\nprimitive a Dummy\nprimitive b Dummy\nprimitive c Dummy\n"
+
+
+def model(text, notation="crm"):
+    subject = pacemaker_subject(Source("file", text.encode()), notation, DEFAULT_TARGETS)
+    pacemaker = subject.facts.get(Pacemaker)
+    assert pacemaker.is_fully_parsed, text
+    return pacemaker
+
+
+def differences(cluster, wanted, *, is_live=True):
+    return [change.text for change in compare_cib(cluster, wanted, is_live=is_live).differences]
+
+
+def pair(*statements):
+    return [model(f"{BASE}{statement}\n") for statement in statements]
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        (
+            "property stonith-enabled=true stonith-timeout=1min",
+            "property stonith-timeout=60 stonith-enabled=yes",
+        ),
+        ("property no-quorum-policy=Stop", "property other: no-quorum-policy=stop"),
+        ("property dc-version=2.1.5 last-lrm-refresh=1 maintenance-mode=false", ""),
+        ("property mysql_replication: db_REPL_INFO=n1", ""),
+        (
+            "primitive p Dummy op monitor interval=10 op start timeout=1m",
+            "primitive p Dummy op start interval=0s timeout=60s op monitor interval=10s",
+        ),
+        (
+            "primitive p Dummy op monitor interval=5s role=Master",
+            "primitive p Dummy op monitor interval=5s role=Promoted",
+        ),
+        ("primitive p Dummy meta target-role=Started is-managed=true", "primitive p Dummy"),
+        (
+            "primitive p Dummy params $id=s state=/a\nprimitive q Dummy params $id-ref=s",
+            "primitive q Dummy params state=/a\nprimitive p Dummy params state=/a",
+        ),
+        ("ms m a meta master-max=1", "clone m a meta promoted-max=1 promotable=true"),
+        ("order one Mandatory: a:start b:start symmetrical=true", "order two a b"),
+        ("colocation x inf: a:Started b", "colocation x +INFINITY: a b"),
+        ("colocation x inf: ( a b ) c", "colocation x inf: ( b a ) c"),
+        ("location l a rule 5: x eq 1 and y eq 2", "location l a rule 5: y eq 2 and x eq 1"),
+        ("location drbd-fence-by-handler-r0-a a rule -inf: #uname ne n1", ""),
+        ("fencing_topology n1: a n2: b", "fencing_topology n2: b n1: a"),
+        ("node remote1:remote", ""),
+    ],
+)
+def test_the_form_is_not_drift(first, second):
+    assert differences(*pair(first, second)) == []
+    assert differences(*pair(second, first)) == []
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("property stonith-timeout=60s", "property stonith-timeout=60ms"),
+        ("property maintenance-mode=true", ""),
+        ("primitive p Dummy params fake=1", "primitive p Dummy params fake=true"),
+        ("primitive p Dummy params fake=1", "primitive p Dummy meta fake=1"),
+        ("primitive p Dummy params target-role=Started", "primitive p Dummy"),
+        ("primitive p Dummy description=x", "primitive p Dummy"),
+        (
+            "primitive p Dummy op monitor interval=5s enabled=false",
+            "primitive p Dummy op monitor interval=5s",
+        ),
+        (
+            "primitive p Dummy meta target-role=Started\ngroup g p meta target-role=Stopped",
+            "primitive p Dummy\ngroup g p meta target-role=Stopped",
+        ),
+        (
+            "primitive p Dummy meta is-managed=true\nrsc_defaults is-managed=false",
+            "primitive p Dummy\nrsc_defaults is-managed=false",
+        ),
+        (
+            "primitive p Dummy params 1: fake=1 params 2: fake=2",
+            "primitive p Dummy params 2: fake=1 params 1: fake=2",
+        ),
+        (
+            "rsc_defaults one: priority=1\nrsc_defaults two: priority=2",
+            "rsc_defaults one: priority=2\nrsc_defaults two: priority=1",
+        ),
+        ("group g a b", "group g b a"),
+        ("ms m a", "clone m a"),
+        ("order o a b c", "order o a c b"),
+        ("order o Optional: a b", "order o a b"),
+        ("order o a:promote b:start", "order o a:promote b"),
+        ("location l a rule 5: x eq 1 and y eq 2", "location l a rule 5: x eq 1 or y eq 2"),
+        ("location l a rule 5: x eq 1", "location l a rule 6: x eq 1"),
+        ("location cli-prefer-a a role=Started inf: n1", ""),
+        ("fencing_topology n1: a b", "fencing_topology n1: b a"),
+        ("role x read xpath:/cib\nacl_target x x", "role x write xpath:/cib\nacl_target x x"),
+        ("alert x /bin/x to a", "alert x /bin/x to b"),
+        ("tag t a b", "tag t a"),
+        ("node 3: n3", ""),
+        ("node remote1:remote attributes standby=on", ""),
+    ],
+)
+def test_the_meaning_is_drift(first, second):
+    assert differences(*pair(first, second))
+    assert differences(*pair(second, first))
+
+
+@pytest.mark.parametrize(
+    ("attributes", "is_drift"),
+    [
+        ("standby=on", True),
+        ("db-tier=gold", True),
+        ("standby=off", False),
+        ("db-data-status=LATEST", False),
+    ],
+)
+def test_node_attributes_count_even_if_the_file_lists_no_nodes(attributes, is_drift):
+    resources = "primitive db pgsql\n"
+    cluster = model(f"node 1: n1 attributes {attributes}\nnode 2: n2\n{resources}")
+    assert bool(differences(cluster, model(resources))) is is_drift
+
+
+def test_stars_only_hide_a_secret():
+    plain, masked = pair(
+        *(f"primitive p Dummy params password={text}" for text in ("x7", "******"))
+    )
+    assert compare_cib(plain, masked, is_live=True) == ((), ("password of 'p'",), ())
+    assert differences(masked, plain), "the stars were loaded into the cluster"
+    assert not differences(masked, plain, is_live=False)
+    assert differences(
+        *pair(*(f"primitive p IPaddr2 params ip={ip}" for ip in ("10.0.0.1", "***")))
+    )
+    assert differences(*pair("primitive p Dummy", "primitive p Dummy params password=******"))
+
+
+def test_a_withheld_value_in_saved_facts_is_compared():
+    first, second = pair(*(f"primitive p Dummy description=Text params own={n}x" for n in "ab"))
+    saved = withheld_cib(render(first.configuration, 0).encode()).decode()
+    assert "ax" not in saved
+    assert differences(model(saved, "cib"), first, is_live=False) == []
+    assert differences(model(saved, "cib"), second, is_live=False) != []
+
+
+@pytest.mark.parametrize("version", ["0.9", "0.10", "0.11", "0.12"])
+def test_a_cluster_matches_its_pcs_config(version):
+    printed = model((FIXTURES / f"pcs-config/shop-{version}.txt").read_text(), "pcs-config")
+    comparison = compare_cib(model(SHOP, "cib"), printed, is_live=True)
+    assert (comparison.differences, "ACLs" in comparison.hidden) == ((), True)
+    assert differences(model(SHOP.replace('score="50"', 'score="51"'), "cib"), printed)
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize(
+    "shown", sorted((FIXTURES / "corpus/crm").glob("*.show")), ids=lambda path: path.stem
+)
+def test_a_cluster_matches_its_recorded_crm_configure_show(shown):
+    assert differences(model(shown.with_suffix(".crm").read_text()), model(shown.read_text())) == []
+
+
+CHANGES = """\
+crm configure property batch-limit={n}
+crm configure property maintenance-mode=true
+crm configure rsc_defaults migration-threshold={n}
+crm configure op_defaults timeout={n}s
+crm configure primitive new{n} Dummy
+crm configure delete apart
+crm configure modgroup shop remove web
+crm configure location home report {n}: {node}
+crm configure location away mail rule -{n}: site eq west
+crm configure order later Optional: mail gateway-clone
+crm configure tag more data vip
+crm configure role admin write xpath:/cib
+crm configure alert second /bin/alert{n}
+crm resource param vip set cidr_netmask {n}
+crm resource meta {resource} set priority {n}
+crm resource utilization {resource} set memory {n}
+crm node attribute {node} set rack {n}
+crm node utilization {node} set cpu {n}
+pcs property unset stonith-timeout
+pcs resource defaults update resource-stickiness={n}
+pcs resource op defaults update record-pending=false
+pcs resource op add {resource} monitor interval={n}s OCF_CHECK_LEVEL=10 --force
+pcs resource op remove data-stop-0s
+pcs resource disable {resource}
+pcs resource unmanage {resource}
+pcs resource enable mail
+pcs resource ban report {node}
+pcs resource group add shop web --before data
+pcs resource clone report
+pcs resource bundle update front container replicas={n}
+pcs stonith update fence1 password=other{n} --force
+pcs stonith level add 2 {node} fence2 --force
+pcs constraint order set report mail vip sequential=false
+pcs constraint colocation add mail with gateway-clone {n}
+pcs constraint rule add connected score={n} site eq east
+pcs constraint ticket add west mail
+pcs node standby {node}
+pcs node maintenance {node}
+pcs acl permission add watcher write id report
+pcs acl user create guest watcher
+pcs alert recipient add notify value=/var/log/{n}.log
+pcs tag update extras add vip
+""".splitlines()
+SEEDS = 14
+
+
+def crm(path, *words):
+    environment = {**os.environ, "CIB_file": str(path), "HOME": str(path.parent)}
+    command = ["crm", "--force", "--display=plain", *words]
+    done = subprocess.run(
+        command,
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+@pytest.fixture(scope="module")
+def pcs():
+    with Pcs() as driver:
+        yield driver
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("seed", range(SEEDS))
+def test_random_changes_with_the_real_shells(seed, tmp_path, request):
+    """The seeds share all changes among them. After each change, the cluster differs from its earlier
+    export, and matches the new ones."""
+    require_crm()
+    require(why_not(HOST))
+    driver, chance, path = request.getfixturevalue("pcs"), random.Random(seed), tmp_path / "cib.xml"
+    path.write_text(SHOP.replace('3.2"', '3.9" crm_feature_set="3.16.1"', 1))
+    changes = CHANGES[seed::SEEDS]
+    chance.shuffle(changes)
+    export = model(SHOP, "cib")
+    for change in changes:
+        program, *words = shlex.split(
+            change.format(
+                n=chance.randrange(101, 999),
+                node=chance.choice(("node1", "node2")),
+                resource=chance.choice(("report", "vip", "gateway")),
+            )
+        )
+        if program == "crm":
+            crm(path, *words)
+        else:
+            ran = driver.run([words], path.read_text())
+            assert ran.accepted, ran.errors
+            path.write_text(ran.cib)
+        cluster = model(path.read_text(), "cib")
+        assert differences(cluster, export), words
+        shown = model(crm(path, "configure", "show"))
+        assert differences(cluster, shown) == [], words
+        printed = model(driver.config(path.read_text()).stdout, "pcs-config")
+        assert differences(cluster, printed) == [], words
+        # The crm shell masks passwords.
+        export = cluster if any("password" in line for line in changes) else shown
