@@ -21,7 +21,9 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.pacemaker.storage import holds_data
+from hadoctor.model.pacemaker.values import interval
 from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.gate.addresses_in_use import addresses_before_first_start
 from hadoctor.repair.gate.cib_meeting import COMPARE_CIBS, CibMeeting
@@ -275,6 +277,27 @@ def _first_start(
     if not joining.issuperset(status.nodes):
         yield from copies_outside(context.access, status, joining, stored)
         yield from starts_without_others(stored.pacemaker, sorted(joining))
+    if pending := sorted({*status.nodes, *unread} - joining):
+        yield from _fencing_of_pending_nodes(stored.pacemaker, pending, bool(unread))
+
+
+def _fencing_of_pending_nodes(
+    pacemaker: Pacemaker, nodes: list[str], is_unread: bool
+) -> Iterator[Risk]:
+    """A member without Pacemaker normally stays pending. With `node-pending-timeout`, it is fenced."""
+    timeout = setting_text(pacemaker.property("node-pending-timeout"))
+    if (
+        timeout
+        and interval(timeout, pacemaker.target)
+        and pacemaker.is_fencing_enabled is not False
+    ):
+        text = (
+            f"node-pending-timeout is set, so the cluster will fence {listed(nodes)} unless"
+            " Pacemaker also starts there in time"
+        )
+        yield Risk(
+            text, is_failover=True, harm=Harm.FENCING, subjects=tuple(nodes), needs_ssh=is_unread
+        )
 
 
 def _new_nodes(context: EventContext, cib: PartitionCib, pacemaker: Pacemaker) -> Iterator[Concern]:

@@ -55,3 +55,14 @@ def test_what_is_at_stake(resource, nodes, options, harms):
     prediction = judged(resource, nodes, **options)
     assert (prediction.objections, prediction.harms) == ((), harms)
     assert not prediction.needs_person
+
+
+@table("nodes, timeout, fencing, is_fenced", {
+    "one node stays pending": ("1", "5min", "true", True),
+    "both start": ("12", "5min", "true", False),
+    "the timeout is disabled": ("1", "0", "true", False),
+    "fencing is disabled": ("1", "5min", "false", False),
+})  # fmt: skip
+def test_a_node_that_stays_pending(nodes, timeout, fencing, is_fenced):
+    prediction = judged(WEB, nodes, **{"node-pending-timeout": timeout, "stonith-enabled": fencing})
+    assert (Harm.FENCING in prediction.harms) is is_fenced
