@@ -17,7 +17,7 @@ from hadoctor.facts.node.instances import Instances
 from hadoctor.repair.gate.cib_effects import cleanups_of
 from hadoctor.repair.observe.failures import instances_of
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
-from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
+from hadoctor.repair.observe.last_primary import data_ages
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.observe.strays import ruled_out
 from hadoctor.repair.plan.cib_prediction import CibPrediction
@@ -86,7 +86,7 @@ class _RetryPlanner:
         state = partition_health(self._access, view.member.name, view.state)
         if not isinstance(state, ResourceHealth) or name not in state.pacemaker.resources:
             return [self._failed]
-        if has_single_primary(state.pacemaker.resources[name]):
+        if state.pacemaker.resources[name].has_single_primary:
             # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
             newest = data_ages(state, name).newest
             in_order = sorted(retryable, key=lambda node: node not in newest)

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import from_steps
 from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.report.short_entry import is_in_live_cib
@@ -151,9 +152,15 @@ def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> It
         if not number:
             yield []
         yield _line(0, title, "note")
+        if remedy.conditions:
+            yield _line(2, f"{remedy.warning}:", "warning")
         for step in remedy.steps:
-            yield _line(2, step.text)
-            yield from instruction_lines(step.commands, indent=4)
+            if remedy.conditions:
+                # Under its text, a command has no `$`, which would say that it is safe without a condition.
+                yield from instruction_lines([from_steps([step])], indent=4)
+            else:
+                yield _line(2, step.text)
+                yield from instruction_lines(step.commands, indent=4)
         yield _line(2, _result(remedy), "dim" if not remedy.effects else "warning")
 
 
@@ -203,6 +210,7 @@ def _claim_object(explained_claim: ExplainedClaim) -> dict[str, Any]:
         "remedies": [
             {
                 **remedy._asdict(),
+                "assumed": [*remedy.assumed, *remedy.conditions],
                 "steps": [{"text": step.text, "commands": step.commands} for step in remedy.steps],
             }
             for remedy in remedies

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 
 from hadoctor.repair.observe.health import resource_health
-from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
+from hadoctor.repair.observe.last_primary import data_ages
 from tests.repair.fake_cluster import APP, DATABASE, Cluster, nvset
 from tests.repair.tables import table
 
@@ -63,4 +63,4 @@ def test_whether_only_one_replica_is_promoted(meta, expected):
     usual = nvset("meta_attributes", "db-meta", {"promotable": "true"})
     cib = health(cluster).cib.decode().replace(usual, nvset("meta_attributes", "db-meta", meta))
     state = health(cluster.on("12", answers={"cibadmin --query": cib}))
-    assert has_single_primary(state.pacemaker.resources["db"]) is expected
+    assert state.pacemaker.resources["db"].has_single_primary is expected

@@ -212,6 +212,13 @@ class Resource:
                     AttributeSets(op.all("instance_attributes"), self._find),
                 )
 
+    @property
+    def has_single_primary(self) -> bool:
+        if not (self.promotable and self.clone):
+            return False
+        limit = self.clone.meta("promoted-max") or self.clone.meta("master-max")
+        return setting_text(limit) in ("", "1")
+
     @cached_property
     def promotable(self) -> bool | None:
         """Returns whether the resource is, or is in, a promotable clone or bundle; None if that depends

@@ -27,7 +27,7 @@ from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.failures import instances_in, nodes_with_failures
 from hadoctor.repair.observe.health import ResourceHealth, promotable_nodes
-from hadoctor.repair.observe.last_primary import data_ages, has_single_primary
+from hadoctor.repair.observe.last_primary import data_ages
 from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
@@ -54,14 +54,19 @@ def handover_objections(
 
 
 def predict_takeover(
-    before: ResourceHealth, after: ResourceHealth, diagnosis: Diagnosis | None
+    before: ResourceHealth,
+    after: ResourceHealth,
+    diagnosis: Diagnosis | None,
+    *,
+    is_assumed: bool = False,
 ) -> Prediction:
-    """Gives each move between two states the checks of `plan --stop`, as far as the diagnosis goes."""
+    """Gives each move between two states the checks of `plan --stop`, as far as the diagnosis goes.
+    `is_assumed` says that `before` is only the scheduler's guess at the state of unread nodes."""
     pacemaker = before.pacemaker
     moves = find_moves(before.cluster, after.cluster, pacemaker)
     if not moves:
         return Prediction()
-    risks = list(blind_promotions(before, after))
+    risks = list(blind_promotions(before, after, is_assumed=is_assumed))
     if diagnosis is None:
         targets = listed(sorted({name for move in moves for name in move.to}))
         text = in_order(
@@ -100,7 +105,9 @@ def predict_takeover(
     return Prediction(unchecked=tuple(gaps)).with_risks([*risks, *outages])
 
 
-def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[Risk]:
+def blind_promotions(
+    before: ResourceHealth, after: ResourceHealth, *, is_assumed: bool = False
+) -> Iterator[Risk]:
     """Yields a risk for each new primary that was not a running replica which its agent offers."""
     pacemaker = before.pacemaker
     offered = promotable_nodes(before)
@@ -111,7 +118,7 @@ def blind_promotions(before: ResourceHealth, after: ResourceHealth) -> Iterator[
             if name not in followers:
                 resource = pacemaker.resources[id_]
                 stays = [node for node in old.promoted if node in places[id_].nodes]
-                is_stale = stays and name not in old.nodes
+                is_stale = stays and name not in old.nodes and not is_assumed
                 way_out = _keep_primary(resource, stays[0], name) if is_stale else ""
                 yield _lost_writes(resource, name, pacemaker, way_out)
 
@@ -145,7 +152,7 @@ def starts_without_primary(
     for service in pacemaker.services:
         old, new = earlier.get(service.id, ActiveNodes()), later.get(service.id, ActiveNodes())
         started = added_nodes(old.nodes, new.promoted or new.nodes)
-        if not (started and has_single_primary(service)) or old.promoted:
+        if not (started and service.has_single_primary) or old.promoted:
             continue
         ages = data_ages(live, service.id)
         instances = instances_in(service.id, live.cluster)
@@ -175,7 +182,7 @@ def starts_without_primary(
 def starts_without_others(pacemaker: Pacemaker, nodes: Sequence[str]) -> Iterator[Unchecked]:
     """Yields the writes that may be lost if Pacemaker first starts on these nodes, and another stays out."""
     for service in pacemaker.services:
-        if has_single_primary(service) and not service.is_left_inactive:
+        if service.has_single_primary and not service.is_left_inactive:
             yield _unknown_age(service, nodes)
 
 

@@ -134,7 +134,7 @@ class UnseenJoin:
             frozenset(losses),
             affected=affected_resources(joined.actions),
         )
-        return prediction.plus(predict_takeover(before, after, self._diagnosis))
+        return prediction.plus(predict_takeover(before, after, self._diagnosis, is_assumed=True))
 
     def _uname(self, node: str, pacemaker: Pacemaker) -> str:
         """Returns a host's name in the CIB; empty if that is not known."""

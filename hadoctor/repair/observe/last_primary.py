@@ -8,8 +8,6 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.facts.node.replication import read_replications
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.scheduler.history import role_records
 
@@ -21,19 +19,12 @@ class DataAges(NamedTuple):
     older: frozenset[str] = frozenset()
 
 
-def has_single_primary(resource: Resource) -> bool:
-    if not (resource.promotable and resource.clone):
-        return False
-    limit = resource.clone.meta("promoted-max") or resource.clone.meta("master-max")
-    return setting_text(limit) in ("", "1")
-
-
 def has_replicas(resource: str, snapshots: Snapshots) -> bool:
     """Returns whether the resource with this ID is a clone with a single primary."""
     view = best_member_view(snapshots)
     pacemaker = view.facts.get(Pacemaker) if view else None
     configured = pacemaker.resources.get(resource) if isinstance(pacemaker, Pacemaker) else None
-    return configured is not None and has_single_primary(configured)
+    return configured is not None and configured.has_single_primary
 
 
 def data_ages(state: ResourceHealth, resource: str) -> DataAges:

@@ -121,6 +121,12 @@ class Remedy(NamedTuple):
     """What else would be stopped, moved or restarted."""
     assumed: tuple[str, ...] = ()
     """The assumptions on which the result depends."""
+    conditions: tuple[str, ...] = ()
+    """What a person must check first, because the steps would otherwise do lasting harm."""
+
+    @property
+    def warning(self) -> str:
+        return f"only if {', and only if '.join(self.conditions)}" if self.conditions else ""
 
 
 class GoalExplanation(NamedTuple):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.command import from_steps, in_order
+from hadoctor.command import from_steps, in_order, under_condition
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.reasons import Reason, Reasons, SchedulerAnswer, WhyDownQuestion
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -76,10 +76,11 @@ def _goal(question: WhyDownQuestion) -> Goal:
 
 def _format_remedy(remedy: Remedy) -> str:
     """Returns the steps of a remedy, after what they assume and what else they disturb."""
+    steps = from_steps(remedy.steps)
     return in_order(
         f"this assumes that {' and that '.join(remedy.assumed)}" if remedy.assumed else "",
         f"this also {' and '.join(remedy.effects)}" if remedy.effects else "",
-        from_steps(remedy.steps),
+        under_condition(remedy.warning, steps) if remedy.conditions else steps,
     )
 
 

@@ -23,6 +23,7 @@ from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.why.answer import Aim, FactorKind, Goal, GoalExplanation, Remedy
 from hadoctor.scheduler.why.failed_fencing import with_failed_fencing
 from hadoctor.scheduler.why.goals import describe_placement, is_reached, nodes_of
+from hadoctor.scheduler.why.harm import conditions_against_harm
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibEdit
 from hadoctor.scheduler.why.obstacles.dependencies import dependency_obstacles
@@ -343,17 +344,12 @@ class _GoalSearch:
                 for resource in self._started_resources(last)
             )
         steps = tuple(option.step for option in options)
-        # These are the replicas that the remedy promotes although their service, which can be asked, has not
-        # confirmed that their data is current.
-        unverified = (
-            f"the replica of '{id_}' on {copy.node} has all data; if not, this loses some"
-            for id_, replication in self.simulator.cluster.replications.by_id.items()
-            for copy in replication.replicas
-            if replication.kind and not copy.is_current and not copy.why_not_promotable
-            if replication.primaries and last.after.get(id_, {}).get(copy.node)
+        cluster = self.simulator.cluster
+        conditions = conditions_against_harm(
+            self.pacemaker, cluster.replications, cluster.outcome.now, last
         )
-        assumed = (*self.simulator.assumptions_for(last), *unverified)
-        return Remedy(steps, result, tuple(self._effects(first)), assumed)
+        assumed = self.simulator.assumptions_for(last)
+        return Remedy(steps, result, tuple(self._effects(first)), assumed, tuple(conditions))
 
     def _started_resources(self, outcome: TransitionOutcome) -> list[Resource]:
         """Returns up to two other resources of the reasons that now start, followed by the resource of the

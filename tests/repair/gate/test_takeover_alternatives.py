@@ -48,6 +48,8 @@ def test_the_way_around_a_promotion_by_a_stale_score(is_stopped):
     (risk,) = blind_promotions(old, new)
     assert ("--node=n2 --lifetime=reboot --name=master-db --delete" in risk.way_out) is is_stopped
     assert ("--name=db_REPL_INFO --update=n1" in risk.way_out) is is_stopped
+    (guessed,) = blind_promotions(old, new, is_assumed=True)
+    assert guessed.way_out == ""
 
 
 @table("first, third, assumed", {
