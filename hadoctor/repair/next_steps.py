@@ -262,12 +262,13 @@ def _confirm_lost_nodes(end: _End) -> NextSteps | None:
     if not lost:
         return None
     command = NextStep("only then", "", (confirmations(lost),), has_condition=True)
-    blocked = (cause for cause in end.diagnosis.report.causes if nodes_to_confirm(cause))
-    fix = next((without_confirmation(cause).finding.finding.fix for cause in blocked), None)
-    if fix is None:
+    blocked = next(filter(nodes_to_confirm, end.diagnosis.report.causes), None)
+    fix = without_confirmation(blocked).finding.finding.fix if blocked else None
+    if blocked is None or fix is None:
         return NextSteps((NextStep(BY_HAND, confirmation_warning(lost)), command))
+    repair = NextStep(BY_HAND, in_order(fix.title, fencing_after_fix(blocked)))
     fallback = NextStep("if fencing cannot work", confirmation_warning(lost))
-    return NextSteps((NextStep(BY_HAND, fix.title), fallback, command))
+    return NextSteps((repair, fallback, command))
 
 
 def _use_saved_plan(end: _End) -> NextSteps | None:
