@@ -182,13 +182,14 @@ def _damaged_database(state: Pmxcfs) -> _Obstacle | None:
     if not _has_logged(state, "pmxcfs-database"):
         return None
     text = "set the database aside, so that pmxcfs gets a copy from the other nodes"
-    steps = instruction(text, SET_DATABASE_ASIDE)
+    keep = instruction(
+        "keep the database", condition="if the disk was full, or you have restored it since"
+    )
+    steps = one_of(keep, instruction(text, SET_DATABASE_ASIDE))
     if not state.has_peer_in_group:
         restore = sh("install -m 600 BACKUP {}", DATABASE)
         steps = one_of(
-            instruction(
-                "keep the database", condition="if the disk was full, or you have restored it since"
-            ),
+            keep,
             instruction(
                 text, SET_DATABASE_ASIDE, condition="only if /etc/pve works on another node"
             ),

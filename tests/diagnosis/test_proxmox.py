@@ -199,6 +199,11 @@ def own_lrm(state, guests=True, kind="lrm"):
     return fact("HaStatus", managers=managers, **({} if guests else {"services": []}))
 
 
+def with_guest(state):
+    guests = [{"id": "vm:100", "node": "n3", "state": state}]
+    return both(own_lrm("active"), fact("HaStatus", services=guests))
+
+
 @table("name, change, may_reset", {
     "its manager is active": ("ha-without-quorum", own_lrm("active"), True),
     "it has lost its lock": ("ha-without-quorum", own_lrm("lost_agent_lock"), True),
@@ -206,6 +211,8 @@ def own_lrm(state, guests=True, kind="lrm"):
     "and it has no guest": ("ha-without-quorum", own_lrm("old timestamp - dead?", guests=False), False),
     "its guests have left": ("ha-without-quorum", own_lrm("maintenance mode", guests=False), False),
     "they have not left yet": ("ha-without-quorum", own_lrm("maintenance mode"), True),
+    "its guest is stopped": ("ha-without-quorum", with_guest("stopped"), True),
+    "its guest is ignored": ("ha-without-quorum", with_guest("ignored"), False),
     "only its master is active": ("ha-without-quorum", own_lrm("active", kind="master"), False),
     "its manager is idle": ("ha-without-quorum", own_lrm("idle"), False),
     "it has been alone since its start": ("key-copied", both(), False),
@@ -665,7 +672,7 @@ LEFT, DAMAGED = pmxcfs(has_left_group=True), fails_with("memdb_open failed", has
 @table("name, change, parts, absent", {
     "it has left the group": ("sound", LEFT, [RESTART], "free space"),
     "and the disk is still full": ("sound", both(LEFT, full_disk), ["free space on /", RESTART], "mv "),
-    "a damaged database": ("sound", DAMAGED, [ASIDE, START], "EITHER"),
+    "a damaged database": ("sound", DAMAGED, ["keep the database", "OR set", ASIDE, START], "BACKUP"),
     "no other node is known to have one": ("sound", fails_with("memdb_open failed"), [
         "EITHER", "keep the database", "OR only if /etc/pve works on another node", ASIDE, "OR restore",
         "BACKUP", START,
@@ -727,6 +734,12 @@ def test_the_later_run_offers_the_guests_and_the_removal(tmp_path):
     ])  # fmt: skip
     # HA recovers vm:100.
     assert not [word for word in ("100", "QDevice", "pvecm expected") if word in text]
+
+
+def test_a_guest_that_ha_ignores_is_moved_too(tmp_path):
+    ignored = fact("HaStatus", services=[{"id": "vm:100", "node": "n2", "state": "ignored"}])
+    text = with_votes_lowered(tmp_path, "one-of-two-off", 1, both(GUESTS, HA, ignored))
+    assert "mv /etc/pve/nodes/n2/qemu-server/100.conf" in text
 
 
 def test_a_removal_names_the_quorum_device(tmp_path):

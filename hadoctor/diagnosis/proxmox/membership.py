@@ -57,7 +57,8 @@ def without_nodes(missing: Sequence[str], survivor: PveNode) -> Steps:
 def _guest_files(name: str, survivor: PveNode) -> dict[str, str]:
     """Returns the path below `NODES` for each guest of an offline node that HA does not recover."""
     status = survivor.facts.get(HaStatus)
-    managed = {guest.id for guest in status.services} if isinstance(status, HaStatus) else set()
+    services = status.services if isinstance(status, HaStatus) else ()
+    managed = {guest.id for guest in services if not guest.is_ignored}
     files = {}
     for path in survivor.pmxcfs.offline_guests or ():
         number = path.rpartition("/")[2].removesuffix(".conf")

@@ -70,5 +70,6 @@ def _guests_at_risk(node: PveNode) -> tuple[str, ...]:
     own = (part for part in status.managers if (part.kind, part.node) == ("lrm", node.name))
     if not any(part.holds_watchdog or (part.is_dead and was_member) for part in own):
         return ()
-    frozen = {guest.id for guest in status.services if guest.state == "freeze"}
-    return tuple(guest for guest in status.guests_on(node.name) if guest not in frozen)
+    # An active manager also keeps its watchdog for a stopped guest.
+    guests = (guest for guest in status.services if guest.node == node.name)
+    return tuple(guest.id for guest in guests if guest.state != "freeze" and not guest.is_ignored)

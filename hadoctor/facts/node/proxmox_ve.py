@@ -143,6 +143,10 @@ class HaService(NamedTuple):
     def is_stopped(self) -> bool:
         return self.state in ("stopped", "disabled", "ignored")
 
+    @property
+    def is_ignored(self) -> bool:
+        return self.state in ("ignore", "ignored")
+
 
 @ignored_when_comparing_snapshots
 class HaStatus(NamedTuple):
