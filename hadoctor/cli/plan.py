@@ -46,9 +46,8 @@ def plan(
         typer.Argument(
             metavar="[CHANGE]...",
             show_default=False,
-            help="A command in quotes, or a file with the new configuration or with crm or pcs"
-            " commands; - for standard input. Or a directory, or several files, with the"
-            " configuration of one cluster. Nothing is run.",
+            help="A command in quotes, a script, or the files or directory with a cluster's new"
+            " configuration; - for standard input. Nothing is run.",
         ),
     ] = None,
     stop: Annotated[
@@ -65,8 +64,7 @@ def plan(
         choice_option(
             "--fail-on",
             FAIL_ON_CHOICES,
-            "With change, exit with 1 if the cluster differs from the files. For a stop, the"
-            " mildest answer that makes the exit code 1.",
+            "change: exit with 1 on drift. For a stop: the mildest answer that fails.",
         ),
     ] = FAIL_ON_CHOICES[0],
     against: Annotated[

@@ -52,7 +52,10 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.saved_cib import restored_cib
 from hadoctor.repair.observe.conf_checks import why_rejected
-from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
+from hadoctor.scheduler.plan import ApplySteps, CurrentConfiguration, Forecast, ForecastPart
+from hadoctor.scheduler.plan.apply import Terminal, combined_steps
+from hadoctor.scheduler.plan.apply.corosync import copy_steps
+from hadoctor.scheduler.plan.apply.pacemaker import load_steps
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
 from hadoctor.scheduler.plan.corosync.predict import predict as predict_corosync
@@ -96,6 +99,8 @@ class Predictor:
         """What the report calls the current configuration."""
         self._cibs: list[Source] = []
         """The current configuration of Pacemaker, once it has been read."""
+        self._apply: dict[str, ApplySteps] = {}
+        """The steps that apply the change of each program, once it has been predicted."""
         config, self.rules = self._loaded = load_config_and_rules(options)
         self.settings, self.targets = (
             config.settings(),
@@ -244,7 +249,9 @@ class Predictor:
         )
         configurations = [*sources, *configurations_of(self._old_subjects)]
         places = places_of((*forecast.new_findings, *forecast.removed))
-        return without_values(forecast, withheld_values(places, [*configurations, *self._cibs]))
+        forecast = without_values(forecast, withheld_values(places, [*configurations, *self._cibs]))
+        # The commands have only names and paths, and stars in those would make them fail.
+        return forecast._replace(apply=combined_steps(self._apply, forecast.parts))
 
     def _failover_with_new_votes(
         self, parts: dict[str, ProgramPrediction]
@@ -280,15 +287,19 @@ class Predictor:
         inputs: list[Subject | Input] = []
         for path in self.against:
             data, entries = self._read(path)
-            inputs += entries
             has_conf = any(subject.scope == COROSYNC for subject in _readable_subjects(entries))
-            if not has_conf and len(entries) == 1 and b"totem" in data:
+            if len(entries) == 1 and b"totem" in data:
                 pasted = without_other_text(entries[0], self.targets, data)
-                inputs += (
+                confs = [
                     subject._replace(parts=())
                     for subject in with_parts([pasted])
                     if isinstance(subject, Subject) and subject.scope == COROSYNC
-                )
+                ]
+                if not has_conf:
+                    entries += confs
+                elif pasted is not entries[0]:
+                    entries = [pasted]
+            inputs += entries
         errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
         on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
         if errors and not on_disk:
@@ -349,6 +360,8 @@ class Predictor:
     def _predict_corosync(self, new: Subject) -> ProgramPrediction:
         current = self._current
         part = predict_corosync(new, current, why_rejected)
+        if new.source and new.source is part.text:
+            self._apply[COROSYNC] = copy_steps(part, current, self.on, why_rejected)
         # The findings are compared with those of the first current corosync.conf, if there is one.
         for old in (subject for subject in current.subjects if subject.scope == COROSYNC):
             targets = old.targets or self.targets
@@ -381,12 +394,15 @@ class Predictor:
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
-                prediction, before, after = predict(
-                    scheduler, change, old, objections_to_loss, mode
-                )
+                result = predict(scheduler, change, old, objections_to_loss, mode)
         except SchedulerError as error:
             unknown = (PredictionNote(str(error)),)
             return PacemakerPrediction(mode or LoadMode.REPLACE, unknown=unknown), ([], [])
+        prediction, before, after = result
+        if change.text and not change.commands and any(map(any, prediction.commits)):
+            terminal, node = Terminal(cluster.route), "one node" if self.against else ""
+            steps = load_steps(change.text, old.text, result, cluster.shell, terminal, node)
+            self._apply[PACEMAKER] = steps
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         targets = cluster.file.targets
         return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)

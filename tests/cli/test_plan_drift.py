@@ -226,6 +226,12 @@ def test_a_script_beside_the_configuration_is_only_listed(drift, write):
     assert ["git/setup.sh" in gap["message"] for gap in result["not_compared"]] == [True]
 
 
+def test_the_other_text_of_a_paste_is_not_drift(drift, write):
+    status = "root@n1:~# crm status\nCluster Summary:\n  * Stack: corosync\n"
+    write({"paste.txt": f"{status}root@n1:~# cat /etc/corosync/corosync.conf\n{CONF}"})
+    assert drift("git/corosync.conf", "paste.txt")[0] == 0
+
+
 def test_a_stop_has_no_drift(cli):
     assert cli("plan --stop n1 --against facts --fail-on change").code == 2
 

@@ -91,6 +91,10 @@ class SshRoute(NamedTuple):
         return self.destination.rpartition("@")[2]
 
     @property
+    def login(self) -> str:
+        return f"{self.account}@{self.host}" if self.account else self.destination
+
+    @property
     def key(self) -> tuple[str, ...]:
         """Identifies the route without what only the login needs, such as the password."""
         return self.destination, self.address, self.jump
@@ -119,19 +123,18 @@ class SshRoute(NamedTuple):
             options.append(f"ProxyJump={self.jump}")
         return ["ssh", "-T", *flags, *(f"-o{option}" for option in options), "--", self.destination]
 
-    def typed(self, command: Command) -> Command:
-        """Returns what a person types on this computer to run one program as root on the node."""
+    def typed(self, command: Command, *, as_root: bool = True) -> Command:
+        """Returns what a person types on this computer to run one program on the node."""
         options = ["-J", self.jump] if self.jump else []
         if self.address:
             options += [f"-oHostName={self.address}", f"-oHostKeyAlias={self.host}"]
-        if self.password is not None:
+        if self.password is not None and as_root:
             options.append("-t")
-        login = f"{self.account}@{self.host}" if self.account else self.destination
-        user = login.rpartition("@")[0]
+        user = self.login.rpartition("@")[0]
         is_root = user == "root" if user else os.geteuid() == 0
-        if not is_root:
+        if as_root and not is_root:
             command = sh("sudo {}", command)
-        return sh("ssh {} {}", [*options, login], as_word(command))
+        return sh("ssh {} {}", [*options, self.login], as_word(command))
 
     def _script(self, pythons: str) -> str:
         """Returns the shell script that starts Python as root.

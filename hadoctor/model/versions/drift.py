@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from fnmatch import fnmatchcase, translate
 from glob import escape
 from hashlib import sha256
@@ -29,7 +29,7 @@ from hadoctor.source import Span
 from hadoctor.syntax.element import Element, Value
 from hadoctor.util.secrets import value_has_secret
 
-AUTOMATIC_PROPERTIES = frozenset(
+_AUTOMATIC_PROPERTIES = frozenset(
     "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
 )
 """Properties that the cluster writes itself."""
@@ -66,11 +66,8 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_live: bool) -> CibC
     sides = [
         resolved_copy(model.configuration, cluster.configuration) for model in (cluster, wanted)
     ]
-    is_automatic = written_by_cluster(cluster)
     for side in sides:
-        for section in side.all("crm_config", "nodes", "constraints"):
-            for element in section.walk():
-                element.children = [child for child in element.children if not is_automatic(child)]
+        remove_cluster_records(side, cluster)
     hidden = remove_unshown(*sides) if wanted.notation == "pcs-config" else ()
     _add_implied_nodes(*sides)
     masked = tuple(_equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_live))
@@ -92,9 +89,12 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_live: bool) -> CibC
     return CibComparison(tuple(differences), masked, hidden)
 
 
-def written_by_cluster(cluster: Pacemaker) -> Callable[[Element], bool]:
-    """Returns a test for the properties, node attributes and constraints that the cluster or its agents
-    write themselves."""
+def cluster_records(
+    configuration: Element, cluster: Pacemaker
+) -> dict[tuple[str, str], tuple[Element, Element]]:
+    """Returns the properties, node attributes and constraints of a configuration that the cluster or its
+    agents write themselves. The keys are the node, if any, and the name. The values are the parent and the
+    element."""
     # Of the attributes named after a resource, only its data status is permanent.
     patterns = {
         pattern
@@ -102,13 +102,29 @@ def written_by_cluster(cluster: Pacemaker) -> Callable[[Element], bool]:
         if pattern.removesuffix("-*") not in cluster.resources
     }
     names = re.compile(
-        "|".join(map(translate, (*AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *patterns)))
+        "|".join(map(translate, (*_AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *patterns)))
     )
-    return lambda element: (
-        bool(names.match(element.get("name") or ""))
-        if element.tag == "nvpair"
-        else element.tag == "rsc_location" and element.id.startswith("drbd-fence-by-")
-    )
+    nodes = (node for section in configuration.all("nodes") for node in section.children)
+    pairs = {
+        (owner.get("uname") or "", name): (nvset, pair)
+        for owner in (*configuration.all("crm_config"), *nodes)
+        for nvset in owner.all("cluster_property_set", "instance_attributes")
+        for pair in nvset.all("nvpair")
+        if names.match(name := pair.get("name") or "")
+    }
+    return pairs | {
+        ("", location.id): (section, location)
+        for section in configuration.all("constraints")
+        for location in section.all("rsc_location")
+        if location.id.startswith("drbd-fence-by-")
+    }
+
+
+def remove_cluster_records(configuration: Element, cluster: Pacemaker) -> None:
+    # Several sets may have the same name, of which `cluster_records` returns one.
+    while records := cluster_records(configuration, cluster):
+        for parent, element in records.values():
+            parent.children = [child for child in parent.children if child is not element]
 
 
 def _add_implied_nodes(cluster: Element, wanted: Element) -> None:
@@ -166,13 +182,17 @@ def may_be_equal(name: str, actual: str, wanted: str, *, is_live: bool) -> bool:
     return not is_live and _fits(actual, wanted)
 
 
+def has_mask(value: str) -> bool:
+    return _MASK.search(value) is not None
+
+
 def _fits(masked: str, value: str) -> bool:
     texts = _MASK.split(masked)
     digests = set(filter(None, texts[1::2]))
     if not texts[1:] or not fnmatchcase(value, "*".join(map(escape, texts[::2]))):
         return False
     # A password in a value is masked before the digest is taken.
-    is_comparable = digests and not (_MASK.search(value) or value_has_secret(value))
+    is_comparable = digests and not (has_mask(value) or value_has_secret(value))
     return not is_comparable or sha256(value.encode(errors="replace")).hexdigest()[:2] in digests
 
 

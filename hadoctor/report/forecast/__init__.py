@@ -1,7 +1,7 @@
 """Writes the result of `hadoctor plan` for the terminal, as JSON and as Markdown.
 
 The modules `corosync`, `drift`, `pacemaker` and `stop` each format one part of a forecast. They are imported
-by name, and all provide `lines`, `document` and `markdown`."""
+by name, and all provide `lines`, `document` and `markdown`. So does `apply`, for the commands at the end."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from typing import TextIO
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import either
 from hadoctor.report import terminal
+from hadoctor.report.forecast import apply
 from hadoctor.report.forecast.markdown import code_span
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.plan import Failure, Forecast
@@ -43,6 +44,7 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
             ]
     for sentence in _failure_sentences(forecast, printable):
         yield from ([], [HANG, ("error", sentence)])
+    yield from apply.lines(forecast.apply)
 
 
 def _failure_sentences(forecast: Forecast, quote: Callable[[str], str]) -> Iterator[str]:
@@ -82,7 +84,7 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
         "change": forecast.change,
         "against": forecast.compared_with,
         "outcome": forecast.outcome.word,
-        **({} if "stop" in forecast.parts else _failure_fields(forecast)),
+        **({} if "stop" in forecast.parts else _change_fields(forecast)),
         **{
             program: _formatter_module(program).document(part)
             for program, part in forecast.parts.items()
@@ -96,10 +98,11 @@ def write_json(forecast: Forecast, stream: TextIO) -> None:
     stream.write("\n")
 
 
-def _failure_fields(forecast: Forecast) -> dict[str, object]:
+def _change_fields(forecast: Forecast) -> dict[str, object]:
     return {
         "failures": [failure.value for failure in forecast.failures],
         "broken_failovers": list(forecast.broken_failovers),
+        "apply": apply.document(forecast.apply),
     }
 
 
@@ -119,6 +122,7 @@ def write_markdown(forecast: Forecast, stream: TextIO) -> None:
             lines.append(f"* {at} {reported.severity.word} {code_span(reported.code)} {text}")
     for sentence in _failure_sentences(forecast, code_span):
         lines += "", f"**{sentence}**"
+    lines += apply.markdown(forecast.apply)
     stream.write("\n".join(lines).replace("\n\n\n", "\n\n") + "\n")
 
 

@@ -2,6 +2,7 @@
 
 The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
 what `diagnosis.stop` needs to say whether nodes may be stopped. `drift` compares a cluster with its files.
+`apply` builds the commands that a person runs afterwards.
 
 The scheduler gets two minutes for the change, and two more for the loss of nodes. To find the line behind
 an action, hadoctor tries at most 100 sets of edits per commit.
@@ -9,14 +10,20 @@ an action, hadoctor tries at most 100 sets of edits per commit.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import Enum, IntEnum
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
+from hadoctor.command import Instruction
 from hadoctor.finding import Reported, Severity
+from hadoctor.target import Target
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.facts.subject import Subject
+
+Rejection = Callable[[bytes, Target], str]
+"""Returns why a release of corosync would not accept a file."""
 
 
 class PlanOutcome(IntEnum):
@@ -61,6 +68,13 @@ class ForecastPart(Protocol):
     def outcome(self) -> PlanOutcome: ...
 
 
+class ApplySteps(NamedTuple):
+    """What a person runs to apply a change, and to revert it. A step without commands is a remark."""
+
+    steps: tuple[Instruction, ...] = ()
+    way_back: tuple[Instruction, ...] = ()
+
+
 class Forecast(NamedTuple):
     """The predicted effects of a change on all programs."""
 
@@ -78,6 +92,7 @@ class Forecast(NamedTuple):
     """The nodes whose loss would leave resources down because of the change."""
     has_drift: bool | None = None
     """Whether the cluster is known to differ from the files; None if that was not the question."""
+    apply: ApplySteps = ApplySteps()
 
     @property
     def outcome(self) -> PlanOutcome:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
@@ -21,7 +21,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.reload import CorosyncChange, find_changes
 from hadoctor.model.versions.drift import compare_cib, may_be_equal
 from hadoctor.phrase import listed
-from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome
+from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome, Rejection
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.proposed_change import (
     ConfigurationText,
@@ -32,7 +32,6 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import (
 from hadoctor.scheduler.situation import has_status
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import Target
 
 
 class Layer(Enum):
@@ -91,8 +90,6 @@ class Drift(NamedTuple):
 
 
 _Results = Iterator[Compared | DriftDifference | NotCompared]
-Rejection = Callable[[bytes, Target], str]
-"""Returns why a release of corosync would not accept a file."""
 
 
 def find_drift(

@@ -96,8 +96,15 @@ class CorosyncPlan(NamedTuple):
     text: Source | None = None
     """The new file, which pcs commands may have made."""
     proxmox: ProxmoxState | None = None
-    with_new_votes: Corosync | None = None
-    """The new configuration, if an edit can change whether the nodes have quorum."""
+    before: Corosync | None = None
+    after: Corosync | None = None
+    """The new configuration, if corosync accepts it."""
+
+    @property
+    def with_new_votes(self) -> Corosync | None:
+        """Returns the new configuration, if an edit can change whether the nodes have quorum."""
+        changes_votes = any(edit.key == NODE_PATH or "quorum" in edit.key for edit in self.edits)
+        return self.after if changes_votes else None
 
     @property
     def must_pause_ha(self) -> bool:

@@ -4,18 +4,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.facts.node.config_drift import LINK_NUMBER_KEYS
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.reload import (
-    NODE_PATH,
-    CorosyncChange,
-    find_changes,
-)
-from hadoctor.scheduler.plan import CurrentConfiguration
+from hadoctor.model.reload import CorosyncChange, find_changes
+from hadoctor.scheduler.plan import CurrentConfiguration, Rejection
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.current_state import read_corosync_state
 from hadoctor.scheduler.plan.corosync.notes import plan_notes
@@ -23,15 +17,10 @@ from hadoctor.scheduler.plan.corosync.pcs_commands import apply_script, pcs_scri
 from hadoctor.scheduler.plan.corosync.steps import combined_action, plan_steps, with_copy_first
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import original_span
-from hadoctor.target import Target
 
 
-def predict(
-    new: Subject, current: CurrentConfiguration, rejection: Callable[[bytes, Target], str]
-) -> CorosyncPlan:
-    """Returns the plan for changing corosync.conf to `new`, which is a file or a script of pcs commands.
-
-    `rejection` returns why a release of corosync would not accept a file."""
+def predict(new: Subject, current: CurrentConfiguration, rejection: Rejection) -> CorosyncPlan:
+    """Returns the plan for changing corosync.conf to `new`, which is a file or a script of pcs commands."""
     state = read_corosync_state(current)
     if state is None:
         return CorosyncPlan(
@@ -53,6 +42,7 @@ def predict(
     if isinstance(altered, AlteredConf) and altered.finding.blocks:
         return plan._replace(rejected=altered.finding.message)
     new_file = Corosync(parse(source, target), target)
+    plan = plan._replace(before=state.before.file, after=new_file)
     edit_by_key: dict[tuple[str, str], CorosyncChange] = {}
     for old in state.configurations:
         for edit in find_changes(old, new_file):
@@ -81,8 +71,6 @@ def predict(
         required_action=combined_action(ordered),
         steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
-    if any(edit.key == NODE_PATH or "quorum" in edit.key for edit in ordered):
-        plan = plan._replace(with_new_votes=new_file)
     if state.proxmox:
         plan = plan._replace(steps=with_copy_first(plan.steps))
     return plan._replace(notes=tuple(plan_notes(state.before, new_file, plan)))

@@ -9,7 +9,8 @@ from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.model.versions.drift import AUTOMATIC_PROPERTIES
+from hadoctor.model.versions.drift import cluster_records, remove_cluster_records
+from hadoctor.model.versions.parts import ObjectKey, config_objects
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import ConfigurationDraft, refusal_note
 from hadoctor.scheduler.plan.pacemaker.object_edits import put_object
@@ -75,7 +76,7 @@ def _update(draft: ConfigurationDraft, configuration: Element, *, whole_sections
 
 
 def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
-    """Returns the new configuration, with the nodes and properties that Pacemaker would put back."""
+    """Returns the new configuration, with the nodes and records that the cluster keeps."""
     copy = deep_copy(new.configuration)
     missing = (tag for tag in SECTIONS if copy.first(tag) is None)
     copy.children += [Element(tag, copy.source, 0, 0) for tag in missing]
@@ -85,7 +86,7 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
         next(copy.all("resources")).children.sort(
             key=lambda resource: ranks.get(resource.id, len(ranks))
         )
-    nodes, properties = (next(copy.all(tag)) for tag in ("nodes", "crm_config"))
+    nodes = next(copy.all("nodes"))
     new_nodes = {child.get("uname"): child for child in nodes.children}
     for node in (node.element for node in old.nodes):
         new_node = new_nodes.get(node.get("uname"))
@@ -99,21 +100,21 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             # If the new text cannot show these settings, or has no nodes, the old settings are kept.
             if (hidden in new.hidden_parts or not new_nodes) and new_node.first(tag) is None:
                 new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
-    for nvset in properties.children:
-        nvset.children = [
-            child for child in nvset.children if child.get("name") not in AUTOMATIC_PROPERTIES
-        ]
-    for old_set in (
-        child for section in old.configuration.all("crm_config") for child in section.children
-    ):
-        kept = [
-            deep_copy(child)
-            for child in old_set.children
-            if child.get("name") in AUTOMATIC_PROPERTIES
-        ]
-        new_set = next((child for child in properties.children if child.id == old_set.id), None)
-        if kept and new_set is None:
-            properties.children.append(new_set := copy_without_children(old_set))
-        if new_set is not None:
-            new_set.children += kept
+    _keep_cluster_records(old, copy)
     return copy
+
+
+def _keep_cluster_records(old: Pacemaker, new: Element) -> None:
+    """Replaces a text's version of what the cluster and its agents write with the cluster's own."""
+    remove_cluster_records(new, old)
+    objects = config_objects(new)
+    for (node, _), (parent, record) in cluster_records(old.configuration, old).items():
+        if parent.tag == "constraints":
+            if ObjectKey("resources", record.get("rsc") or "") in objects:
+                next(new.all("constraints")).children.append(deep_copy(record))
+            continue
+        owner = objects[ObjectKey("nodes", node) if node else ObjectKey("crm_config")]
+        nvset = next((child for child in owner.children if child.id == parent.id), None)
+        if nvset is None:
+            owner.children = [*owner.children, nvset := copy_without_children(parent)]
+        nvset.children = [*nvset.children, deep_copy(record)]

@@ -38,7 +38,7 @@ from hadoctor.syntax.element import Element
 
 RESERVED_SECONDS = 20.0
 """The time in seconds that the search for causes leaves for the remaining commits."""
-_MAINTENANCE_SETTINGS = {"maintenance-mode": True, "maintenance": True, "is-managed": False}
+MAINTENANCE_SETTINGS = {"maintenance-mode": True, "maintenance": True, "is-managed": False}
 """The settings and values that keep the cluster from acting."""
 
 
@@ -246,8 +246,8 @@ def _maintenance_pairs(
         for pair in nvset.all("nvpair"):
             name = pair.get("name") or ""
             if (
-                name in _MAINTENANCE_SETTINGS
-                and values.boolean(pair.get("value") or "") is _MAINTENANCE_SETTINGS[name]
+                name in MAINTENANCE_SETTINGS
+                and values.boolean(pair.get("value") or "") is MAINTENANCE_SETTINGS[name]
             ):
                 yield nvset, pair
 
