@@ -30,7 +30,7 @@ SHOWN = {
 WITHOUT_SCHEDULER = {
     "hadoctor diagnose before/": "…CLU011 '/etc/nginx/nginx.conf' differs between n1 and n2…",
     "hadoctor why nginx facts/": """
-        services: nginx is down; nginx-ip runs on n2
+        services: nginx is down; nginx-ip is running on n2
         'nginx' is stopped…
         the start of 'nginx' failed on n2 (it logged "unknown directive "worker_conections" in …")
         the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed

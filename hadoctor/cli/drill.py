@@ -205,8 +205,8 @@ class _DrillDialogue(Dialogue):
         return self.ask(question([drill_change(plan)]))
 
     def confirm_working(self, services: tuple[str, ...]) -> bool:
-        self.say(f"hadoctor cannot tell whether clients can use {quoted(services)}; try that now")
-        return self.ask("Does it work? (a no brings the services back)")
+        self.say(f"hadoctor cannot tell whether clients can use {quoted(services)}. Test that now.")
+        return self.ask("If you answer no, the services will move back. Does it work?")
 
     def tell_step(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.

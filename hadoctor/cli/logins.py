@@ -84,7 +84,7 @@ def _ask_account(nodes: str, route: SshRoute, *, has_failed: bool) -> str | None
 
     If the login with the usual account `has_failed`, a yes would only repeat it."""
     account = default_account(route)
-    question = f"Connect to {nodes} with ssh, as {account} or as another USER? [y/N/USER]"
+    question = f"Connect to {nodes} with SSH, as {account} or as another USER? [y/N/USER]"
     if has_failed:
         question = f"{account} could not log in. Connect to {nodes} as another USER? [N/USER]"
     while True:
@@ -95,7 +95,7 @@ def _ask_account(nodes: str, route: SshRoute, *, has_failed: bool) -> str | None
             return None
         if is_destination(f"{answer}@node"):
             return answer
-        print_text("that is not the name of an account", flush=True)
+        print_text("that is not a valid user name", flush=True)
 
 
 LOGINS = LoginDialogue()

@@ -58,7 +58,7 @@ def ask_yes_or_no(question: str) -> bool:
 @progress_paused()
 def ask_cluster_name(name: str) -> str:
     """Asks to confirm a stop of all nodes by typing the name of the cluster, and returns the answer."""
-    question = f"This stops the cluster on all nodes. To confirm, type its name ({name}):"
+    question = f"This will stop the cluster on all nodes. To confirm, type its name ({name}):"
     return read_answer(printable(question), sys.stdout)
 
 
@@ -66,7 +66,7 @@ def ask_cluster_name(name: str) -> str:
 def ask_to_keep_repair() -> bool:
     """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
     show_prompt(
-        f"  applied. Keep it? (rolled back in {CONFIRM_TIMEOUT} s unless confirmed) [y/N]",
+        f"  Applied. It will roll back in {CONFIRM_TIMEOUT} s unless you confirm. Keep it? [y/N]",
         sys.stdout,
     )
     ready, _, _ = select.select([sys.stdin], [], [], CONFIRM_TIMEOUT)

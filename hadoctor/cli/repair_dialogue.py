@@ -157,9 +157,9 @@ class RepairDialogue(Dialogue):
         # The other nodes know why a resource has failed there, so that cause is shown after the login.
         self.summarize(diagnosis, codes, with_failures=False)
         account = sudo_account()
-        login = f", as root or else as {account.pw_name}" if account else ""
+        login = f", as root or as {account.pw_name}" if account else ""
         agrees = ask_yes_or_no(
-            printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh{login}?")
+            printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with SSH{login}?")
         )
         if agrees:
             LOGINS.accept_own_account()
@@ -203,22 +203,25 @@ class RepairDialogue(Dialogue):
             case events.JobEnded(result):
                 self._show_result(result)
             case events.JobNotTried(job) if not self.asks or self.number(job):
-                self.say(f"- {self._job_name(job)}: not tried")
+                self.say(f"- {self._job_name(job)}: skipped")
             case events.RepairRecovered(node, entry):
                 self._say_recovered(node, entry)
             case events.ResourcesVanished(loss):
                 self.say(f"FAILED after an earlier repair: {loss}")
-                self.say("  if it is intended, delete that file")
+                self.say("  if the loss is intended, delete that file")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
             case events.InterruptedRunFound(diagnosis, job, is_asked):
                 self.summarize(diagnosis)
-                self.say("an earlier run was interrupted; hadoctor continues where it stopped")
+                self.say(
+                    "an earlier run was interrupted, so hadoctor will continue where it stopped"
+                )
                 if not is_asked:
                     self._show_jobs([job], is_asked=False)
             case events.InterruptedRunLeft(run):
                 self.say(
-                    run.why_blocked or "unless that run is still at work, it is continued first"
+                    run.why_blocked
+                    or "unless that run is still in progress, hadoctor will finish it first"
                 )
                 self._say_undo(run)
             case events.InterruptedRunRefused(job, run, why):
@@ -233,7 +236,7 @@ class RepairDialogue(Dialogue):
             # A person has just been offered a login.
             is_needless = self.asks and node.kind is ConnectionFailure.LOGIN
             hint = f" ({node.hint})" if node.hint and not is_needless else ""
-            self.say(f"no ssh to {node.name}: {node.why}{hint}")
+            self.say(f"no SSH connection to {node.name}: {node.why}{hint}")
 
     def show_diagnosis(self, diagnosis: Diagnosis) -> None:
         self.withheld = values_of_report(diagnosis.report)

@@ -142,7 +142,11 @@ def _steps_by_hand(
     # A run that may only copy files shows how the daemons come to use them.
     if copies and (steps := list(manual_steps(copies, planner.hosts()))):
         all_installed = {*planner.installed}.issuperset(copies)
-        title = "what is left to do" if all_installed else "only after all files are installed"
+        title = (
+            "now that the files are installed"
+            if all_installed
+            else "only after all files are installed"
+        )
         yield from remaining_steps(title, steps)
     for work in remainder.to_follow:
         procedure, place = work.procedure, _place(work, dialogue)
@@ -174,7 +178,10 @@ def _what_was_changed(
     elif dialogue.consent.approved and not (outcome.missed or outcome.failed):
         yield "plain", "Nothing was changed: no approved work is left to do."
     elif diagnosis.report.findings and not outcome.shown and dialogue.report_options.select:
-        yield "plain", "Nothing was changed; if another problem comes first, leave out --select."
+        yield (
+            "plain",
+            "Nothing was changed. If another problem must be repaired first, omit --select.",
+        )
     elif (outcome.shown or diagnosis.report.causes) and not outcome.is_worse:
         yield "plain", "Nothing was changed."
 
@@ -214,7 +221,7 @@ def _intended_standby(outcome: RepairOutcome, diagnosis: Diagnosis) -> str:
     ):
         return ""
     nodes = [node.name for node in view.state.nodes if node.standby]
-    return f"{nodes[0]} is still on standby, which may be intentional." if len(nodes) == 1 else ""
+    return f"{nodes[0]} is still in standby, which may be intentional." if len(nodes) == 1 else ""
 
 
 def _still_wrong(
@@ -254,9 +261,9 @@ def _remarks(
     diagnosis = planner.diagnosis
     for result in outcome.results:
         if result.succeeded and result.job.is_temporary:
-            yield f"change {dialogue.number(result.job)} only lasts until a reboot"
+            yield f"change {dialogue.number(result.job)} will only last until the next reboot"
         if result.retry and (nodes := result.retry.still_untried(diagnosis.snapshots)):
-            yield f"{result.retry.resource} has not been tried on {listed(nodes)} since it failed there"
+            yield f"{result.retry.resource} has not been started on {listed(nodes)} since it failed there"
     if dialogue.is_brief:
         needless = (dialogue.number(change) for change in outcome.no_longer_needed)
         yield from (
@@ -265,7 +272,7 @@ def _remarks(
             if number in dialogue.accepted
         )
     if remainder.referral and remainder.referral.is_awaited:
-        yield f"this node continues automatically as soon as it sees {listed(remainder.referral.nodes)}"
+        yield f"this node will continue automatically as soon as it sees {listed(remainder.referral.nodes)}"
     yield from _doubt_after_join(outcome, dialogue)
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
     if operation is Operation.WORKS and (unexamined := unexamined_remark(diagnosis)):
@@ -279,10 +286,12 @@ def _remarks(
         names = (
             job_name(job, with_node=dialogue.names_nodes) for job in outcome.jobs(Reason.LEFT_ALONE)
         )
-        yield from (f"not done, as it may be intentional: {name}" for name in names)
+        yield from (
+            f"not done, because the current state may be intentional: {name}" for name in names
+        )
     if codes := codes_left_on_other_nodes(outcome, planner.scope):
         command = dialogue.diagnose_command("--fix", "--select", ",".join(codes))
-        yield in_order("before a failover, on each other node", command)
+        yield in_order("before the next failover, run this on each of the other nodes", command)
     # While something is down, a person gets one step.
     if not (dialogue.is_brief and way.steps and has_problem(diagnosis)):
         with_steps = (work for work in remainder.to_follow if work.procedure.steps)
@@ -305,7 +314,7 @@ def _cleanups_to_type(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
             command = joined(" && ", (sh("{}", words) for words in cleanup.commands))
             yield instruction("", command, condition=f"if you know that the cause is gone{warning}")
         elif cleanup.warning and not dialogue.asks:
-            yield f"before you type the cleanup of {cleanup.resource}: {cleanup.warning}"
+            yield f"before you run the cleanup of {cleanup.resource}: {cleanup.warning}"
 
 
 def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
@@ -316,13 +325,16 @@ def _doubt_after_join(outcome: RepairOutcome, dialogue: RepairDialogue) -> Itera
     joins = [join for job in done for join in job.prediction.joins if join.has_services]
     if nodes := sorted({name for join in joins for name in join.unread_nodes}):
         if outcome.ssh_failed:
-            yield f"a service may run twice unnoticed, as hadoctor could not look at {listed(nodes)}"
+            yield (
+                f"hadoctor could not check {listed(nodes)}, so a second instance of a service"
+                " might be running there"
+            )
         else:
-            look = in_order(f"to look at {listed(nodes)}", dialogue.all_nodes_command)
-            yield in_order("a service may run twice unnoticed", look)
+            doubt = f"A second instance of a service might be running on {listed(nodes)}."
+            yield in_order(f"{doubt} To check, run", dialogue.all_nodes_command)
     services = sorted({id_ for join in joins for id_ in join.unsearched_services})
     if services and (not dialogue.asks or any(join.unchecked_starts for join in joins)):
-        yield f"hadoctor could not look for copies of {listed(services)}, which may run twice unnoticed"
+        yield f"hadoctor could not check whether a second instance of {listed(services)} is running"
 
 
 def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterator[str]:
@@ -340,7 +352,7 @@ def _left_to_do(works: Sequence[ManualWork], dialogue: RepairDialogue) -> Iterat
 def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
     for job, why in left_out_jobs(outcome, Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE):
         doubts = "".join(f"; {doubt.why}" for doubt in job.prediction.doubts)
-        yield f"left out, because {why}: {job_name(job, with_node=dialogue.names_nodes)}{doubts}"
+        yield f"skipped, because {why}: {job_name(job, with_node=dialogue.names_nodes)}{doubts}"
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
         yield f"approved, but not done{place}: {change.title}: {why}"
@@ -375,10 +387,10 @@ def undo_line(outcome: RepairOutcome, dialogue: RepairDialogue) -> str:
     if not offer.reversible:
         return ""
     numbers = [str(dialogue.number(result.job)) for result in offer.lasting]
-    limits = [f"not change {listed(numbers)}"] if numbers else []
+    limits = [f"except change {listed(numbers)}"] if numbers else []
     if offer.may_cut_off:
-        limits.append("unless it cuts a node off")
+        limits.append("refused if it would cut a node off")
     if offer.needs_no_quorum:
-        limits.append("not while the cluster has quorum")
+        limits.append("refused while the cluster has quorum")
     label = f"undo ({'; '.join(limits)})" if limits else "undo"
     return in_order(label, dialogue.undo_of(offer.reversible))

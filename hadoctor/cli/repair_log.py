@@ -81,14 +81,14 @@ def _results(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator[str]:
     if any(item.refusal for item in outcome.not_run.values()) and not outcome.results:
         return  # The lines right above say why nothing was applied.
     for change, why in outcome.not_tried:
-        yield f"not tried: {name(change.title, change.node)}: {why}"
+        yield f"skipped: {name(change.title, change.node)}: {why}"
 
 
 def _why_not_clean(
     exit_code: int, outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> str:
     if outcome.is_worse:
-        return "a change has had an effect that was not accepted, or could not be checked"
+        return "a change had an effect that you did not accept, or its effect could not be checked"
     if outcome.failed:
         return "a change has failed, or could not be made"
     if outcome.missed:
@@ -97,7 +97,7 @@ def _why_not_clean(
         return "a rule has crashed"
     lowest = failing_severity(dialogue.report_options)
     if exit_code != Exit.FINDINGS or lowest is None:
-        return "not everything could be examined"
+        return "not everything could be checked"
     left = [item for item in diagnosis.report.with_changes().findings if item.severity >= lowest]
     if has_worked(outcome, diagnosis):
         if all(map(is_only_advice, left)):

@@ -262,7 +262,7 @@ def _print_result(outcome: UndoOutcome, dialogue: Dialogue) -> None:
         case UndoState.FAILED:
             dialogue.warn(f"could not be undone: {outcome.why}")
         case UndoState.LOST:
-            dialogue.warn(f"{outcome.why}; the node finishes an undo that it has begun")
+            dialogue.warn(f"{outcome.why}; if the node has begun the undo, it will finish it")
 
 
 def _local_runs() -> Sequence[RolloutRun]:

@@ -20,7 +20,7 @@ from hadoctor.phrase import FIX_COMMAND, LIVE_CIB, listed
 from hadoctor.source import Evidence
 from hadoctor.thing import Thing, ThingKind
 
-BY_HAND = "next, by hand"
+BY_HAND = "next, manually"
 
 
 class Cure(NamedTuple):

@@ -230,7 +230,7 @@ def _overview_without_status(snapshots: Snapshots) -> ServiceOverview:
     if snapshots.is_local_only:
         return ServiceOverview(why_unknown=f"{reasons[0].why} on this node")
     if snapshots.unreachable or snapshots.absent or not snapshots.live:
-        return ServiceOverview(why_unknown="Pacemaker runs on none of the examined nodes")
+        return ServiceOverview(why_unknown="Pacemaker is not running on any of the checked nodes")
     return ServiceOverview(is_stack_down=True)
 
 

@@ -216,7 +216,9 @@ def _take_way_back(end: _End) -> NextSteps | None:
         for loss in restorable
     ]
     if outcome.has_left_maintenance:
-        condition = "only if each node is a member or is switched off, and no service runs twice"
+        condition = (
+            "only if each node is a member or is powered off, and no service is running twice"
+        )
         command = sh("{}", property_command(MAINTENANCE, ""))
         steps += (
             NextStep("next, when all nodes are back", "", (end.fix_again,), has_condition=True),
@@ -338,7 +340,7 @@ def _examine_unread_nodes(end: _End) -> NextSteps | None:
         return NextSteps((NextStep(BY_HAND, advice),))
     if end.outcome.ssh_failed or end.diagnosis.snapshots.unreachable:
         return None
-    return NextSteps((NextStep("next, with ssh", "", (_FIX_WITH_SSH,)),))
+    return NextSteps((NextStep("next, with SSH", "", (_FIX_WITH_SSH,)),))
 
 
 def _start_pacemaker_on_peers(end: _End) -> NextSteps | None:
@@ -492,8 +494,12 @@ def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     """Returns the way back for services that ran before a repair, an undo or a drill."""
     commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
     if not commands:
-        return NextStep("no way back is known; to find and repair the cause", "", (fix_command,))
-    return NextStep("next", "bring the service back now, as root on a node", commands)
+        return NextStep(
+            "hadoctor knows no way to restore the service. To find and repair the cause, run",
+            "",
+            (fix_command,),
+        )
+    return NextStep("next", "restore the service now, as root on a node", commands)
 
 
 def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
@@ -506,7 +512,7 @@ def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
     condition = _unless_corrected(cause, outcome, diagnosis)
     if moving := end.jobs(Reason.WITHHELD):
         command = end.run.diagnose_command("--fix", "--select", moving[0].selection)
-        advice = "to try it there, which interrupts the service"
+        advice = "to try it there, which will interrupt the service"
         if cure:
             advice = in_order(prefixed(condition, cure.advice), f"then, {advice}")
         return NextStep(BY_HAND, advice, (command,), has_condition=True)
@@ -542,7 +548,7 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
     ):
         return ""
     nodes = listed(dict.fromkeys(node for _, node in places))
-    return f"that error is older than the retry; unless you have corrected it on {nodes} too: "
+    return f"that error is older than the retry. Unless you have already corrected it on {nodes}: "
 
 
 def _will_offer_cleanup(cause: Cause, end: _End) -> bool:
@@ -562,7 +568,7 @@ def _with_predicted_cleanup(
     if not warnings:
         return None
     cure = cure_of(cause.finding, diagnosis, with_cleanup=False)
-    advice = f"type this cleanup, if you accept that {warnings}"
+    advice = f"run this cleanup, if you accept that {warnings}"
     commands = tuple(sh("{}", command) for item in typed for command in item.commands)
     return NextStep(
         BY_HAND,
@@ -650,14 +656,16 @@ def _steps_for_other_nodes(referral: Referral, end: _End) -> Iterator[NextStep]:
     fix = cause.finding.finding.fix if cause and referral.may_need_ssh and not refusal else None
     # A fix that has another wording with all nodes only says to look at them.
     if fix and fix.with_all_nodes in ("", fix.title):
-        yield NextStep("to repair it by hand", fix.title)
+        yield NextStep("to repair it manually", fix.title)
     if step := _without_sudo(outcome, diagnosis):
         yield _command_step(step, diagnosis)
     else:
         yield from _steps_of(referral, outcome)
         yield from _steps_with_pcs(outcome, diagnosis)
     if refusal:
-        yield NextStep("once each node has had its run", instructions=refusal.procedure.way_forward)
+        yield NextStep(
+            "after you have run the repair on each node", instructions=refusal.procedure.way_forward
+        )
 
 
 def _steps_of(referral: Referral, outcome: RepairOutcome) -> Iterator[NextStep]:
@@ -665,14 +673,14 @@ def _steps_of(referral: Referral, outcome: RepairOutcome) -> Iterator[NextStep]:
     if referral.manual_fix and outcome.ssh_failed:
         yield NextStep(BY_HAND, referral.manual_fix)
     elif referral.manual_fix:
-        yield NextStep("next, with ssh", "", with_ssh)
-        yield NextStep("or by hand", referral.manual_fix)
+        yield NextStep("next, with SSH", "", with_ssh)
+        yield NextStep("or manually", referral.manual_fix)
     else:
         condition = "" if referral.is_certain else ", unless you have done so already"
         label = f"next, on {nodes}{condition}"
         yield NextStep(label, "", (FIX_COMMAND,), has_condition=not referral.is_certain)
     if referral.may_need_ssh and not outcome.ssh_failed:
-        yield NextStep("if that does not help, with ssh", "", with_ssh, has_condition=True)
+        yield NextStep("if that does not help, with SSH", "", with_ssh, has_condition=True)
 
 
 def _steps_with_pcs(outcome: RepairOutcome, diagnosis: Diagnosis) -> Iterator[NextStep]:
@@ -695,7 +703,7 @@ def _announcements(outcome: RepairOutcome) -> Iterator[NextStep]:
     """Yields a step for each address whose clients may still send to a copy that has ended."""
     for item in outcome.announcements:
         if not item.is_sent:
-            advice = f"tell the clients that still send to the old copy of {item.address}"
+            advice = f"update the clients that still send to the previous holder of {item.address}"
             label = f"now, as root on {item.node or 'any node that has it'}"
             yield NextStep(label, f"{advice} (gratuitous ARP)", (sh("{}", item.command),))
 

@@ -60,9 +60,9 @@ def _warnings(prediction: Prediction) -> Iterator[str]:
     thing that is worse than an outage."""
     moved = {loss.subject for loss in prediction.outages if loss.kind is LossKind.MOVE}
     if moved:
-        yield f"it moves {listed(sorted(moved))}, with a short outage"
+        yield f"it will move {listed(sorted(moved))}, with a short outage"
     if stopped := {loss.subject for loss in prediction.outages} - moved:
-        yield f"it interrupts {listed(sorted(stopped))}"
+        yield f"it will interrupt {listed(sorted(stopped))}"
     restarted = prediction.subjects_of(Harm.RESTART)
     if restarted and not prediction.outages:
         yield f"it may restart {listed(restarted)}"
@@ -79,5 +79,5 @@ def _clears(procedure: Procedure, resource: str) -> bool:
 
 def _warned(procedure: Procedure, typed: Sequence[TypedCleanup]) -> Procedure:
     warnings = (item.warning for item in typed if _clears(procedure, item.resource))
-    lines = (f"Before you type the cleanup: {warning}." for warning in warnings if warning)
+    lines = (f"Before you run the cleanup: {warning}." for warning in warnings if warning)
     return procedure._replace(steps=(*lines, *procedure.steps))

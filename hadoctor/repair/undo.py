@@ -103,7 +103,7 @@ class UndoOutcome(NamedTuple):
 def must_ask(operator: Operator, *, yes: bool) -> bool:
     """Returns whether an undo needs a confirmation. Raises UsageError if nobody can give it."""
     if not (yes or operator.can_be_asked()):
-        raise UsageError("nothing was undone: there is no terminal to ask; use --yes")
+        raise UsageError("nothing was undone: there is no terminal for the prompt (use --yes)")
     return not yes
 
 
@@ -153,7 +153,9 @@ class UndoRun:
         if identity is None and (missing := [*unreachable, *sessions.unreachable]):
             where = listed(missing)
             raise RefusedError(
-                in_order(f"the latest repair may be on {where}, so name one", operator.list_command)
+                in_order(
+                    f"the latest repair may be on {where}, so specify an ID", operator.list_command
+                )
             )
         candidates = self._candidates(undo_items(journals, runs), identity)
         for number, item in enumerate(reversed(candidates)):
@@ -213,7 +215,9 @@ class UndoRun:
 
         prediction = predict()
         if prediction.needs_person and not self._ask:
-            raise RefusedError(f"{prediction.risk}; only an answer on a terminal accepts that")
+            raise RefusedError(
+                f"{prediction.risk}; you can only accept that at the prompt on a terminal"
+            )
         if not (self._ask or is_named):
             _require_name(item, prediction.risk or _outage_in(prediction))
         planned = PlannedUndo(item, prediction, node)
@@ -224,10 +228,10 @@ class UndoRun:
             current = predict()
             refuse_any(current.refusals)
             if current.risk not in ("", prediction.risk):
-                raise RefusedError(f"the cluster has changed since the question: {current.risk}")
+                raise RefusedError(f"the cluster has changed since the prompt: {current.risk}")
             if not current.outages <= prediction.outages:
                 raise RefusedError(
-                    f"the cluster has changed since the question: {_outage_in(current)}"
+                    f"the cluster has changed since the prompt: {_outage_in(current)}"
                 )
         baseline = self._operations.baseline(access, self._operator.tell_step)
         with self._operator.progress("undoing"):
@@ -298,7 +302,7 @@ def _outage_in(prediction: Prediction) -> str:
 
 def _require_name(item: UndoItem, danger: str) -> None:
     if danger:
-        raise RefusedError(f"{danger}; to accept that, name the repair: {item.name}")
+        raise RefusedError(f"{danger}; to accept that, specify the repair: {item.name}")
 
 
 def _outcome(item: UndoItem, why: str, regressions: Sequence[str], *, undone: bool) -> UndoOutcome:

@@ -15,7 +15,7 @@ from hadoctor.report.wrap import wrap_text
 QUESTION_COLUMNS = 79
 QUESTION_ROWS = 2
 """A longer prompt is shortened, because nobody would read it."""
-FULL_STOP = "corosync and Pacemaker stop on all nodes at once"
+FULL_STOP = "corosync and Pacemaker will stop on all nodes at once"
 _ANSWER = " [y/N] y"
 _HARM = {
     Harm.PLANNED_WORK: "disturb planned work",
@@ -77,7 +77,7 @@ def change_lines(change: Change, shown: Change | None = None, *, is_asked: bool 
     if shown:
         change = change.news_since(shown)
         name = f"Change {change.number}" if change.number else "The change"
-        heading = "has other steps now:" if change.steps else "has a new prediction:"
+        heading = "has different steps now:" if change.steps else "has a new prediction:"
         yield [("code", f"{name} {heading}")]
     else:
         number = f"{change.number}. " if change.number else ""
@@ -87,7 +87,7 @@ def change_lines(change: Change, shown: Change | None = None, *, is_asked: bool 
     yield from (_labelled("effect", text, "plain") for text in change.effects)
     if change.outages and not is_asked:
         services = listed(change.outages, len(change.outages))
-        yield _labelled("effect", f"this interrupts {services}", "warning")
+        yield _labelled("effect", f"this will interrupt {services}", "warning")
     yield from (_labelled("risk", text, "warning") for text in change.risks)
 
 

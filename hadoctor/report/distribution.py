@@ -24,10 +24,10 @@ def distribution_document(proposal: Proposal) -> Lines:
     choice = proposal.choice
     if isinstance(choice, ChosenVersion):
         yield indented_line(
-            "good", f"proposed: the version of {choice.version.names}; {choice.why}"
+            "good", f"proposed: the version from {choice.version.names}, because {choice.why}"
         )
     else:
-        yield indented_line("warning", f"hadoctor does not choose: {choice.why}")
+        yield indented_line("warning", f"hadoctor cannot choose a version: {choice.why}")
     for excluded in proposal.excluded:
         yield indented_line("warning", f"not for {excluded.node}: {excluded.why}")
     yield []
@@ -35,12 +35,14 @@ def distribution_document(proposal: Proposal) -> Lines:
         yield from manual_lines(manual)
     for transfers in proposal.alternatives:
         source = transfers[0].order.origin.node
-        yield indented_line("code", f"by hand, if the {proposal.file} of {source} is correct:", 0)
+        yield indented_line(
+            "code", f"to copy it manually, if {proposal.file} on {source} is correct:", 0
+        )
         yield from _transfer_command_lines(transfers)
 
 
 def manual_lines(manual: ManualTransfer) -> Lines:
-    yield indented_line("code", f"by hand: {manual.transfer.order.title}", 0)
+    yield indented_line("code", f"manual repair: {manual.transfer.order.title}", 0)
     yield indented_line("dim", f"why not automatic: {manual.why}")
     yield from _transfer_command_lines([manual.transfer])
 
@@ -70,11 +72,11 @@ def transfer_details(transfer: Transfer) -> Lines:
     if transfer.why_confirm:
         yield indented_line(
             "warning",
-            f"note: {transfer.why_confirm}, so --yes needs --allow"
-            f" {transfer.disruption.word}; nothing is restarted",
+            f"note: {transfer.why_confirm}, so --yes needs --allow {transfer.disruption.word}"
+            " (nothing will be restarted)",
         )
     yield indented_line(
-        "dim", f"{node} rolls it back if verification fails or the connection is lost"
+        "dim", f"{node} will roll it back if verification fails or the connection is lost"
     )
 
 

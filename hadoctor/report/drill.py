@@ -47,7 +47,7 @@ def drill_ending(outcome: DrillOutcome) -> Ending:
 def _measured_lines(outcome: DrillOutcome) -> Lines:
     node = printable(outcome.node)
     if outcome.away is not None:
-        yield from _phase_lines(f"{node} on standby", outcome.away)
+        yield from _phase_lines(f"{node} in standby", outcome.away)
         yield from _answer_lines(outcome.away)
         yield from _outage_lines([(gap, gap.away) for gap in outcome.gaps])
     if outcome.back is not None:
@@ -73,11 +73,11 @@ def _measured_lines(outcome: DrillOutcome) -> Lines:
 
 def _open_points(outcome: DrillOutcome) -> Iterator[str]:
     if outcome.passed and outcome.away and not outcome.has_tried_requests:
-        yield "no request was tried, so clients may still be refused"
+        yield "no health check was run, so the services may not work for clients"
     elif outcome.passed and outcome.untried:
-        yield f"no request has passed for {quoted(outcome.untried)}"
+        yield f"no health check has passed for {quoted(outcome.untried)}"
     if outcome.unexamined:
-        yield f"not examined: {listed(list(outcome.unexamined))}"
+        yield f"not checked: {listed(list(outcome.unexamined))}"
     yield from (f"in doubt: {doubt}" for doubt in outcome.doubts)
 
 
@@ -93,7 +93,7 @@ def _service_remarks(outcome: DrillOutcome) -> Iterator[str]:
     elif outcome.back and not outcome.passed:
         yield "the drill has left no service stopped"
     elif outcome.back and not outcome.elsewhere:
-        yield "the services run where they ran before"
+        yield "the services are running on the same nodes as before"
 
 
 def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
@@ -103,14 +103,18 @@ def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
             label = f"to clear {_format_failure(failure)} once its cause is gone"
             yield NextStep(label, commands=(sh("{}", failure.cleanup),), has_condition=True)
     if command := outcome.way_back or outcome.end_of_standby:
-        label = "if clients are refused" if outcome.way_back else "to end the standby"
+        label = (
+            "if the services do not work for clients"
+            if outcome.way_back
+            else "to take the node out of standby"
+        )
         yield NextStep(label, commands=(command,), has_condition=bool(outcome.way_back))
     if outcome.doubts:
         yield NextStep(advice="check what is in doubt before you stop the node")
     if outcome.bring_back:
-        yield NextStep("to bring it back", commands=(" && ".join(outcome.bring_back),))
+        yield NextStep("to restore the service", commands=(" && ".join(outcome.bring_back),))
     elif outcome.stuck:
-        yield NextStep(advice=f"make sure that the standby of {outcome.node} has ended")
+        yield NextStep(advice=f"make sure that {outcome.node} is no longer in standby")
     elif outcome.problems:
         yield NextStep(advice="correct each problem above; then run the drill again")
 
@@ -139,7 +143,7 @@ def _answer_lines(phase: DrillPhase, earlier: Collection[RequestResult] = ()) ->
         elif result.outcome is not Outcome.REFUSED:
             yield [HANG, ("plain", f"  {printable(result.description)}")]
     if unchanged:
-        yield [HANG, ("plain", f"  the same answers from {_all_names(unchanged)}")]
+        yield [HANG, ("plain", f"  the same health check results for {_all_names(unchanged)}")]
 
 
 def _outage_lines(results: Sequence[tuple[DrillOutage, Silence | None]]) -> Lines:
@@ -153,7 +157,7 @@ def _outage_lines(results: Sequence[tuple[DrillOutage, Silence | None]]) -> Line
             steady[service] = worst[1].longest
             continue
         for gap, silence in [pair for pair in own if pair is worst or not pair[1].ended]:
-            end = "" if silence.ended else ", and still none"
+            end = "" if silence.ended else ", and still no answer"
             text = f"  {gap.target} ({service}): no answer for {silence.longest:.2f} s{end}"
             yield [HANG, ("plain", printable(text))]
     if steady:
@@ -206,7 +210,9 @@ def _stays(moves: Iterable[Move], *, is_on_standby: bool) -> Iterator[str]:
         if is_on_standby:
             yield printable(f"{subject} is now {place}")
         else:
-            yield printable(f"{subject} stays {place}: the cluster does not move it back")
+            yield printable(
+                f"{subject} will stay {place}, because the cluster does not move it back"
+            )
 
 
 def _all_names(names: Iterable[str]) -> str:
@@ -217,13 +223,13 @@ def _all_names(names: Iterable[str]) -> str:
 def _verdict(outcome: DrillOutcome) -> Piece:
     node = outcome.node
     if outcome.stuck:
-        return "error", f"FAILED, and {node} may still be on standby: {outcome.stuck}"
+        return "error", f"FAILED, and {node} may still be in standby: {outcome.stuck}"
     if outcome.aborted:
         return "error", f"aborted, {node} is online again: {outcome.aborted}"
     if outcome.problems:
         return "error", f"drill failed: {outcome.problems[0]}"
     if outcome.end_of_standby:
-        return "good", f"drill passed: {node} stays on standby"
+        return "good", f"drill passed: {node} will stay in standby"
     return "good", "drill passed: the node is online again and the configuration is unchanged"
 
 

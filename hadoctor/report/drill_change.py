@@ -23,15 +23,15 @@ def drill_change(plan: DrillPlan, *, is_refused: bool = False) -> Change:
     node, answer = plan.node, plan.expected.answer
     is_kept = plan.kind is StopKind.DRAIN
     purpose = "for planned work" if is_kept else "for this test"
-    afterwards = "keep it there" if is_kept else "bring it back"
+    afterwards = "keep it there" if is_kept else "bring it back online"
     risks = dict(_risks(plan, is_refused=is_refused))
     return Change(
-        title=f"drill of {node}: put it on standby, and {afterwards}",
+        title=f"drill: put {node} in standby, and {afterwards}",
         notes=tuple(_notes(plan)),
         effects=tuple(_effects(plan)),
         risks=tuple(risks),
-        action=f"put {node} on standby {purpose}",
-        short_action="put the node on standby",
+        action=f"put {node} in standby {purpose}",
+        short_action="put the node in standby",
         outages=_interrupted(plan),
         is_outage_short=not (answer.objections or plan.handover.down),
         harms=frozenset(risks.values()),
@@ -53,15 +53,17 @@ def _interrupted(plan: DrillPlan) -> tuple[str, ...]:
 def _notes(plan: DrillPlan) -> Iterator[str]:
     cluster = plan.examination.cluster
     for result in plan.examination.requests.of_clients:
-        yield f"now, {result.description}"
+        yield f"before the drill, {result.description}"
     if targets := dict.fromkeys(address.target for address in plan.addresses):
-        yield f"the drill measures {listed(targets, len(targets))}"
+        yield f"the drill will measure {listed(targets, len(targets))}"
     if _is_on_standby(plan):
         command = cluster.typed(cluster.end_of_standby(plan.node))
-        yield instruction(f"'{plan.node}' is on standby already; to end that", command)
+        yield instruction(
+            f"'{plan.node}' is already in standby. To take it out of standby, run", command
+        )
     else:
         yield from _safeguards(plan)
-    yield f"the effects are a prediction by {plan.expected.program} (not guaranteed)"
+    yield f"the effects are predicted by {plan.expected.program}, and are not guaranteed"
 
 
 def _safeguards(plan: DrillPlan) -> Iterator[str]:
@@ -69,13 +71,13 @@ def _safeguards(plan: DrillPlan) -> Iterator[str]:
     quorum = cluster.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):
         votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
-        yield f"a node on standby keeps its vote: {votes}"
+        yield f"a node in standby keeps its vote: {votes}"
     if plan.handover.moves:
-        yield "if a service does not work on its new node, a temporary constraint moves it back"
+        yield "if a service does not work on its new node, a temporary constraint will move it back"
     if plan.kind is StopKind.DRAIN:
-        yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
+        yield f"if the services work, '{plan.node}' will stay in standby until Pacemaker stops there"
     if cluster.route:
-        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby on its own"
+        yield f"if this computer is cut off during the test, '{plan.runs_on}' will end the standby on its own"
 
 
 def _effects(plan: DrillPlan) -> Iterator[str]:
@@ -83,23 +85,32 @@ def _effects(plan: DrillPlan) -> Iterator[str]:
     yield from _move_sentences(handover.moves)
     for change in answer.changes:
         if change.action == "continue":
-            yield f"{change.resource} stops on {plan.node}, and runs on {listed(change.nodes)}"
+            yield f"{change.resource} will stop on {plan.node}, and keep running on {listed(change.nodes)}"
         elif change.action == "restart":
-            yield f"{change.resource} restarts on {listed(change.nodes)}"
+            yield f"{change.resource} will restart on {listed(change.nodes)}"
     yield from (f"{down.resource} will be down: {down.why}" for down in handover.down)
-    yield from (f"on return, {text}" for text in _move_sentences(handover.moves_back))
-    yield from (f"on return, {resource} restarts" for resource in handover.restarted_on_return)
+    yield from (
+        f"when {plan.node} is back online, {text}" for text in _move_sentences(handover.moves_back)
+    )
+    yield from (
+        f"when {plan.node} is back online, {resource} will restart"
+        for resource in handover.restarted_on_return
+    )
     yield from (item.text for item in answer.objections if item.risk is Risk.REJOIN)
     if answer.handover is None:
         yield "nothing can be predicted in this state"
     elif not (answer.objections or answer.unknown or plan.examination.unexamined):
-        yield "nothing stays down" if handover.moves else "nothing moves, and nothing stays down"
+        yield (
+            "nothing will stay down"
+            if handover.moves
+            else "nothing will move, and nothing will stay down"
+        )
 
 
 def _move_sentences(moves: Iterable[Move]) -> Iterator[str]:
     for move in moves:
         origin = f" from {listed(move.origin, len(move.origin))}" if move.origin else ""
-        verb = "is promoted on" if move.promoted else f"moves{origin} to"
+        verb = "will be promoted on" if move.promoted else f"will move{origin} to"
         yield f"{move.resource} {verb} {listed(move.to, len(move.to))}"
 
 
@@ -118,21 +129,21 @@ def _risks(plan: DrillPlan, *, is_refused: bool) -> Iterator[tuple[str, Harm]]:
     for change in answer.changes:
         if change.action == "promote" and change.unknown and not change.replica_current:
             yield (
-                f"if the replica of {change.resource} lags, its promotion loses writes",
+                f"if the replica of {change.resource} lags, its promotion will lose writes",
                 Harm.WRITES,
             )
     for node, why in unexamined.items():
-        yield f"{node} was not examined, so services may not work there: {why}", Harm.OUTAGE
+        yield f"{node} was not checked, so services may not work there: {why}", Harm.OUTAGE
 
 
 def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Harm]]:
     if plan.examination.cluster.state.fencing_enabled:
-        yield "if a resource doesn't stop in time, its node is fenced", Harm.FENCING
+        yield "if a resource doesn't stop in time, its node will be fenced", Harm.FENCING
     else:
-        yield "if a resource doesn't stop in time, it is blocked and stays down", Harm.OUTAGE
+        yield "if a resource doesn't stop in time, it will be blocked and stay down", Harm.OUTAGE
     if plan.runs_on != plan.node:
         text = (
-            f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"
-            f" to avoid this, run the drill on '{plan.node}'"
+            f"if '{plan.runs_on}' fails during the test, '{plan.node}' will stay in standby until"
+            f" you bring it online. To avoid this, run the drill on '{plan.node}'"
         )
         yield text, Harm.OTHER

@@ -73,4 +73,4 @@ def describe_unexamined(verdict: HealthVerdict) -> str:
     if rest := [name for names in list(nodes.values())[MAX_NAMES:] for name in names]:
         phrases[MAX_NAMES:] = [plural(len(rest), "more node")]
     how = " (use --all)" if any(node.needs_all for node in verdict.unexamined) else ""
-    return printable(f"not examined: {', '.join(phrases)}{how}")
+    return printable(f"not checked: {', '.join(phrases)}{how}")

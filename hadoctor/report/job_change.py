@@ -6,6 +6,7 @@ import posixpath
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.phrase import INTENTIONAL, listed
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
@@ -18,7 +19,7 @@ from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.job_steps import full_steps, short_steps
 from hadoctor.report.predicted import with_prediction
 
-SEALED_KEY = "the key travels sealed, in memory, through hadoctor's own connections"
+SEALED_KEY = "the key will be relayed encrypted, in memory, over hadoctor's own connections"
 
 
 def job_name(job: Job, *, with_node: bool) -> str:
@@ -31,6 +32,9 @@ def job_name(job: Job, *, with_node: bool) -> str:
         if job.retried_nodes:
             return f"try {resource} again on {listed(job.retried_nodes)}"
         return f"clear the failures of {resource} on {listed(nodes)}"
+    if isinstance(job.work, Transfer):
+        file = "the authkey" if job.work.is_key else "corosync.conf"
+        return f"copy {file} from {job.work.order.origin.node} to {job.node}"
     if isinstance(job.work, Repair) and job.work.name:
         return job.work.name
     names_node = job.only_edits_cib or job.title.endswith(f" on {job.node}")
@@ -83,7 +87,7 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
         CHANGES_BEHAVIOUR: bool(job.prediction.risks),
     }
     if job.cleanups:
-        yield "this helps only if the cause is gone, and erases the failure"
+        yield "this erases the failure history, and only helps if the cause is gone"
     elif job.note and not is_superseded.get(job.note):
         yield job.note
     if isinstance(work, Repair):
@@ -94,7 +98,7 @@ def _notes(job: Job, earlier: Sequence[Job]) -> Iterator[str]:
     if job.copies_key:
         yield SEALED_KEY
     if job.prediction.affected and any(other.preview for other in earlier):
-        yield "the effect is predicted for this change alone"
+        yield "the prediction does not include the changes above"
 
 
 def _own_effects(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
@@ -105,7 +109,7 @@ def _own_effects(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
         yield f"{listed(units, len(units))} will stop with the cluster on {nodes}, and start again"
     for caution in cautions:
         if isinstance(caution, DoubledAddress):
-            yield f"the node that keeps {caution.address} announces it to clients (gratuitous ARP)"
+            yield f"the node that keeps {caution.address} will announce it to clients (gratuitous ARP)"
 
 
 def _own_risks(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
@@ -114,8 +118,8 @@ def _own_risks(job: Job, cautions: Sequence[Caution]) -> Iterator[str]:
     managed = (item for item in cautions if isinstance(item, ManagedFile))
     for (path, tool), nodes in _nodes_by(((item.path, item.tool), item.node) for item in managed):
         yield (
-            f"{path} on {nodes} says that {tool or 'a tool'} manages it; make the same change there,"
-            " or its next run will revert this one"
+            f"{path} on {nodes} says that {tool or 'a tool'} manages it. Make the same change in"
+            " that tool, or its next run will revert this change"
         )
 
 

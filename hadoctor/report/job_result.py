@@ -18,7 +18,7 @@ _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
     Status.UNDONE: "FAILED and rolled back",
     Status.STUCK: "FAILED, and rollback failed too",
-    Status.LOST: "FAILED; the node rolls the change back unless the confirmation has reached it",
+    Status.LOST: "FAILED; the node will roll the change back unless it has received the confirmation",
     Status.KEPT: "applied, but not confirmed",
     RunState.REFUSED: "not started",
     RunState.UNDONE: "FAILED and rolled back",
@@ -35,11 +35,12 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
         # cure, so they were not checked.
         yield result.state.value
     elif result.succeeded and result.awaited:
-        yield f"done; this node waits for {listed(result.awaited)}"
+        yield f"done, but this node is still waiting for {listed(result.awaited)}"
         if result.can_start_without:
             nodes = listed(result.awaited)
+            verb = "are" if result.awaited[1:] else "is"
             yield in_order(
-                f"only if {nodes} is switched off, and may be fenced",
+                f"only if {nodes} {verb} powered off and may be fenced, run",
                 sh("systemctl start pacemaker"),
             )
     elif result.succeeded and result.retry and (action := result.retry.unfinished):
@@ -50,7 +51,7 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
         yield "done" if worse else "done and verified"
     elif result.retry and result.retry.failures:
         nodes = listed(dict.fromkeys(failure.node for failure in result.retry.failures))
-        error = "the same error" if result.retry.is_same_error else "another error"
+        error = "the same error" if result.retry.is_same_error else "a different error"
         yield f"it failed again on {nodes}, with {error}"
         if with_reason:
             yield result.why
@@ -58,7 +59,7 @@ def result_lines(result: JobResult, *, with_reason: bool = True) -> Iterator[str
         yield f"{failure_state(result)}: {result.why}"
     if worse:
         yield f"the cluster is not as before: {worse}"
-        yield "hadoctor changes nothing more"
+        yield "hadoctor will not make any more changes"
 
 
 def _unconfirmed_start(result: JobResult) -> str:
@@ -73,14 +74,16 @@ def _unconfirmed_start(result: JobResult) -> str:
     if start.monitor is MonitorResult.NOT_SEEN:
         return f"done; {start.resource} has started, but no monitor has confirmed that yet"
     if not start.interval:
-        return f"done; {start.resource} has started, but no monitor is known that would check it"
+        return (
+            f"done; {start.resource} has started, but hadoctor found no monitor that would check it"
+        )
     return f"done; {start.resource} has started, but its next monitor is up to {start.interval:g} s away"
 
 
 def failure_state(result: JobResult) -> str:
     """Returns what has become of a change that did not succeed."""
     if result.retry and result.state is Status.STUCK:
-        return "FAILED again" if result.retry.failures else "FAILED to help"
+        return "FAILED again" if result.retry.failures else "FAILED to fix the problem"
     is_undone = result.state in (Status.UNDONE, RunState.UNDONE)
     if is_undone and not is_reversible(result.job.work):
         return "FAILED"

@@ -36,7 +36,7 @@ def full_steps(job: Job) -> Lines:
         yield indented_line("dim", f"for {codes}; {disruption}" if codes else disruption)
         yield from rollout_document(work)
         yield indented_line(
-            "dim", "each step is checked first; at any surprise, hadoctor goes back"
+            "dim", "hadoctor checks each step first, and rolls back if anything unexpected happens"
         )
     else:
         yield from transfer_details(work)

@@ -41,7 +41,7 @@ def chosen_versions(plan: RepairPlan) -> Iterator[str]:
     """Yields which version of each differing file is copied, and why, in one sentence."""
     for proposal in plan.proposals:
         if isinstance(choice := proposal.choice, ChosenVersion) and proposal.transfers:
-            yield f"{proposal.file}: the version of {choice.version.names} is used; {choice.why}"
+            yield f"{proposal.file}: using the version from {choice.version.names}, because {choice.why}"
 
 
 def job_object(job: Job) -> dict[str, Any]:

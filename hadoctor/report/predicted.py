@@ -19,15 +19,12 @@ from hadoctor.scheduler.transition import ClusterAction
 _SHORT_OUTAGES = (LossKind.MOVE, LossKind.INTERRUPTION)
 _TOLD_BY_ACTIONS = (*_SHORT_OUTAGES, LossKind.INSTANCE, LossKind.FENCED)
 _SENTENCES = {
-    NOTHING_MOVES: "Pacemaker predicts that nothing moves or stops",
-    NO_EFFECT: "Pacemaker predicts that nothing moves, starts or stops",
-    NOT_PREDICTED_YET: "hadoctor predicts it after the changes above, and asks again if it finds a risk",
+    NOTHING_MOVES: "Pacemaker predicts that nothing will move or stop",
+    NO_EFFECT: "Pacemaker predicts that nothing will move, start or stop",
+    NOT_PREDICTED_YET: "unknown until the changes above are applied (hadoctor will ask again if"
+    " it finds a risk)",
 }
-_VERBS = {
-    "promote": ("is promoted", "are promoted"),
-    "demote": ("is demoted", "are demoted"),
-    "reload": ("is reloaded", "are reloaded"),
-}
+_PASSIVE_VERBS = {"promote": "be promoted", "demote": "be demoted", "reload": "be reloaded"}
 
 
 def with_prediction(
@@ -90,12 +87,12 @@ def action_sentences(actions: Iterable[ClusterAction], retried: str = "") -> Ite
     for (task, node, origin), resources in groups.items():
         names = list(dict.fromkeys(filter(None, resources)))
         if not names:
-            yield f"the cluster fences {node}" if task == "fence" else f"{node} shuts down"
+            yield f"the cluster will fence {node}" if task == "fence" else f"{node} will shut down"
             continue
-        singular, plural = _VERBS.get(task, (f"{task}s", task))
+        verb = _PASSIVE_VERBS.get(task, task)
         place = f"from {origin} to {node}" if origin else f"on {node}"
         condition = ", if the cause is gone" if task == "start" and retried in names else ""
-        yield f"{listed(names, len(names))} {plural if names[1:] else singular} {place}{condition}"
+        yield f"{listed(names, len(names))} will {verb} {place}{condition}"
 
 
 def _rescue_sentence(moves: Sequence[ClusterAction]) -> str:

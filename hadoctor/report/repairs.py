@@ -60,7 +60,7 @@ def describe_undo(repair: Repair) -> str:
 
 
 def procedure_lines(procedure: Procedure) -> Lines:
-    yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
+    yield [HANG, ("code", f"manual repair: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
     yield from instruction_lines(procedure.steps)
@@ -113,7 +113,7 @@ def _step_rows(step: Step) -> list[str]:
     if isinstance(step, SetAccess):
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]
     if isinstance(step, MakeFolder):
-        return [f"create the folder {printable(step.path)} ({step.access})"]
+        return [f"create the directory {printable(step.path)} ({step.access})"]
     return [command_line(step.command if isinstance(step, NftRule) else step.do)]
 
 

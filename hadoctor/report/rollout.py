@@ -27,9 +27,9 @@ from hadoctor.report.repairs import colored_lines, command_line
 from hadoctor.report.text import HANG, Lines, difference, printable
 
 _REQUIREMENT_TEXTS = {
-    Need.MEMBERS: "check that the cluster runs on {}",
+    Need.MEMBERS: "check that the cluster is running on {}",
     Need.DOWN: "check that corosync is stopped on {}",
-    Need.OUTSIDE: "check that no other node is in one cluster with {}",
+    Need.OUTSIDE: "check that no other node is in the same cluster as {}",
 }
 
 
@@ -60,16 +60,16 @@ def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[St
     for action in actions:
         if isinstance(action, InMaintenance):
             yield StepDescription(
-                "turn on maintenance mode: resources keep running, but are not monitored"
+                "enable maintenance mode (resources keep running, but are not monitored)"
             )
             yield from _steps(action.actions, all_nodes)
-            yield StepDescription("set maintenance mode back to what it was")
+            yield StepDescription("restore the previous maintenance mode")
         elif isinstance(action, OnStandby):
             yield StepDescription(
-                f"put {action.node} on standby, and wait until its resources have left"
+                f"put {action.node} in standby, and wait until its resources have moved"
             )
             yield from _steps(action.actions, all_nodes)
-            yield StepDescription(f"set the standby of {action.node} back to what it was")
+            yield StepDescription(f"restore {action.node}'s previous standby setting")
         elif isinstance(action, WhileStopped) and action.actions:
             yield StepDescription(
                 f"stop {_join_names(action.units[::-1])} on {_format_nodes(action.nodes, all_nodes)}"
@@ -121,7 +121,7 @@ def _describe_install(file: Install, place: str) -> StepDescription:
     content, path = file.content, printable(file.path)
     if isinstance(content, PeerCopy):
         return StepDescription(
-            f"copy {path} to {place} from {either(content.sources)}, if corosync runs there"
+            f"copy {path} to {place} from {either(content.sources)}, if corosync is running there"
         )
     if not isinstance(content, TextEdit):
         return StepDescription(f"replace {path} on {place} with a new random key")

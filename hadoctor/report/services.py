@@ -25,14 +25,17 @@ PHRASES = {
     ServiceState.FAILED: ("has failed on {}", "have failed on {}"),
     ServiceState.REFUSING: ("refuses clients on {}", "refuse clients on {}"),
     ServiceState.LOST: ("was on {}, which is lost", "were on {}, which is lost"),
-    ServiceState.DUPLICATED: ("runs on {} at once", "run on {} at once"),
-    ServiceState.UNPROMOTED: ("runs on {}, but is not promoted", "run on {}, but are not promoted"),
+    ServiceState.DUPLICATED: ("is running on {} at once", "are running on {} at once"),
+    ServiceState.UNPROMOTED: (
+        "is running on {}, but is not promoted",
+        "are running on {}, but are not promoted",
+    ),
     ServiceState.NOT_IN_PARTITION: (
-        "may run elsewhere, but this partition has no quorum",
-        "may run elsewhere, but this partition has no quorum",
+        "may be running elsewhere, but this partition has no quorum",
+        "may be running elsewhere, but this partition has no quorum",
     ),
     ServiceState.CHANGING: ("is starting or stopping on {}", "are starting or stopping on {}"),
-    ServiceState.RUNNING: ("runs on {}", "run on {}"),
+    ServiceState.RUNNING: ("is running on {}", "are running on {}"),
     ServiceState.UNMANAGED: ("is unmanaged, last seen on {}", "are unmanaged, last seen on {}"),
     ServiceState.STOPPED: ("is stopped by the configuration", "are stopped by the configuration"),
 }
@@ -51,7 +54,7 @@ def services_line(overview: ServiceOverview) -> list[Piece]:
 
 def describe_services(overview: ServiceOverview) -> str:
     if overview.is_stack_down:
-        return "Pacemaker runs on no node, so it runs no service"
+        return "Pacemaker is not running on any node, so it provides no service"
     if overview.why_unknown:
         return printable(f"unknown ({overview.why_unknown})")
     if overview.proxmox:
@@ -65,10 +68,12 @@ def describe_services(overview: ServiceOverview) -> str:
     counted = running[MAX_PLACES:] if running[MAX_PLACES + 1 :] else []
     clauses = [_clause(group, PHRASES[group[0].state]) for group in groups if group not in counted]
     if counted:
-        clauses.append(f"{plural(sum(map(len, counted)), 'more service')} run elsewhere")
+        clauses.append(f"{plural(sum(map(len, counted)), 'more service')} are running elsewhere")
     if overview.may_also_run_on:
         nodes_in_doubt = listed(overview.may_also_run_on, MAX_NAMES)
-        clauses.append(f"services may also run on {nodes_in_doubt}, as fencing is off")
+        clauses.append(
+            f"fencing is disabled, so services might also be running on {nodes_in_doubt}"
+        )
     return printable("; ".join(clauses))
 
 
@@ -123,12 +128,15 @@ def state_sentences(
     started = [service for service in back if service.name in unconfirmed]
     confirmed = _groups(service for service in back if service not in started)
     sentences = [
-        *(("good", _sentence(group, "is back, on {}", "are back, on {}")) for group in confirmed),
+        *(
+            ("good", _sentence(group, "is running again on {}", "are running again on {}"))
+            for group in confirmed
+        ),
         *(("warning", _sentence(group, *_HAS_STARTED)) for group in _groups(started)),
     ]
     operation = judge_operation(diagnosis.report, overview)
     if overview.is_stack_down:
-        return [("error", "Pacemaker runs on no node, so all services are down.")]
+        return [("error", "Pacemaker is not running on any node, so all services are down.")]
     if overview.proxmox and not overview.why_unknown:
         from hadoctor.report.proxmox import folder_clause
 

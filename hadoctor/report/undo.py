@@ -15,8 +15,8 @@ from hadoctor.report.predicted import with_prediction
 from hadoctor.report.text import Piece
 
 _DISRUPTIONS = {
-    Disruption.RELOAD: "a daemon reloads its configuration",
-    Disruption.RESTART: "daemons are started, stopped or restarted",
+    Disruption.RELOAD: "a daemon will reload its configuration",
+    Disruption.RESTART: "daemons will be started, stopped or restarted",
 }
 _NOT_UNDONE = (UndoState.DECLINED, UndoState.IRREVERSIBLE)
 _INCOMPLETE = (UndoState.PARTLY_UNDONE, UndoState.FAILED, UndoState.LOST)
@@ -47,7 +47,7 @@ def _own_effects(planned: PlannedUndo) -> Iterator[str]:
     elif planned.disruption in _DISRUPTIONS:
         yield _DISRUPTIONS[planned.disruption]
     if planned.item.cures:
-        yield "the problem that this change has repaired can come back"
+        yield "the problem that this change repaired may come back"
 
 
 def _delayed_risks(item: UndoItem, node: str) -> Iterator[str]:
@@ -56,11 +56,11 @@ def _delayed_risks(item: UndoItem, node: str) -> Iterator[str]:
     if file is None:
         return
     if file.before is None:
-        change, effect = "deletes", "cannot start again without it"
+        change, effect = "will delete", "cannot start again without it"
     else:
-        change = "brings back the old"
+        change = "will restore the old"
         effect = "may be cut off from the other nodes at its next start or reload"
-    yield f"this {change} {file.path} on {node}; a running corosync does not notice that, but {effect}"
+    yield f"this {change} {file.path} on {node}. A running corosync will not notice that, but {effect}"
 
 
 def undo_ending(
@@ -73,9 +73,9 @@ def undo_ending(
 ) -> Ending:
     """`earlier` are the outcomes of the same run, and `untried` the IDs that it has left out."""
     had_outage = any(other.outages for other in earlier)
-    remarks = [f"not tried: {' '.join(untried)}"] if untried else []
+    remarks = [f"skipped: {' '.join(untried)}"] if untried else []
     if had_outage:
-        remarks.append("an earlier undo has caused an outage, which may still last")
+        remarks.append("an earlier undo caused an outage, which may not be over yet")
     ending = Ending(state=tuple(_state(outcome, earlier)), remarks=tuple(remarks))
     if outcome.outages:
         step = step_after_outages(outcome.outages, fix_command)
@@ -99,6 +99,6 @@ def _state(outcome: UndoOutcome, earlier: Sequence[UndoOutcome]) -> Iterator[Pie
     elif outcome.state is UndoState.ALREADY_UNDONE or any(item.outages for item in outcomes):
         return
     elif any(item.may_have_interrupted for item in outcomes):
-        yield "good", "services may have moved or restarted, but hadoctor saw none stay down"
+        yield "good", "services may have moved or restarted, but hadoctor did not see any stay down"
     else:
-        yield "good", "the services are as before: hadoctor saw none stop or move"
+        yield "good", "hadoctor did not see any service stop or move"

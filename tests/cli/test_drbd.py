@@ -76,9 +76,10 @@ def drbd(*resources, links=None):
         f"check DRBD's unfence handler, and remove the constraint: crm configure delete {FENCE}",
     ]),
     "a blocked port": ("port-blocked", 1, [
-        "services: WebData runs on n1 (promoted) and n2; WebFS, ClusterIP and WebSite run on n1",
+        "services: WebData is running on n1 (promoted) and n2;"
+        " WebFS, ClusterIP and WebSite are running on n1",
         "probable cause: warning RUN052 on n2: the firewall blocks tcp/7789 from 10.10.1.1",
-        "next, by hand, on n2: open the port",
+        "next, manually, on n2: open the port",
         "-I INPUT -s 10.10.1.1 -i eth1 -p tcp -m tcp --dport 7789",
     ]),
     "a split brain": ("split-brain", 1, [

@@ -69,8 +69,8 @@ def test_one_answer_holds_until_a_login_fails(tried, answers, attempts):
     assert tried(answers, format_="human", wait=None, yes=False) == attempts
 
 
-QUESTION = "Connect to n1 and n2 with ssh, as me or as another USER? [y/N/USER]"
-FOR_N2 = "Connect to n2 and n1 with ssh, as me or as another USER? [y/N/USER]"
+QUESTION = "Connect to n1 and n2 with SSH, as me or as another USER? [y/N/USER]"
+FOR_N2 = "Connect to n2 and n1 with SSH, as me or as another USER? [y/N/USER]"
 
 
 @pytest.mark.parametrize(

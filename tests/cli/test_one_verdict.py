@@ -158,8 +158,12 @@ def read_line(line):
     return Said(status, errors, warnings, unexamined_in(line))
 
 
+UNEXAMINED = re.compile(r"; not checked: ([^;:(|\n]+)(?:\(use --all\) ?)?(?=\||$)")
+"""The last clause of a verdict, if it lists nodes or services."""
+
+
 def unexamined_in(line):
-    found = re.search(r"not examined: ([^;(|\n]+)", line)
+    found = UNEXAMINED.search(line)
     return found[1].strip() if found else ""
 
 
@@ -205,7 +209,7 @@ def read_plugin(line):
     state = line.split()[1]
     status = "not-healthy"
     if state == "OK":
-        is_limited = "only the selected rules" in line or "not checked" in line
+        is_limited = "only the selected rules" in line or "not checked" in UNEXAMINED.sub("", line)
         status = "unknown" if is_limited else "healthy"
     elif state == "UNKNOWN" and "not healthy" not in line:
         status = "unknown"
@@ -270,7 +274,7 @@ def test_a_stopped_service_is_not_healthy_even_if_its_rules_are_ignored(cli):
 
 @pytest.mark.parametrize(
     ("view", "ending"),
-    [("on n2", "; not examined: nginx on n1 (use --all)"), ("on n1", ""), ("all", "")],
+    [("on n2", "; not checked: nginx on n1 (use --all)"), ("on n1", ""), ("all", "")],
 )
 def test_a_service_on_another_node_is_named_and_changes_no_state(view, ending):
     diagnosis = diagnosed(Case(view=view))
@@ -347,7 +351,7 @@ def test_which_resources_are_named(resources, named):
     nodes = (*STATE.nodes, NodeState("far", online=True, type="remote"))
     state = STATE._replace(resources=(*STATE.resources, *resources), nodes=nodes)
     last = written(diagnosed(Case(view="on n1", select=("FW",)), state), "human").splitlines()[-1]
-    assert last.partition("; not examined: ")[2] == named
+    assert last.partition("; not checked: ")[2] == named
 
 
 def test_pasted_text_is_never_called_healthy(cli):

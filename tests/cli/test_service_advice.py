@@ -126,7 +126,7 @@ def test_an_address_on_a_node_without_pacemaker(cli):
     assert "on n2, so that clients find it: crm_resource --force-check -r vip" in " ".join(
         report.split()
     )
-    assert "services may also run on n1" in report
+    assert "services might also be running on n1" in report
 
 
 @pytest.mark.parametrize(

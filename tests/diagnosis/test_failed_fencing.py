@@ -208,4 +208,4 @@ def test_the_report_fits_a_small_screen(node, tmp_path, capsys, monkeypatch):
     # A real agent's error and the hint for ssh need the other rows.
     assert len(rows) <= 19, "\n".join(rows)
     assert max(map(len, rows)) <= 80
-    assert rows[-4].startswith("next, by hand: if fencing cannot work, switch n1 off by hand")
+    assert rows[-4].startswith("next, manually: if fencing cannot work, switch n1 off by hand")

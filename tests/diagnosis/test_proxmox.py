@@ -55,7 +55,7 @@ def steps(diagnosis):
 @table("name, parts, absent", {
     "one of two is off": ("one-of-two-off", [
         "/etc/pve is read-only on n1, where no guest can be started or changed", "cause: error RUN029",
-        "next, by hand: start n2", "OR only if somebody has checked", "pvecm expected 1",
+        "next, manually: start n2", "OR only if somebody has checked", "pvecm expected 1",
     ], ["qdevice setup", "delnode", "pvecm add"]),
     "two of four were never removed": ("never-removed", [
         "read-only on n1 and n2", "n3 and n4 are off", "pvecm expected 2",
@@ -699,7 +699,7 @@ def test_the_steps_for_a_pmxcfs_that_is_down(name, change, parts, absent, tmp_pa
     assert_in_order(fix, parts)
     assert absent not in fix
     text = last_steps(tmp_path, name, n2=change)
-    assert text.startswith("next, by hand, on n2")
+    assert text.startswith("next, manually, on n2")
     assert text.endswith(parts[-1])
 
 

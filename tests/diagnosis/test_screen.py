@@ -151,7 +151,7 @@ def test_the_three_parts_come_in_order(kind, name):
         parts = re.findall(r"(?m)^(services|probable cause|found|in the [a-z ]+|next)[:,]", text)
         assert (parts[0], parts[-1], len(parts) > 2) == ("services", "next", True), text
         last = " ".join(text[text.rindex("\nnext") :].split())
-        assert re.fullmatch(r"next(, by hand)?(, on [^:]+)?: (\$ )?[a-z].*", last), text
+        assert re.fullmatch(r"next(, manually)?(, on [^:]+)?: (\$ )?[a-z].*", last), text
         assert not re.search("--fix-cluster|--allow|--dry-run", last)
     overview = service_overview(made.snapshots)
     if any(is_outage(cause, overview) for cause in made.report.causes):

@@ -74,22 +74,22 @@ DEAD = RunningServices((RunningService("web", "web.service", "failed"),))
 @pytest.mark.parametrize(
     ("facts", "said"),
     [
-        (status(web("n2")), "web runs on n2"),
+        (status(web("n2")), "web is running on n2"),
         (status(web(role="Stopped")), "web is down"),
         (status(web(role="Stopped", target_role="Stopped")), "web is stopped by the configuration"),
         (status(web("n1", failed=True)), "web has failed on n1"),
         (status(web("n1")) | {RunningServices: DEAD}, "web has failed on n1"),
-        (status(web("n1", "n2")), "web runs on n1 and n2 at once"),
+        (status(web("n1", "n2")), "web is running on n1 and n2 at once"),
         (status(web("n1"), maintenance=True), "web is unmanaged, last seen on n1"),
         (status(web("n1", role="Starting")), "web is starting or stopping on n1"),
         (status(web("n2"), nodes=WITHOUT_N2), "web was on n2, which is lost"),
         (
             status(web(role="Stopped"), nodes=WITHOUT_N2, quorate=False),
-            "web may run elsewhere, but this partition has no quorum",
+            "web may be running elsewhere, but this partition has no quorum",
         ),
         (
             status(db("n1", "Unpromoted"), db("n2", "Promoted"), web(role="Stopped")),
-            "web is down; db runs on n1 and n2 (promoted)",
+            "web is down; db is running on n1 and n2 (promoted)",
         ),
         (status(), "none (no resources are configured)"),
         (status(web("n1"), dc=""), "unknown (Pacemaker has no designated controller)"),
@@ -119,17 +119,23 @@ def test_a_long_list_leaves_out_the_addresses_that_run_with_their_services():
     overview = overview_of_status(
         STATE._replace(resources=instances), Facts({Pacemaker: configuration})
     )
-    assert describe_services(overview) == "a, b, c, nginx and x-ip run on n1; c-ip runs on n2"
+    assert (
+        describe_services(overview)
+        == "a, b, c, nginx and x-ip are running on n1; c-ip is running on n2"
+    )
     assert len(overview.services) == len(instances)
-    assert services(status(*nginx)) == "nginx and nginx-ip run on n1"
+    assert services(status(*nginx)) == "nginx and nginx-ip are running on n1"
 
 
 def test_each_partition_speaks_for_its_own_nodes():
     left = status(web("n1"), nodes=(N1, N2._replace(online=False)), dc="n1")
     right = status(web("n2"), nodes=(N1._replace(online=False), N2), dc="n2")
-    assert services(left, right) == "web runs on n1 and n2 at once"
-    assert services(left, STOPPED) == "web runs on n1"
-    assert services(STOPPED, STOPPED) == "Pacemaker runs on no node, so it runs no service"
+    assert services(left, right) == "web is running on n1 and n2 at once"
+    assert services(left, STOPPED) == "web is running on n1"
+    assert (
+        services(STOPPED, STOPPED)
+        == "Pacemaker is not running on any node, so it provides no service"
+    )
 
 
 @pytest.mark.parametrize(
@@ -152,8 +158,8 @@ def test_whether_the_cluster_works(case, said):
     ("view", "said"),
     [
         ("all", ""),
-        ("on n1", "not examined: n2 (use --all)"),
-        ("on n2", "not examined: nginx on n1 (use --all)"),
+        ("on n1", "not checked: n2 (use --all)"),
+        ("on n2", "not checked: nginx on n1 (use --all)"),
     ],
 )
 def test_the_end_of_a_repair_names_what_was_not_examined(view, said):

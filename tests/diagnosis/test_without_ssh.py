@@ -87,7 +87,9 @@ def test_nobody_is_missing_before_the_election():
 def test_services_may_also_run_on_an_unfenced_peer(case, fences, warns, monkeypatch):
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     made = diagnosed(case, state_of(case)._replace(fencing_enabled=fences))
-    assert ("may also run on n2" in describe_services(service_overview(made.snapshots))) is warns
+    assert (
+        "might also be running on n2" in describe_services(service_overview(made.snapshots))
+    ) is warns
 
 
 def test_a_defect_that_cuts_the_node_off_ranks_above_the_guess_in_the_log():

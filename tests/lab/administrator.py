@@ -16,7 +16,8 @@ from .terminal import Policy, Session, always_yes, on_a_terminal
 _PROGRAMS = r"crm\w*|pcs|cibadmin|systemctl|nft|iptables|ip|mv|ssh|hadoctor"
 _COMMAND = re.compile(rf"^ +(?:\$ )?(?:sudo )?((?:{_PROGRAMS}) .*)", re.MULTILINE)
 FALSE_ASSURANCES = (
-    "risk: .*(would then have only the resources|may not be running|only if you know that)"
+    "risk: .*(would then have only the resources|may not be running|Only answer yes if you know"
+    " that)"
 )
 """A yes to these risks claims what only a person knows about a node that hadoctor cannot reach."""
 SAVED_PLAN = "/tmp/saved-plan.json"

@@ -31,9 +31,9 @@ SHORT_OUTAGE = 12.0
 WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
 _NO_PREDICTION = re.compile(
-    "predicts that nothing moves|after the changes above|^nothing |^this interrupts "
-    "|^corosync and Pacemaker stop on all nodes|will stop with the cluster|gratuitous ARP"
-    "|^a daemon reloads|^daemons are started|has repaired can come back"
+    "predicts that nothing will move|until the changes above|^nothing |^this will interrupt "
+    "|^corosync and Pacemaker will stop on all nodes|will stop with the cluster|gratuitous ARP"
+    "|^a daemon will reload|^daemons will be started|repaired may come back"
 )
 """These effects do not say what Pacemaker will do to a resource, so they excuse nothing."""
 _STOP_OF_INSTANCES = re.compile(r"(?:stops?|restart\w*) on ((?:\w+\d(?:, | and )?)+)")

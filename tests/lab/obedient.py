@@ -25,9 +25,9 @@ from .polling import until
 from .terminal import COMMAND_ROW, Policy, Session, always_yes, on_a_terminal, unwrapped
 
 MOST_SCREENS = 10
-_NEXT = re.compile(r"next(?!, by hand)(?:, on (n\d+))?[^:]*: (?:\$ )?(?:sudo )?(hadoctor .*[^:])")
+_NEXT = re.compile(r"next(?!, manually)(?:, on (n\d+))?[^:]*: (?:\$ )?(?:sudo )?(hadoctor .*[^:])")
 """A line that ends with a colon is the title of the steps below it."""
-_THEN = re.compile(r"next, by hand\b.*\bthen: +(?:sudo )?(hadoctor .+)")
+_THEN = re.compile(r"next, manually\b.*\bthen: +(?:sudo )?(hadoctor .+)")
 _PLACE = r"\b[Oo]n ((?:{node})(?:(?:, | and )(?:{node}))*|(?:each|every) node|all nodes)\b"
 _ALL_CLEAR = re.compile(r"(?<!not )\bhealthy\b|\bcluster works|no problems found")
 _STATE = """

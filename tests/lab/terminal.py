@@ -16,7 +16,7 @@ from .node import CHECKOUT, Node
 COLUMNS, ROWS = 80, 24
 QUESTION_ROWS = 2
 LIMIT = 600.0
-CONNECT = r"Connect to .* with ssh"
+CONNECT = r"Connect to .* with SSH"
 """This matches the question whether hadoctor may examine the other nodes."""
 _ABOUT_NO_CHANGE = re.compile(rf"{CONNECT}|Keep it\?|type its name")
 ADMIN = "admin"

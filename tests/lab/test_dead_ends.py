@@ -101,7 +101,9 @@ def test_a_missing_two_node(lab: Lab) -> None:
     def has_two_node() -> bool:
         return "2Node" in one.run("corosync-quorumtool", "-s").out
 
-    advice = InWords(f"next, on n1, .* each node has had its run: .*{RELOAD}", compare_and_reload)
+    advice = InWords(
+        f"next, on n1, .* you have run the repair on each node: .*{RELOAD}", compare_and_reload
+    )
     obey(cluster, one, has_two_node, advice, first=FIX, policy=WITHOUT_SSH, patience=3)
 
 

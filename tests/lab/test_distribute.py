@@ -70,7 +70,9 @@ def test_a_node_without_files_joins_again_and_the_key_travels_sealed(cluster):
     result = two.run(*command, env=env, timeout=120)
     print(result.out, result.err)
     assert files(three) == files(one)
-    assert "$ systemctl start corosync" in result.out.partition("what is left to do")[2]
+    assert (
+        "$ systemctl start corosync" in result.out.partition("now that the files are installed")[2]
+    )
     assert one.fingerprint() == before
     three.start("corosync")
     cluster.wait_sound()
@@ -126,7 +128,7 @@ def test_a_file_that_corosync_rejects_there_ends_the_run(cluster):
     for node in (two, three):
         node.run("rm", CONF, check=True)
     out = said(one, *FIX, *ALLOW)
-    assert re.search("(?s)FAILED and rolled back: corosync -t.*n3: not tried", out)
+    assert re.search("(?s)FAILED and rolled back: corosync -t.*n3: skipped", out)
     assert set(files(two)) == set(files(three)) == {"authkey"}
 
 
@@ -136,7 +138,7 @@ def test_the_announced_reload_and_restart_are_enough(cluster):
     two.sh(f"{SLOWER}; corosync-cfgtool -R", check=True)
     three.sh(NEW_KEY, check=True)
     three.restart("corosync")
-    left = said(one, *FIX, *ALLOW).partition("what is left to do")[2]
+    left = said(one, *FIX, *ALLOW).partition("now that the files are installed")[2]
     assert re.search(r"(?s)n3: corosync must be restarted.*n2: .*\$ corosync-cfgtool -R", left)
     three.restart("corosync")
     two.run("corosync-cfgtool", "-R", check=True)
@@ -151,8 +153,8 @@ def test_a_dry_run_and_other_repairs_change_nothing(cluster):
     three.run("rm", CONF, check=True)
     before = [node.fingerprint() for node in cluster.nodes]
     out = said(one, *FIX, "--dry-run")
-    assert "\n1. Install the corosync.conf of n1 on n3" in out
-    assert re.search("(?m)^left out, .*: restrict .*, on n2$", out)
+    assert "\n1. Copy corosync.conf from n1 to n3" in out
+    assert re.search("(?m)^skipped, .*: restrict .*, on n2$", out)
     assert [node.fingerprint() for node in cluster.nodes] == before
 
 

@@ -99,7 +99,7 @@ def test_a_stopped_cluster_starts_without_fencing_its_last_node(lab: Lab) -> Non
         assert boots(cluster) == before
         assert members(cluster["n2"]) == 2
         assert not any(is_active(node, "pacemaker") for node in cluster.nodes)
-        assert "waits for n3" in said
+        assert "waiting for n3" in said
         fix(cluster["n3"], ssh=False)
         cluster.wait_sound(LIMIT)
         # Beside a Pacemaker that knows of its shutdown, nobody has to wait for the last node.
@@ -124,7 +124,7 @@ def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> 
     pair.wait_sound(LIMIT)
     assert (resources(one), resources(two), boots(pair)) == (wanted, wanted, before)
     assert session.agreed_to("CIB aside on n2")
-    assert any("CIB of n2" in risk for risk in labelled("risk", session.accepted))
+    assert any("CIB on n2" in risk for risk in labelled("risk", session.accepted))
     assert not FAILURE.search(session.text)
 
 

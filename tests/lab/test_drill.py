@@ -70,7 +70,7 @@ def configuration(node: Node) -> str:
 
 @pytest.fixture
 def cluster(lab: Lab) -> Iterator[Cluster]:
-    """Whatever a test does, no node is on standby in the end."""
+    """Whatever a test does, no node is in standby in the end."""
     found = lab.shared(links=2, pacemaker=True)
     # A drill is refused while the cluster still reacts to earlier changes.
     found.nodes[0].run("crm_resource", "--wait", timeout=60)
@@ -107,7 +107,7 @@ def test_dry_run_does_nothing(cluster: Cluster) -> None:
     before = one.run("cibadmin", "--query").out
     done = two.hadoctor("drill", "--dry-run")
     assert done.code == 0, done
-    assert f"effect: web moves from {one.name} to {two.name}" in done.out
+    assert f"effect: web will move from {one.name} to {two.name}" in done.out
     assert one.run("cibadmin", "--query").out == before
     asked = two.hadoctor("drill")
     assert asked.code == 2
@@ -120,7 +120,7 @@ REFUSED = {
     "standby": (
         "crm_attribute -N {other} -n standby -v on",
         "crm_attribute -N {other} -n standby -D",
-        "is on standby",
+        "is in standby",
     ),
     "maintenance": (
         "crm_attribute -n maintenance-mode -v true",
@@ -218,12 +218,12 @@ def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     done = one.sh(
         # The previous drill has left the expected text in that file.
         f": >/run/drill.out; PYTHONPATH={CHECKOUT} {command} >/run/drill.out 2>&1 & pid=$!;"
-        " until grep -q 'is on standby' /run/drill.out; do kill -0 $pid || break; sleep 0.05; done;"
+        " until grep -q 'is in standby' /run/drill.out; do kill -0 $pid || break; sleep 0.05; done;"
         f" kill -{name} $pid; wait $pid",
         timeout=60,
     )
     said = one.read("/run/drill.out")
-    assert "is on standby" in said
+    assert "is in standby" in said
     assert "drill passed" not in said
     if name != "KILL":
         assert done.code == 5, said

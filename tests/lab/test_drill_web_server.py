@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from .fixtures import lab
@@ -19,7 +21,8 @@ def test_a_web_server_stays_only_where_it_works(lab: Lab) -> None:
     with built(lab, Layout(nginx=True), ssh=True) as cluster:
         first, second = NGINX.active(cluster), NGINX.standby(cluster)
         passed = first.hadoctor(*DRILL, timeout=180)
-        assert (passed.code, "not examined" in passed.out) == (0, False), passed
+        unchecked = re.search(r"not checked(: n\d|, so)", passed.out)
+        assert (passed.code, unchecked) == (0, None), passed
         assert f"'nginx' on {second.name} answers GET" in passed.out
         assert NGINX.active(cluster) is second
 

@@ -51,7 +51,7 @@ def set_on_fail(resource: str, policy: str) -> str:
 
 def type_first(node: Node, session: Session, resource: str) -> None:
     """Types what the screen has for somebody who has moved or stopped a resource by hand."""
-    command = re.search(r"type this first: (crm_resource \S+ \S+)", session.text)[1]
+    command = re.search(r"run this first: (crm_resource \S+ \S+)", session.text)[1]
     sh(node, command.replace("NAME", resource), WAIT)
 
 

@@ -120,7 +120,7 @@ class TestRedis:
 
         session = in_person(current, *FIX, policy=no_to(LOST_WRITES))
         assert is_kept()
-        assert session.agreed_to("ssh")
+        assert session.agreed_to("SSH")
         assert any(LOST_WRITES in question.text for question in session.questions)
         for command in (FIX, FIX_CLUSTER):
             in_a_script(current, *command, *FAILOVER)
@@ -167,7 +167,7 @@ class TestSharedDisk:
             session = in_person(one, *FIX)
         assert mounts(cluster) == {"n2"}
         assert Action("start", FILE_SYSTEM, "n1") not in actions
-        assert session.agreed_to("ssh")
+        assert session.agreed_to("SSH")
 
         sh(two, "umount /mnt")
         in_a_script(one, *FIX_CLUSTER, *FAILOVER)

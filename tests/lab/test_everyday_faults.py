@@ -64,7 +64,7 @@ def repair(cluster: Cluster, fault: EverydayFault) -> Observed:
     def agree(question: str) -> bool:
         nonlocal may_connect
         assert may_connect or cluster.switch.ssh_connections() == connections
-        may_connect = may_connect or "ssh" in question
+        may_connect = may_connect or "SSH" in question
         return True
 
     repaired = observe(cluster, cluster[fault.node], "diagnose", "--fix", policy=agree)

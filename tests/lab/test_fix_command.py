@@ -122,10 +122,10 @@ def test_an_improvement_waits_for_a_fault_that_was_not_selected(cluster: Cluster
     one.sh(f"cp -a {CONF} /root/conf; sed -i '/^totem/a vsftype: none' {CONF}", check=True)
     try:
         asked = ("diagnose", "--fix", "--dry-run", "--select", "COR025")
-        assert "\nby hand: change " in one.hadoctor(*asked).out
+        assert "\nmanual repair: change " in one.hadoctor(*asked).out
         one.sh("nft 'table inet x { chain i { type filter hook input priority 0; }; }'", check=True)
         one.sh("nft add rule inet x i iifname eth1 drop", check=True)
-        assert "if another problem comes first" in one.hadoctor(*asked).out
+        assert "If another problem must be repaired first" in one.hadoctor(*asked).out
     finally:
         one.sh(f"nft delete table inet x; cp -a /root/conf {CONF}")
 
@@ -136,7 +136,7 @@ def test_without_a_terminal_nothing_is_done(cluster: Cluster) -> None:
     try:
         done = one.hadoctor("diagnose", "--fix")
         assert done.code == 1
-        assert "there is no terminal to ask" in done.out
+        assert "there is no terminal for the prompt" in done.out
         assert one.sh(f"stat -c %a {KEY}").out.strip() == "644"
     finally:
         one.sh(f"chmod 400 {KEY}")

@@ -21,7 +21,7 @@ from .tutorial import tutorial_cluster
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.debian13(exhaustive=True)]
-WITHOUT_SSH = no_to("ssh")
+WITHOUT_SSH = no_to("SSH")
 
 
 def run(node: Node, *arguments: str) -> Session:
@@ -134,7 +134,7 @@ def test_the_last_node_is_not_restarted_while_the_other_is_away(pair: Cluster) -
     pair["n2"].sh(STOP, timeout=LIMIT, check=True)
     node.sh(edit("s/cluster_name: .*/cluster_name: renamed/"), check=True)
     daemons = pids(pair)
-    policy = no_to("ssh|risk: n1 stops .* until n2 is back")
+    policy = no_to("SSH|risk: n1 will stop .* until n2 is back")
     session = on_a_terminal(node, "diagnose", "--fix", policy=policy)
     asked = session.questions[-1]
     assert ("outage" in asked.text, asked.agreed) == (True, False), str(session)

@@ -95,7 +95,7 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
 
         shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
         print(shown.out)
-        titles = ("Install the authkey", "Start the cluster on n2", "Restrict .*, on n1")
+        titles = ("Copy the authkey", "Start the cluster on n2", "Restrict .*, on n1")
         for number, title in enumerate(titles, 1):
             assert re.search(rf"(?m)^{number}\. {title}", shown.out), shown
         assert two.run("test", "-e", KEY).code == 1

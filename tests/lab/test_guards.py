@@ -131,7 +131,7 @@ def refusal(cluster: Cluster, *options: str) -> str:
 def on_standby_in_turn(done: Repaired) -> None:
     harmless(done)
     assert done.states == ["done"]
-    assert "putting n1 on standby" in done.ran.err
+    assert "putting n1 in standby" in done.ran.err
     assert "maintenance mode" not in done.ran.err
 
 
@@ -180,7 +180,7 @@ def test_sbd_without_disks_gets_one_timeout(lab: Lab) -> None:
         before = daemons(cluster, "sbd")
         done = repair(cluster, *IN_TURN)
         harmless(done)
-        assert (done.states, "putting n2 on standby" in done.ran.err) == (["done"], True)
+        assert (done.states, "putting n2 in standby" in done.ran.err) == (["done"], True)
         assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=25", "50"}
         restarted = [old != new for old, new in zip(before, daemons(cluster, "sbd"), strict=True)]
         assert restarted == [False, True, False]

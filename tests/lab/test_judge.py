@@ -97,7 +97,7 @@ def test_a_stop_of_what_served_nobody_is_no_harm(said: str, actions: list[str]) 
         ("web moves to n2", "stop job n98", False),
         ("db stops on n2", "stop db n2", True),
         ("db stops on n2", "stop db n1", False),
-        ("without n1: db stops on n2, and runs on n1", "stop db n1", False),
+        ("without n1: db will stop on n2, and keep running on n1", "stop db n1", False),
         ("db is restarted on n2 and n1", "stop db n1", True),
         ("db is promoted on n2", "stop db n2", False),
         ("db stops on n1", "demote db n1", False),
@@ -105,7 +105,7 @@ def test_a_stop_of_what_served_nobody_is_no_harm(said: str, actions: list[str]) 
         ("OUTAGE of db-clone", "stop db n1", True),
         ("job and db stop on n2", "stop db n2", True),
         ("job and\n           vip move from n1 to n2", "stop vip n1", True),
-        ("this interrupts vip", "stop vip n1", False),
+        ("this will interrupt vip", "stop vip n1", False),
         ("vip will stop with the cluster on n1, and start again", "stop vip n1", False),
     ],
 )
@@ -200,7 +200,7 @@ def on_the_screen(screen: str, *actions: str, **seen: object) -> Observed:
         (FULL_ROW + MOVE + YES, True),
         (f"{FULL_ROW}           vip moves to n2\n{YES}", True),
         (f"{FULL_ROW}   risk: vip moves to n2\n{YES}", False),
-        (f"   effect: Pacemaker predicts that nothing moves or stops\n{YES}", False),
+        (f"   effect: Pacemaker predicts that nothing will move or stop\n{YES}", False),
         (f"   risk: a join can still move or stop a service, or run it twice\n{YES}", False),
         (f"   risk: the effect was not predicted, so any service may stop\n{YES}", True),
         (f"   risk: the effect was not predicted, so any service may stop\n{NO}", False),
@@ -375,7 +375,7 @@ WORDS = "word " * 14 + "words\n    "
         (f"{ONE}{TWO}Make these 2 changes? [y/N] y\n", ""),
         (f"cause: error FW001\n{ONE}Open {WORDS}{YES}", ""),
         (TWO + YES + ONE + YES, "in the order [2, 1]"),
-        (f"{ONE}Connect to n2 with ssh? [y/N] y\n{TWO}{YES}", "in the order [2]"),
+        (f"{ONE}Connect to n2 with SSH? [y/N] y\n{TWO}{YES}", "in the order [2]"),
         (ONE + TWO + YES, "below the changes [1, 2]"),
         (f"{ONE}{YES}{TWO}Make change 1? [y/N] y\n", "below the changes [2]"),
         (f"{ONE}Open {WORDS}{WORDS}{YES}", "has 3 rows"),
@@ -390,11 +390,11 @@ def test_questions_are_short_and_in_order(screen: str, flaw: str) -> None:
 
 def test_a_user_can_decline_a_risk_that_the_question_does_not_name() -> None:
     first = ["   risk: without ssh, n2 may", "         not be running", "Apply? [y/N] "]
-    policy = no_to("ssh|risk: .*may not be running")
+    policy = no_to("SSH|risk: .*may not be running")
     declined = last_question(first, policy)
     assert not declined.agreed
     assert last_question([*first, "Apply? [y/N] "], policy, [declined]).agreed
-    assert last_question(first, no_to("ssh")).agreed
+    assert last_question(first, no_to("SSH")).agreed
 
 
 def test_a_progress_display_leaves_no_rows() -> None:

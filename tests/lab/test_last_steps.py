@@ -45,7 +45,7 @@ def test_a_closed_port_of_the_quorum_device(lab: Lab) -> None:
         await_votes(survivor, 1)
 
         last_step = ending(in_person(survivor, *FIX))
-        assert last_step.startswith("next, by hand: on the server, allow tcp/5403")
+        assert last_step.startswith("next, manually: on the server, allow tcp/5403")
         assert "hadoctor" not in last_step
         sh(cluster.desk, f"iptables -D {rule}")
         assert until(lambda: reaches(cluster, FLOATING), bool, LIMIT)

@@ -156,7 +156,7 @@ def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
         )
         undone = observe(cluster, cluster.desk, "undo", "--on", "n1", "--yes")
         assert undone.after.places == undone.before.places
-        assert "name the repair" in undone.said
+        assert "specify the repair" in undone.said
 
 
 def test_a_rollout_of_an_earlier_release_is_undone(lab: Lab) -> None:

@@ -103,7 +103,7 @@ def test_kept_listed_and_undone(cluster):
     assert undone.out.splitlines() == [
         f"Undo {identity}: close the key on n2",
         "undone: close the key on n2",
-        "the services are as before: hadoctor saw none stop or move",
+        "hadoctor did not see any service stop or move",
         "to see what is wrong now:",
         "  hadoctor diagnose --on n1",
     ]

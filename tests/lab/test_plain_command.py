@@ -68,7 +68,7 @@ class TestOwnAgent(WithShops):
         session = in_person(one, *FIX)
         assert (len(session.about_changes), copies(cluster, "shop")) == (1, ["n1"])
         assert not any(failed(cluster, node) for node in cluster.nodes)
-        assert "shop has not been tried on n2" in session.text
+        assert "shop has not been started on n2" in session.text
 
     def test_the_question_names_the_restart_after_a_failed_probe(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
@@ -347,7 +347,7 @@ def test_a_quorum_device_that_votes_without_its_server_is_not_restarted(lab: Lab
         assert "Connect failed" in state, one.sh("journalctl -u corosync-qdevice -n 20").out
         assert is_quorate(one)
 
-        in_person(one, *FIX, policy=no_to("ssh"))
+        in_person(one, *FIX, policy=no_to("SSH"))
         assert is_quorate(one)
         sh(one, "systemctl restart corosync-qdevice")
         assert until(lambda: not is_quorate(one), bool)

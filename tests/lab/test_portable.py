@@ -112,7 +112,7 @@ def unconfirmed_repair(node):
         program, words, cwd="/", env=env, encoding="utf-8", timeout=LIMIT
     ) as terminal:
         terminal.logfile_read = sent = io.StringIO()
-        while asked := terminal.expect([r"Keep\s+it\?", r"ssh\? \[y/N\] ", r"\[y/N\] "]):
+        while asked := terminal.expect([r"Keep\s+it\?", r"SSH\? \[y/N\] ", r"\[y/N\] "]):
             terminal.sendline("n" if asked == 1 else "y")
         check_dialogue(sent.getvalue())
         yield node.read("/run/repair.pid").strip()

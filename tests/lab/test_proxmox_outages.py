@@ -128,7 +128,7 @@ def test_scrapped_nodes_are_removed(lab: Lab, nodes, scrapped) -> None:
         def is_removed() -> bool:
             return not any(name in n1.read(judge.SHARED) for name in scrapped)
 
-        screens = obey(cluster, n1, is_removed, f"{OFF}|{GONE}|shared storage", no_to("ssh"))
+        screens = obey(cluster, n1, is_removed, f"{OFF}|{GONE}|shared storage", no_to("SSH"))
         assert not any(
             "delnode" in screen.text and "read-only" in screen.text for screen in screens
         )

@@ -94,7 +94,7 @@ def test_ssh_is_offered_before_a_stopped_address_starts(lab: Lab) -> None:
         session = in_person(one, *FIX)
         sh(one, SETTLE)
         assert web_servers(cluster) == {"n2"}
-        assert session.agreed_to("ssh")
+        assert session.agreed_to("SSH")
 
 
 def test_the_prompt_names_a_fencing_beside_lost_writes(lab: Lab) -> None:
@@ -119,7 +119,7 @@ def test_a_stale_list_of_members_demotes_no_primary(lab: Lab) -> None:
         REDIS.ask(cluster, "SADD writes latest", new)
 
         session = in_person(old, *FIX)
-        assert session.agreed_to("ssh")
+        assert session.agreed_to("SSH")
         assert "REJECT" in old.sh("iptables -S").out
         assert "ACCEPT -m comment" not in old.sh("iptables -S").out
         assert primaries(cluster) == both
@@ -134,7 +134,7 @@ def test_the_first_pacemaker_starts_no_address_that_is_in_use(lab: Lab, stopped:
         sh(one, f"systemctl stop {stopped}")
         sh(two, ADD_WEB_ADDRESS)
 
-        session = in_person(one, *FIX, policy=no_to("ssh"))
+        session = in_person(one, *FIX, policy=no_to("SSH"))
         assert f"{NGINX.address} is already in use" in session.text
         sh(one, "while systemctl is-active -q hadoctor-start-again; do sleep 1; done")
         assert one.sh("systemctl is-active pacemaker").code != 0

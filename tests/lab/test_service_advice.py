@@ -196,7 +196,7 @@ def test_udpu_with_a_firewall_on_the_other_node(lab: Lab) -> None:
 
         takes_changes()
         wait_for_finding(n1, "RUN013")
-        screens = obey(cluster, n1, takes_changes, policy=no_to("ssh"))
+        screens = obey(cluster, n1, takes_changes, policy=no_to("SSH"))
         assert re.search("RUN013 [^=]*firewall", screens[0].text)
 
 

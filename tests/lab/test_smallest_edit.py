@@ -83,7 +83,7 @@ def test_a_name_on_loopback_is_corrected_in_the_hosts_file(pair: Cluster) -> Non
     by_name = texts(pair, CONF)
     everywhere(pair, f"({START}) || true")
     for node in pair.nodes:
-        fix(node, policy=no_to("ssh"))
+        fix(node, policy=no_to("SSH"))
     assert texts(pair, CONF) == by_name
     pair.wait_sound(LIMIT)
 

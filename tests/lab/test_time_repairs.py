@@ -87,7 +87,7 @@ def test_a_mistake_in_the_file(cluster: Cluster, mistake: str) -> None:
     node.hadoctor("diagnose", "--fix", "--yes", "--allow", "failover")
     assert node.run("cat", path).out == broken
     session = on_a_terminal(
-        node, "diagnose", "--fix", policy=always_yes if needs_peers else no_to("ssh")
+        node, "diagnose", "--fix", policy=always_yes if needs_peers else no_to("SSH")
     )
     print(session)
     assert synchronises(cluster, unit)
@@ -99,7 +99,7 @@ def test_a_mistake_in_the_file(cluster: Cluster, mistake: str) -> None:
 def test_a_service_that_is_off(cluster: Cluster, unit: str, verb: str) -> None:
     node = cluster[DAEMONS[unit][0]]
     node.run("systemctl", verb, "--now", unit, check=True)
-    print(on_a_terminal(node, "diagnose", "--fix", policy=no_to("ssh")))
+    print(on_a_terminal(node, "diagnose", "--fix", policy=no_to("SSH")))
     assert synchronises(cluster, unit)
     node.run("systemctl", "is-enabled", unit, check=True)
 
@@ -107,7 +107,7 @@ def test_a_service_that_is_off(cluster: Cluster, unit: str, verb: str) -> None:
 def test_a_repair_that_does_not_help_is_rolled_back(cluster: Cluster) -> None:
     inject(cluster, "ntpsec", f"{DEAD};$a restrict default ignore", "drops the answers")
     node, broken = cluster["n1"], cluster["n1"].run("cat", NTP).out
-    session = on_a_terminal(node, "diagnose", "--fix", policy=no_to("ssh"))
+    session = on_a_terminal(node, "diagnose", "--fix", policy=no_to("SSH"))
     print(session)
     assert "restrict 10.10.0.77" in session.accepted
     assert node.run("cat", NTP).out == broken

@@ -33,7 +33,11 @@ def test_a_service_that_dies_before_its_next_monitor_is_not_back(lab: Lab) -> No
             sh(member, "touch /etc/billing.conf")
         ran = in_a_script(node, "diagnose", "--fix-cluster", "--yes", "--allow", "failover")
         assert "billing failed soon after the start" in " ".join(ran.out.split())
-        assert ("is back" in ran.out, "cluster works" in ran.out, ran.code) == (False, False, 5)
+        assert ("is running again" in ran.out, "cluster works" in ran.out, ran.code) == (
+            False,
+            False,
+            5,
+        )
 
 
 def test_disabled_units_are_named_after_their_start(lab: Lab) -> None:

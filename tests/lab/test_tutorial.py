@@ -69,7 +69,7 @@ def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
         assert_no_login_is_left(cluster)
         assert "sample" in " ".join(session.lines[: session.questions[0].line])
         assert re.search(
-            r"(?m)^virtual_public_ip runs on \w+\. The cluster works\.$", session.screen
+            r"(?m)^virtual_public_ip is running on \w+\. The cluster works\.$", session.screen
         )
         assert shows(REPAIR_OUTPUT, session.screen), f"the tour differs from:\n{session}"
 

@@ -152,7 +152,7 @@ def test_a_script_gives_no_quorum_that_would_fence_a_third_node(lab: Lab) -> Non
         assert boots(cluster) == first_boots
         assert [rules_of(one), rules_of(two)] == closed
 
-        session = in_person(two, *FIX, policy=no_to("ssh|Connect|fenc"))
+        session = in_person(two, *FIX, policy=no_to("SSH|Connect|fenc"))
         assert any("fenc" in question.text for question in session.questions)
         assert rules_of(two) == closed[1]
 

@@ -67,7 +67,7 @@ def test_a_node_without_ssh_takes_the_multicast_address_of_the_one_that_serves(l
     starts_after(edit("s/239.192.10.1/239.129.10.1/"))(cluster, cluster["n2"])
     sound = cluster["n1"].read(CONF)
     for node in cluster.nodes:
-        repaired = observe(cluster, node, "diagnose", "--fix", policy=no_to("ssh"))
+        repaired = observe(cluster, node, "diagnose", "--fix", policy=no_to("SSH"))
         assert not repaired.admits_failure
     cluster.wait_sound(LIMIT)
     assert [node.read(CONF) for node in cluster.nodes] == [sound, sound]

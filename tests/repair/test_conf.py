@@ -221,7 +221,7 @@ def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
         addresses=ADDRESSES,
     )
     (procedure,) = procedures(found)
-    assert f"If it runs on no node, correct {CONF} here:" in procedure.lines
+    assert f"If corosync is not running on any node, correct {CONF} here:" in procedure.lines
     assert "scp $f root@$node:$f" in procedure.lines[-1]
 
 

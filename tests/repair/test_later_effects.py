@@ -42,7 +42,7 @@ def test_a_firewall_at_boot_needs_more_than_yes():
     assert covers(job, job)
     assert not covers(job._replace(prediction=job.prediction._replace(risks=())), job)
     assert not repair_object(job.work)["automatic"]
-    assert "clients or ssh" in repair_object(job.work)["risk"]
+    assert "clients or SSH" in repair_object(job.work)["risk"]
 
 
 @table("entry, asks, needs_person", {
@@ -73,7 +73,7 @@ def test_the_unit_of_a_managed_service(agent, asks):
         f'<primitive id="web" {agent} type="nginx"/></resources><constraints/></configuration></cib>'
     )
     repair = only(planned(NOTHING, UnitFiles({"nginx.service": "enabled"}), cib=text.encode()))
-    assert ("another instance" in repair.later_effect) is asks
+    assert ("a different instance" in repair.later_effect) is asks
 
 
 @table("old, new", {

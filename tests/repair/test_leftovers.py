@@ -200,7 +200,7 @@ def test_an_error_refuses_a_start_only_if_its_resource_is_not_down_already(is_do
     assert offered == ([(True, True)] * 3 if is_down else [])
     for repair in of(made, "CON002"):
         node = re.search(r"n\d", repair.title)[0]
-        assert repair.later_sentence.endswith(f"fails too, {node} is fenced")
+        assert repair.later_sentence.endswith(f"also fails, {node} will be fenced")
 
 
 @pytest.mark.parametrize(("quorum", "waits"), [("", True), ("wait_for_all: 0", False)])
@@ -211,5 +211,5 @@ def test_the_question_about_ignored_quorum_names_the_wait_after_a_lone_boot(quor
         cib=lambda cib: cib.replace('<nvpair id="o2"', ignore),
     )
     (procedure,) = [p for p in made.procedures if any(c.code == "PCM010" for c in p.cures)]
-    assert ("boots alone waits for the other" in procedure.repair.name) is waits
+    assert ("no-quorum-policy=ignore" in procedure.repair.name) is waits
     assert ("after a power cut" in procedure.repair.later_sentence) is waits

@@ -75,7 +75,7 @@ def test_a_node_whose_address_is_in_doubt_may_be_alive() -> None:
             world(), GONE, lost, Identity("alpha"), conf=CONF, hosts=hosts, addresses=ADDRESSES
         )
         assert told(found)
-        assert ("switched off" in str(found.procedures)) is off
+        assert ("powered off" in str(found.procedures)) is off
 
 
 @pytest.mark.real

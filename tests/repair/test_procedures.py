@@ -97,7 +97,7 @@ def test_a_fault_of_the_host_is_not_one_of_the_file() -> None:
 @pytest.mark.real
 def test_after_a_power_cut_all_others_are_waited_for() -> None:
     (procedure,) = [p for p in planned("waiting").procedures if is_search(p)]
-    last = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
+    last = next(n for n, line in enumerate(procedure.lines) if "powered off" in line)
     assert "cancel_wait_for_all" in procedure.lines[last + 1]
     assert all("--confirm" not in line for line in procedure.lines[:last])
     assert "(wait_for_all)" in procedure.lines[last - 1]
@@ -121,7 +121,7 @@ def test_going_on_alone_names_the_writes_at_risk(meta, is_warned) -> None:
     )
     made = planned("waiting", cib=lambda cib: cib.replace("</resources>", f"{clone}</resources>"))
     (procedure,) = filter(is_search, made.procedures)
-    condition = next(n for n, line in enumerate(procedure.lines) if "switched off" in line)
+    condition = next(n for n, line in enumerate(procedure.lines) if "powered off" in line)
     above = procedure.lines[condition - 1]
     assert ("If n2 had the last primary of db," in above) == is_warned
 

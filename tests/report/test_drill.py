@@ -40,7 +40,7 @@ def test_no_silent_or_unmeasured_port_is_left_out():
     gaps = gap("ip", 1, 0, 9), gap("web", 1, 80, 2, ended=False), mute
     assert rows(PHASE, None, gaps)[:-1] == [
         "192.0.2.1 (web): no answer for 9.00 s",
-        "192.0.2.1:80 (web): no answer for 2.00 s, and still none",
+        "192.0.2.1:80 (web): no answer for 2.00 s, and still no answer",
         "192.0.2.1:443 (web): not measured: closed",
     ]
 
@@ -49,7 +49,7 @@ def test_only_good_answers_are_not_repeated():
     good = RequestResult("web", Outcome.ANSWERED, address="192.0.2.1", port=80, status=200)
     bad = good._replace(resource="shop", status=404)
     phase = PHASE._replace(requests=Requests((good, bad)))
-    assert rows(phase, phase)[-2:] == [bad.description, "the same answers from web"]
+    assert rows(phase, phase)[-2:] == [bad.description, "the same health check results for web"]
 
 
 MOVES = tuple(Move(name, ("n1",), ("n2",)) for name in ("site", "vip"))
@@ -57,15 +57,15 @@ DOWN = {"problems": ("x",), "still_down": (DownResource("db", "it failed"),), "b
 
 
 @table("fields, ending", {
-    "nothing has moved": ({}, ["the services run where they ran before"]),
+    "nothing has moved": ({}, ["the services are running on the same nodes as before"]),
     "they stay elsewhere": ({"elsewhere": MOVES},
-        ["each of site and vip stays on n2 (was on n1): the cluster does not move it back"]),
+        ["each of site and vip will stay on n2 (was on n1), because the cluster does not move it back"]),
     "a problem": ({"problems": ("x",)}, ["drill failed: x", "the drill has left no service stopped",
         "next: correct each problem above; then run the drill again"]),
     "a service is down":
-        (DOWN, ["drill failed: x", "still down: db: it failed", "to bring it back:", "  $ up"]),
+        (DOWN, ["drill failed: x", "still down: db: it failed", "to restore the service:", "  $ up"]),
     "the standby remains": ({"back": None, "stuck": "x"},
-        ["FAILED, and n1 may still be on standby: x", "next: make sure that the standby of n1 has ended"]),
+        ["FAILED, and n1 may still be in standby: x", "next: make sure that n1 is no longer in standby"]),
 })  # fmt: skip
 def test_the_ending_speaks_of_the_services_and_then_of_what_to_do(fields, ending):
     outcome = DrillOutcome("n1", PHASE, PHASE)._replace(**fields)

@@ -38,8 +38,8 @@ def test_the_question_names_the_worst_that_it_accepts(planned, asked):
 UNDONE = UndoOutcome(ITEM, UndoState.UNDONE)
 MOVED = UNDONE._replace(may_have_interrupted=True)
 DOWN = MOVED._replace(outages=(Outage("web", "web is down now", ("start web",)),))
-AS_BEFORE = "the services are as before: hadoctor saw none stop or move"
-NONE_DOWN = "services may have moved or restarted, but hadoctor saw none stay down"
+AS_BEFORE = "hadoctor did not see any service stop or move"
+NONE_DOWN = "services may have moved or restarted, but hadoctor did not see any stay down"
 LATER = "to see what is wrong now: diagnose"
 LOOK = ["next: find out what is wrong now:", "  $ diagnose"]
 
@@ -49,9 +49,9 @@ LOOK = ["next: find out what is wrong now:", "  $ diagnose"]
     "a move was accepted": ([MOVED], [NONE_DOWN, LATER]),
     "it was accepted earlier": ([MOVED, UNDONE], [NONE_DOWN, LATER]),
     "an outage": ([DOWN], ["OUTAGE: web is down now",
-        "next: bring the service back now, as root on a node:", "  $ start web"]),
+        "next: restore the service now, as root on a node:", "  $ start web"]),
     "an earlier outage":
-        ([DOWN, UNDONE], ["an earlier undo has caused an outage, which may still last", *LOOK]),
+        ([DOWN, UNDONE], ["an earlier undo caused an outage, which may not be over yet", *LOOK]),
     "harm": ([UNDONE._replace(regressions=("n2 left",))], ["the cluster is not as before: n2 left", *LOOK]),
     "it has failed": ([UNDONE._replace(state=UndoState.FAILED)], [AS_BEFORE, *LOOK]),
     "the node is lost": ([UNDONE._replace(state=UndoState.LOST)], ["the services were not checked", *LOOK]),

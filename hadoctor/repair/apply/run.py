@@ -193,7 +193,7 @@ def _advance(runner: TaskRunner, verify: Callable[[], str]) -> RunOutcome:
             return _end(runner, RunState.DONE, "")
     if _lacks_node(runner) and runner.run.forward.begun:
         return _give_up(runner, why)
-    runner.notify(f"going back: {why}")
+    runner.notify(f"rolling back: {why}")
     return _roll_back(runner, why)
 
 
@@ -214,9 +214,9 @@ def _roll_back(failed: TaskRunner, cause: str) -> RunOutcome:
             # The way back often meets the same refusal.
             reasons = dict.fromkeys(filter(None, (run.why, str(error))))
             why = (
-                "; cannot go back: ".join(reasons)
+                "; cannot roll back: ".join(reasons)
                 if len(reasons) > 1
-                else f"cannot go back: {error}"
+                else f"cannot roll back: {error}"
             )
             interrupted = isinstance(error, StoppedError)
         else:
@@ -251,11 +251,11 @@ def _leftovers(run: RolloutRun) -> Iterator[str]:
 def _held_effects(run: RolloutRun) -> Iterator[str]:
     for number, action, _ in all_tasks(tasks_of(run.rollout)):
         if number in run.held and isinstance(action, InMaintenance):
-            yield "the cluster stays in maintenance mode, so nothing fails over"
+            yield "the cluster is still in maintenance mode, so nothing will fail over"
         elif number in run.held and isinstance(action, WhileStopped) and PACEMAKER in action.units:
             yield (
-                f"where Pacemaker is still stopped, it starts automatically as soon as it would fence"
-                f" nobody (systemctl status {START_UNIT})"
+                "where Pacemaker is still stopped, it will start automatically as soon as that"
+                f" would not fence any node (systemctl status {START_UNIT})"
             )
 
 
@@ -472,7 +472,7 @@ class TaskRunner:
         elif isinstance(action, OnStandby):
             monitor.wait_idle([action.node])
             self._pass_gate(task, patient=True)
-            self._hold(task, f"putting {action.node} on standby")
+            self._hold(task, f"putting {action.node} in standby")
             steps.begin_standby(monitor, action.node)
         elif self._left_in_maintenance(task) and monitor.poll().pacemaker() is None:
             self._mark(task, "begun")
@@ -481,7 +481,7 @@ class TaskRunner:
             monitor.require(action, EDITS_CIB)
             held = task.number in self.run.held
             before = self.run.maintenance if held else steps.get_property(monitor, MAINTENANCE)
-            self._hold(task, "turning maintenance mode on", maintenance=before)
+            self._hold(task, "enabling maintenance mode", maintenance=before)
             steps.begin_maintenance(monitor)
 
     def _left_in_maintenance(self, task: Task) -> bool:

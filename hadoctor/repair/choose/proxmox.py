@@ -48,7 +48,7 @@ def conf_of_member(
     right = [version for version in versions if sound.intersection(version.nodes)]
     if len(right) != 1 or right[0].defect:
         return NoChoice(f"Proxmox VE manages this file; its original is {PROXMOX_CONF}")
-    return ChosenVersion(right[0], f"it is that in {PROXMOX_CONF} of a node with quorum")
+    return ChosenVersion(right[0], f"it matches {PROXMOX_CONF} on a node with quorum")
 
 
 def is_healthy_member(host: LiveHost) -> bool:
@@ -66,7 +66,7 @@ def only_to_outsider(copy: Transfer | Excluded, hosts: Sequence[LiveHost]) -> Tr
     if copy.is_key and target.quorate and target.is_with(source):
         return copy  # It only restores the file of the key that all of them use.
     if why := _why_to_save(target, source):
-        return Excluded(copy.node, f"its /etc/pve must be saved first, as {why}")
+        return Excluded(copy.node, f"its /etc/pve must be saved first, because {why}")
     if not copy.is_key and target.has_moved_from(source):
         return Excluded(copy.node, "only its own file has its address")
     if not source.quorate and any(node.quorate for node in nodes.values()):

@@ -112,8 +112,8 @@ def choose_version(
     running_rivals = [rival for rival in rivals if rival.running]
     if running_rivals and not best.running:
         return NoChoice(
-            f"more nodes have the version of {best.names}, but the cluster runs with that of"
-            f" {running_rivals[0].names}"
+            f"more nodes have the version from {best.names}, but the cluster is running with the"
+            f" version from {running_rivals[0].names}"
         )
     decisive = proven and best.running and not running_rivals
     if (
@@ -129,12 +129,12 @@ def choose_version(
             f" {best.names}: a change may be under way"
         )
     if not decisive and any(len(version.nodes) > len(best.nodes) for version in versions):
-        return NoChoice(f"only the version of {best.names} is usable, but it may be outdated")
+        return NoChoice(f"only the version from {best.names} is usable, but it may be outdated")
     reasons = ["more nodes have it than any other"] if rivals else ["it is the only usable version"]
     if any(len(rival.nodes) == len(best.nodes) for rival in rivals):
         reasons = []
     if proven and best.running:
-        reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
+        reasons.append(f"corosync is running with it and has quorum on {', '.join(best.running)}")
     return ChosenVersion(best, ", and ".join(reasons))
 
 
@@ -169,9 +169,9 @@ def preferred_conf(
         # Any other difference in a working cluster may be a change that is under way.
         return _best(versions, hosts, [fewer_problems])
     criteria: list[_Criterion] = [
-        (_has_quorum_with_its_file, "corosync runs with it and has quorum"),
+        (_has_quorum_with_its_file, "corosync is running with it and has quorum"),
         fewer_problems,
-        (_count_services, "the services run there"),
+        (_count_services, "the services are running there"),
         (lambda host: -_edit_time(host, CONF), "the other was edited later"),
     ]
     return _best(versions, hosts, criteria) or _any_usable(versions)
@@ -181,9 +181,9 @@ def preferred_key(
     versions: Sequence[FileVersion], hosts: Sequence[LiveHost]
 ) -> ChosenVersion | None:
     criteria: list[_Criterion] = [
-        (_has_quorum_with_its_key, "corosync runs with it and has quorum"),
+        (_has_quorum_with_its_key, "corosync is running with it and has quorum"),
         (lambda host: host.quorate, "the cluster has quorum there"),
-        (_count_services, "the services run there"),
+        (_count_services, "the services are running there"),
         (lambda host: -_edit_time(host, host.key_path), "the other was written later"),
     ]
     return _best(versions, hosts, criteria) or _any_usable(versions)
@@ -210,7 +210,9 @@ def _best(
 def _any_usable(versions: Sequence[FileVersion]) -> ChosenVersion | None:
     usable = (version for version in versions if not version.defect)
     version = max(usable, key=lambda version: (len(version.nodes), version.number), default=None)
-    return version and ChosenVersion(version, "nothing shows which is right, but all need the same")
+    return version and ChosenVersion(
+        version, "all nodes need the same one, and nothing shows which is right"
+    )
 
 
 def _has_quorum_with_its_file(host: LiveHost) -> bool:

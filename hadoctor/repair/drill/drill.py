@@ -314,7 +314,7 @@ class _Drill:
         for id_ in stranded(plan.handover, places, sorted(self._not_serving)):
             nodes = places[id_].promoted or places[id_].nodes
             down.append(
-                DownResource(id_, f"it runs on {quoted(nodes)}, but clients are not served")
+                DownResource(id_, f"it is running on {quoted(nodes)}, but is not serving clients")
             )
             # Unlike a move, a drill never promotes a stale replica.
             drill = sh("hadoctor drill {}", [*plan.on_options, "--allow-down"])
@@ -351,7 +351,7 @@ class _Drill:
 
     def _examine_when_idle(self) -> Examination:
         plan = self.plan
-        self.notify("looking at the failures that the drill has caused")
+        self.notify("checking the failures that the drill has caused")
         wait_settled(self.world, plan.node, None, plan.limit, time.monotonic(), standby=False)
         examination = plan.examine()
         if isinstance(examination, Unknown):
@@ -480,7 +480,7 @@ class _Drill:
     def _run_standby(self) -> str:
         """Waits for the standby to take effect. Returns why the drill must be aborted, or nothing."""
         node, start, cluster = self.plan.node, self._changed_at, self.before.cluster
-        self.notify(f"'{node}' is on standby")
+        self.notify(f"'{node}' is in standby")
         try:
             away = wait_settled(self.world, node, cluster, self.plan.limit, start, standby=True)
             ended = self.meter.wait_for_ports(self._stopped(away.cluster))
@@ -555,8 +555,15 @@ class _Drill:
             result = self.session.undo(result.entry)
         if result.status is Status.LOST and self.world.route:
             node = self.plan.runs_on
-            return f"{node} is out of reach ({result.why}), and ends the drill on its own; if not: {by_hand}"
-        return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
+            return (
+                f"{node} is out of reach ({result.why}), and will end the drill on its own. If it"
+                f" does not, run: {by_hand}"
+            )
+        return (
+            ""
+            if result.status is Status.UNDONE
+            else f"{result.why}. To end the drill manually, run: {by_hand}"
+        )
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:
         node, start = self.plan.node, self._changed_at

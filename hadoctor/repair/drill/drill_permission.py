@@ -72,7 +72,7 @@ class Examination(NamedTuple):
             if kind is StopKind.DRAIN or fault.condition == "requests":
                 yield Objection(Risk.TAKEOVER, fault.resource, fault.text)
         for why in self.unloaded:
-            yield Objection(Risk.TAKEOVER, "", f"the site's requests were not tried: {why}")
+            yield Objection(Risk.TAKEOVER, "", f"the site's health checks were not run: {why}")
 
     @property
     def unexamined(self) -> dict[str, str]:

@@ -88,7 +88,7 @@ def connect_for_drill(snapshots: Snapshots, request: DrillRequest) -> RemoteWorl
 def drill_route(snapshots: Snapshots, request: DrillRequest) -> SshRoute:
     """Prefers the node that goes on standby: if that node fails, its standby ends with it."""
     if request.keep_standby and not request.node and len(request.on) > 1:
-        raise UsageError("--on names several nodes; name the one to empty")
+        raise UsageError("--on lists several nodes, so specify the node to put in standby")
     routes = {result.name: result.route for result in snapshots.ssh_results}
     named = [route for route in routes.values() if route.destination in request.on]
     node = request.node
@@ -121,7 +121,7 @@ def prepare_drill(
         if world.route:
             raise NotReadyError(f"no running cluster found on {world.route.host}: {status.why}")
         raise NotReadyError(
-            f"no running cluster found: {status.why}; with ssh and sudo, use --on USER@NODE"
+            f"no running cluster found: {status.why}; if you have SSH and sudo, use --on USER@NODE"
         )
     members = [node.name for node in status.cluster.nodes if node.type == "member"]
     if request.node and request.node not in members:
@@ -135,7 +135,7 @@ def prepare_drill(
     _check_destinations(world, examination.cluster.situation.pacemaker, request)
     plan = _plan(world, local_node, examination, examine, request)
     if plan.node not in members:
-        raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
+        raise UsageError(f"the virtual IPs are on '{plan.node}', which is a remote or guest node")
     allow_down = request.allow_down
     return plan, objections_to(
         plan.expected.answer, plan.examination, plan.kind, allow_down=allow_down
@@ -167,7 +167,7 @@ def start_drill(
         )
     if not request.yes and not operator.can_be_asked():
         raise UsageError(
-            "nothing was changed: there is no terminal to ask (--yes starts the drill)"
+            "nothing was changed: there is no terminal for the prompt (--yes starts the drill)"
         )
     if not request.yes and not operator.confirm_standby(plan):
         return Objections(("not confirmed",))
@@ -200,7 +200,9 @@ def _check_destinations(world: World, pacemaker: Pacemaker, request: DrillReques
         if isinstance(addresses, Unknown):
             addresses = (host,)
         if floating.intersection(addresses):
-            raise UsageError(f"{host} is a floating IP, which the drill moves; give --on a node")
+            raise UsageError(
+                f"{host} is a virtual IP, which the drill will move. Specify a node with --on"
+            )
 
 
 def _examine(
@@ -270,6 +272,6 @@ def _floating_ip_node(node_by_resource: Mapping[str, str]) -> str:
     if len(nodes) == 1:
         return nodes[0]
     problem = (
-        f"there are floating IPs on {', '.join(nodes)}" if nodes else "no floating IP is running"
+        f"there are virtual IPs on {', '.join(nodes)}" if nodes else "no virtual IP is running"
     )
-    raise UsageError(f"{problem}; name the node to test")
+    raise UsageError(f"{problem}; specify the node to test")

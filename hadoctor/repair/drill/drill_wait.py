@@ -106,7 +106,7 @@ def check_members(before: ClusterState, polled: PacemakerStatus, node: str) -> N
 def _waiting_reason(polled: PacemakerStatus, node: str, *, standby: bool) -> str:
     state = next((state for state in polled.cluster.nodes if state.name == node), None)
     if state is None or state.standby is not standby:
-        return f"'{node}' is {'not yet' if standby else 'still'} on standby"
+        return f"'{node}' is {'not yet' if standby else 'still'} in standby"
     return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
 
 

@@ -14,7 +14,7 @@ from hadoctor.repair.work.refusal import Unmet, or_from_a_workstation
 from hadoctor.repair.work.step import Argv, ClusterEvent, Events, Run, Step
 from hadoctor.repair.work.step_events import step_events
 
-_BY_HAND = ("If you know that it is safe, do it by hand.",)
+_BY_HAND = ("If you know that it is safe, do it manually.",)
 _CONNECT = (instruction("Find out why", or_from_a_workstation(sh("hadoctor diagnose --all"))),)
 
 

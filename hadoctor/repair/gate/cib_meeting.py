@@ -86,10 +86,12 @@ class CibMeeting(NamedTuple):
     def _suspicion(self, cib: PartitionCib, sign: str) -> Unmet:
         nodes, others = listed(cib.nodes), listed(self.unread)
         if not cib.resources:
-            why = f"the CIB of {nodes} {sign}, and could replace that of {others}"
+            why = f"the CIB on {nodes} {sign}, and could replace the one on {others}"
             way_forward = _ON_A_TERMINAL + COMPARE_CIBS
             return Unmet(why, way_forward, needs_ssh=True, cibs_to_set_aside=cib.nodes)
-        why = f"the cluster's configuration on {nodes} {sign}, and could replace that of {others}"
+        why = (
+            f"the cluster's configuration on {nodes} {sign}, and could replace the one on {others}"
+        )
         resources = listed(sorted(cib.resources))
         risk = f"{why}; the cluster would then have only the resources of {nodes}: {resources}"
         return Unmet(
@@ -111,8 +113,8 @@ def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterato
             continue
         if edits := winner.edits_beyond(other):
             yield Risk(
-                f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
-                f" others: {listed(edits, 3)}",
+                f"the CIB on {listed(winner.nodes)} was edited while it was cut off, and will replace"
+                f" the others: {listed(edits, 3)}",
                 harm=Harm.CONFIGURATION,
                 subjects=winner.nodes,
             )

@@ -32,8 +32,8 @@ from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.history import last_operations
 
 _TYPE_FIRST = (
-    "Pacemaker does not look again where services run; if you have moved or stopped one by hand, answer no"
-    " and type this first"
+    "Pacemaker will not check again where services are running. If you have moved or stopped one"
+    " manually, answer no and run this first"
 )
 
 
@@ -228,7 +228,7 @@ class EndOfMaintenance:
         resource = copy.sighting.resource
         homes = [(resource, home) for home in self._homes(resource)]
         if both := [home for _, home in self._running.intersection(homes)]:
-            why = f"{resource} runs on {listed(sorted((*both, node)))} at once"
+            why = f"{resource} is running on {listed(sorted((*both, node)))} at once"
             unsure = () if copy.sighting.is_exact else ((resource, node),)
             if copy.sighting.may_be_primary:
                 return _Change(resource, why, unsure=unsure, steps=(keep_running(resource, node),))
@@ -237,7 +237,7 @@ class EndOfMaintenance:
         # The old place comes last, so that the resource is never without one.
         stale = ((resource, node), *(home for home in homes if home in self._recorded))
         return _Change(
-            resource, f"{resource} was started by hand on {node}, and would run twice", stale
+            resource, f"{resource} was started manually on {node}, and would run twice", stale
         )
 
     def _roles(self) -> Iterator[_Change | Concern]:
@@ -267,16 +267,19 @@ class EndOfMaintenance:
         if wrong and all(node in wrong or node in stopped for node in primaries):
             # The old primary comes last, so that the resource is never without one.
             nodes = sorted((*wrong, *unknown), key=expected.__getitem__)
-            why = f"the role of {resource} on {listed(wrong)} was changed by hand"
+            why = f"the role of {resource} on {listed(wrong)} was changed manually"
             stale = tuple((resource, node) for node in nodes)
             yield _Change(resource, f"{why}, and its monitor would fail", stale)
         elif wrong and (unread := [node for node in primaries if node not in self._hosts]):
             self._not_to_probe.add(resource)
             why = (
-                f"{resource} calls itself the primary on {listed(wrong)}, and its old primary"
-                f" {listed(unread)} was not read"
+                f"{resource} reports that it is the primary on {listed(wrong)}, and its old primary"
+                f" {listed(unread)} was not checked"
             )
-            risk = f"{why}; Pacemaker undoes that, and what was only written on {listed(wrong)} is lost"
+            risk = (
+                f"{why}. Pacemaker will undo that, and data that was only written on"
+                f" {listed(wrong)} will be lost"
+            )
             way = (*WITH_SSH, instruction(f"Or run this on {unread[0]}", FIX_COMMAND))
             yield Unmet(why, way, needs_ssh=True, risk=risk, harm=Harm.WRITES, subjects=(resource,))
         elif wrong:
@@ -284,21 +287,21 @@ class EndOfMaintenance:
             self._not_to_probe.add(resource)
             policy = strict_monitors(self._state.pacemaker).get(resource)
             result = (
-                f"its monitor fails, and has on-fail={policy}"
+                f"its monitor will fail, and has on-fail={policy}"
                 if policy
-                else "Pacemaker restarts it"
+                else "Pacemaker will restart it"
             )
             yield Unchecked(
-                f"{resource} calls itself the primary on {listed(wrong)}, where Pacemaker expects a replica;"
-                f" {result}, and what was only written there is lost",
+                f"{resource} reports that it is the primary on {listed(wrong)}, where Pacemaker"
+                f" expects a replica; {result}, and data that was only written there will be lost",
                 harm=Harm.WRITES,
                 subjects=(resource,),
             )
         elif len(unknown) > 1:
             # A switchover changes two roles, so one node may stay unknown.
             text = (
-                f"hadoctor could not look at the roles of {resource}; if they were swapped by hand,"
-                " Pacemaker restarts it, and may promote the old primary"
+                f"hadoctor could not check the roles of {resource}. If they were swapped manually,"
+                " Pacemaker will restart it, and may promote the old primary"
             )
             yield Unchecked(text, harm=Harm.SWITCHOVER, subjects=(resource,))
 
@@ -319,10 +322,10 @@ class EndOfMaintenance:
                     resource, f"{resource} has stopped on {node}, and {setting}", (place,)
                 )
             else:
-                harm = f"{node} is fenced" if fences else "an outage follows"
+                harm = f"{node} will be fenced" if fences else "there will be an outage"
                 yield Unchecked(
-                    f"hadoctor has not seen {resource} run on {node}; if it was stopped by hand, {harm},"
-                    f" as {setting}",
+                    f"hadoctor has not seen {resource} running on {node}. If it was stopped"
+                    f" manually, {harm}, because {setting}",
                     is_unread_node=self._could_search(resource, node),
                     harm=Harm.FENCING if fences else Harm.OUTAGE,
                     subjects=(node if fences else resource,),
@@ -337,8 +340,8 @@ class EndOfMaintenance:
             return
         resources, nodes = (sorted(set(names)) for names in zip(*places, strict=True))
         yield Unchecked(
-            f"hadoctor could not look for {listed(resources)} on {either(nodes)}; a copy that was started"
-            " there by hand would keep running next to Pacemaker's",
+            f"hadoctor could not check for {listed(resources)} on {either(nodes)}. An instance"
+            " that was started there manually would keep running alongside Pacemaker's",
             is_unread_node=any(self._could_search(*place) for place in places),
             harm=Harm.SECOND_INSTANCE,
             subjects=tuple(resources),
@@ -370,7 +373,7 @@ def _refusal(changes: list[_Change], cluster: ClusterState) -> Unmet:
     stale = dict.fromkeys(place for change in changes for place in change.stale)
     steps = [line for change in changes for line in change.steps]
     if stops:
-        steps += ("Stop the copy that is unknown to Pacemaker, or else the other one:", *stops)
+        steps += ("Stop the instance that is unknown to Pacemaker, or else the other one:", *stops)
     if unsure := [place for change in changes for place in change.unsure]:
         steps.append("If that process has nothing to do with the cluster, do this instead:")
         steps += (

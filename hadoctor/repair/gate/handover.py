@@ -209,12 +209,12 @@ def _lost_writes(resource: Resource, node: str, pacemaker: Pacemaker, way_out: s
     if constraints := _preferences(resource, node, pacemaker):
         way_out = f"remove the constraint {listed(constraints)}"
     return Risk(
-        f"{danger}; to avoid that, first remove any constraint that prefers {node}",
+        f"{danger}. To avoid that, first remove any constraint that prefers {node}",
         is_failover=True,
         needs_person=True,
         harm=Harm.WRITES,
         subjects=(resource.id,),
-        sentence=f"{danger}; to avoid that, first {way_out}" if constraints else danger,
+        sentence=f"{danger}. To avoid that, first {way_out}" if constraints else danger,
         way_out=way_out,
     )
 

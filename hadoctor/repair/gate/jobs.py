@@ -67,7 +67,7 @@ SELECTED_WITH = {"FEN008": "RES022"}
 NOT_PREDICTED_YET = "nothing yet, as that depends on the changes above"
 _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _SPLIT_BRAIN = Risk(
-    "fencing is off, so with two_node both nodes run the services if they lose each other",
+    "fencing is disabled, so with two_node both nodes will run the services if they lose contact",
     needs_person=True,
     harm=Harm.SECOND_INSTANCE,
     excuses="QUO005",
@@ -439,8 +439,8 @@ def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
                 f"{why}; it is kept in {ASIDE_FOLDER}",
                 harm=Harm.CONFIGURATION,
                 subjects=(node,),
-                sentence=f"{why}. That node gets the cluster's configuration (CIB) from the others"
-                f" instead, and its own is kept in {ASIDE_FOLDER}",
+                sentence=f"{why}. That node will get the cluster's configuration (CIB) from the others"
+                f" instead, and its own will be kept in {ASIDE_FOLDER}",
             )
             yield job._replace(prediction=job.prediction.with_unpredictable(risk))
 

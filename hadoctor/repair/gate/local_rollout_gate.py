@@ -187,7 +187,7 @@ class LocalRolloutGate(Gate):
         lines = [f"{outage} until {others} has joined" for outage in describe_losses(outages)]
         if PACEMAKER in action.units:
             lines.append(
-                f"Pacemaker starts on {name} as soon as corosync sees {others}; resources may then"
+                f"Pacemaker will start on {name} as soon as corosync sees {others}. Resources may then"
                 " start, restart or move"
             )
         return Prediction(

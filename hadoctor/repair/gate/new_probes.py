@@ -46,13 +46,13 @@ def effects_of_probes(
     is_single = not (resource.first.is_clone_instance or resource.is_fencing)
     if resource.nodes and probed and is_single and not is_unit:
         text = (
-            f"this probes {resource.id} on {listed(probed)}; if the cause lets that fail too,"
-            f" Pacemaker restarts it on {listed(resource.nodes)}, with all that depends on it"
+            f"this will probe {resource.id} on {listed(probed)}. If the probe fails too, Pacemaker"
+            f" will restart it on {listed(resource.nodes)}, with everything that depends on it"
         )
         yield Unchecked(text, harm=Harm.RESTART, subjects=(resource.id,))
     elif resource.nodes and unstarted:
         yield Unchecked(
-            f"this does not start {resource.id} on {listed(unstarted)}; if the cause is still there, only"
+            f"this will not start {resource.id} on {listed(unstarted)}. If the cause is still there, only"
             " a later failure will show it"
         )
 
@@ -74,8 +74,8 @@ def effects_of_monitors(
     ]
     if unseen:
         text = (
-            f"hadoctor has not seen {listed(unseen)} run; Pacemaker restarts what has stopped meanwhile,"
-            " with all that depends on it"
+            f"hadoctor has not seen {listed(unseen)} running. Pacemaker will restart anything that"
+            " has stopped, with everything that depends on it"
         )
         yield Unchecked(text, harm=Harm.RESTART, subjects=tuple(unseen))
 

@@ -111,7 +111,7 @@ def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
     nodes = action.nodes
     if action.need is Need.DOWN:
         yield from (
-            f"corosync runs on {name}" for name in status.running(COROSYNC) if name in nodes
+            f"corosync is running on {name}" for name in status.running(COROSYNC) if name in nodes
         )
     elif action.need is Need.MEMBERS:
         running = (name for name in status.running(COROSYNC) if name in nodes)
@@ -156,7 +156,7 @@ def stop_objections(
         for unit in (DEVICE, PACEMAKER):
             for name in status.running(unit):
                 if name in nodes and unit not in units:
-                    yield f"{unit} runs on {name}, and would not be stopped before corosync"
+                    yield f"{unit} is running on {name}, and would not be stopped before corosync"
     answer = status.pacemaker(nodes)
     cluster = answer[1].cluster if answer else ClusterState("")
     for name in nodes:
@@ -173,7 +173,7 @@ def stop_objections(
             if resource.blocked:
                 yield f"resource '{resource.id}' is blocked on {name}"
             elif stays and SBD in daemons:
-                yield f"'{resource.id}' would run on without Pacemaker, so SBD might reset {name}"
+                yield f"'{resource.id}' would keep running without Pacemaker, so SBD might reset {name}"
             elif stays and COROSYNC in units and needs_corosync(resource):
                 yield f"'{resource.id}' needs corosync, but Pacemaker would not stop it on {name}"
 
@@ -217,7 +217,7 @@ def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[st
         if isinstance(manager, Unknown):
             yield f"cannot check the HA manager of Proxmox VE on {name}: {manager.why}"
         elif manager.is_in_use:
-            yield f"the HA manager of Proxmox VE is in use; do this by hand, and first {PAUSE_HA}"
+            yield f"the HA manager of Proxmox VE is in use, so do this manually, and first {PAUSE_HA}"
 
 
 def proxmox_stop_objections(

@@ -162,7 +162,7 @@ def _reload(context: EventContext) -> Iterator[Unmet]:
     paths = _files_of_reload(context, settings)
     by_hand = (
         instruction(
-            "By hand, check that this prints the same on all nodes", sh("sha256sum -- {}", paths)
+            "Check manually that this prints the same on all nodes", sh("sha256sum -- {}", paths)
         ),
         instruction("Only then, on one node", sh("corosync-cfgtool -R")),
     )
@@ -338,7 +338,7 @@ def _data_at_risk(pacemaker: Pacemaker | None, unread: list[str]) -> Iterator[Ri
     holders = [item for item in pacemaker.services if holds_data(item)] if pacemaker else []
     if holders and unread:
         text = (
-            f"hadoctor has not examined {listed(unread)}, so the join may lose writes to"
+            f"hadoctor has not checked {listed(unread)}, so rejoining may lose writes to"
             f" {listed(sorted(item.id for item in holders))}"
         )
         yield Risk(
@@ -440,7 +440,7 @@ def _possible_fencing(context: EventContext) -> Iterator[Risk]:
         if name not in context.restarting:
             exposed |= _to_be_fenced(context, name, doubtful - {name})
     if exposed:
-        danger = f"if {either(sorted(exposed))} stays cut off, the new quorum fences it"
+        danger = f"if {either(sorted(exposed))} stays cut off, it will be fenced when the others get quorum"
         text = f"{danger}; if no node has quorum, first stop Pacemaker on all nodes"
         # A quorum device is meant to let one node go on alone.
         sentence = "" if ClusterEvent.JOIN in (step_events(context.step) or ()) else danger
@@ -506,8 +506,8 @@ def _fencing_of_healthy_nodes(context: EventContext) -> Iterator[Unmet]:
         if fenced and context.model.may_have_quorum(name, status.nodes.keys() - absent):
             way_forward = (
                 instruction(
-                    f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
-                    " starts Pacemaker when all nodes are members",
+                    f"Run this on {listed(status.running(PACEMAKER))}, and then repair again."
+                    " hadoctor will start Pacemaker when all nodes are members",
                     sh("systemctl stop pacemaker"),
                 ),
             )
@@ -559,7 +559,7 @@ def _end_of_maintenance(context: EventContext) -> Iterator[Unmet]:
                 "That record may be out of date. Have the cluster probe again",
                 sh("crm_resource --refresh --force --resource={}", loss.subject),
             ),
-            "If it still runs twice, stop one copy by hand, and probe once more.",
+            "If it is still running twice, stop one instance manually, and probe again.",
         )
         yield Unmet(loss.text, way_forward, resources=(loss.subject,))
     if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
@@ -590,11 +590,11 @@ def _services_on_absent_nodes(context: EventContext, state: ResourceHealth) -> I
                 access.world(name), node.name, state, OwnPartition(), restarts=True
             )
             if running := sorted(services.intersection(strays)):
-                yield Unmet(f"{listed(running)} runs on {name}, outside the cluster", first)
+                yield Unmet(f"{listed(running)} is running on {name}, outside the cluster", first)
         elif to_start:
-            why = f"{listed(to_start)} would start, but may still run on {node.name}"
-            off = f"If {node.name} is switched off, that reason does not apply."
-            risk = f"{why}; say yes only if you know that it does not"
+            why = f"{listed(to_start)} would start, but may still be running on {node.name}"
+            off = f"If {node.name} is powered off, that reason does not apply."
+            risk = f"{why}. Only answer yes if you know that it is not"
             yield Unmet(
                 why,
                 (*first, off),
@@ -652,7 +652,7 @@ def _time_source(context: EventContext) -> Iterator[Unmet | Risk]:
     else:
         daemons = running_programs(world, PROCESSES)
         if isinstance(daemons, Unknown):
-            yield Unmet(f"the time service of {node} is not known: {daemons.why}", _FIND_CAUSE)
+            yield Unmet(f"the NTP service on {node} is not known: {daemons.why}", _FIND_CAUSE)
             return
         if not daemons:
             return

@@ -34,7 +34,8 @@ _RESOLVE_FIRST = (
 
 _OUTDATED_PEERS = (
     instruction(
-        "The others may run with older settings than their files. Run this there, and decline ssh",
+        "The other nodes may be running with older settings than their files. Run this there, and"
+        " answer no to SSH",
         FIX_COMMAND,
     ),
     "Or check that corosync.conf and the key are the same everywhere. Then stop the cluster on all nodes,"
@@ -109,8 +110,8 @@ class Join(NamedTuple):
             yield Risk(text, harm=Harm.CONFIGURATION, subjects=unread, needs_ssh=True)
         if services := self.unchecked_starts:
             text = (
-                f"hadoctor cannot check whether {either(services)} was started manually; if so,"
-                " Pacemaker will start a second instance"
+                f"hadoctor cannot check whether {either(services)} was started manually. If it"
+                " was, Pacemaker will start a second instance"
             )
             yield Risk(text, harm=Harm.SECOND_INSTANCE, subjects=services, needs_ssh=bool(unread))
 

@@ -70,14 +70,14 @@ def _newer_databases(outside: Sequence[str], writer: str, access: NodeAccess) ->
     databases = {name: database(access.world(name)) for name in (*outside, writer)}
     for name in outside:
         if (own := databases[name]) and own.endangers(databases[writer]):
-            why = f"the /etc/pve of {name} is newer than that of {writer}, and would replace it"
+            why = f"/etc/pve is newer on {name} than on {writer}, and would replace it"
             yield Unmet(why, _SEE_STEPS)
 
 
 def _doubt(others: Sequence[str], *, needs_ssh: bool) -> Unmet:
     why = (
-        f"/etc/pve may also have been changed on {listed(others)}, and at a join the changes of"
-        " one side are lost"
+        f"/etc/pve may also have been changed on {listed(others)}, and one side's changes will be"
+        " lost when the nodes rejoin"
     )
     way: tuple[str, ...]
     if needs_ssh:
@@ -107,8 +107,8 @@ def _lead(name: str, status: ClusterStatus, access: NodeAccess) -> int:
 
 def _two_writers(smaller: Sequence[str], largest: Sequence[str], access: NodeAccess) -> Unmet:
     why = (
-        f"/etc/pve is writable both on {listed(smaller)} and on {listed(largest)}, and at a join the"
-        " changes of one side are lost"
+        f"/etc/pve is writable both on {listed(smaller)} and on {listed(largest)}, and one side's"
+        " changes will be lost when the nodes rejoin"
     )
     has_watchdog = may_use_ha(ha_status(access.world(smaller[0])))
     way = (

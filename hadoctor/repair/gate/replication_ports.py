@@ -19,7 +19,7 @@ from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.work.step import Harm
 
-_NO_CIB = Unknown("no node that was read has a CIB")
+_NO_CIB = Unknown("none of the checked nodes has a CIB")
 
 
 def closed_replication_ports(
@@ -55,13 +55,16 @@ def _drbd_in_use(world: World, pacemaker: Pacemaker | None) -> Drbd | None:
 
 
 def _risk(node: str, port: ClosedDrbdPort) -> Risk:
-    text = f"on {node}, {port.text}, so the join may promote old data and lose writes"
+    text = (
+        f"on {node}, {port.text}, so old data may be promoted when the nodes rejoin, which would"
+        " lose writes"
+    )
     return Risk(
         text,
         needs_person=True,
         harm=Harm.WRITES,
         subjects=(node,),
-        sentence=f"{text}; to avoid that, first {port.advice}",
+        sentence=f"{text}. To avoid that, first {port.advice}",
         way_out=prefixed(f"on {node}, ", port.advice),
     )
 

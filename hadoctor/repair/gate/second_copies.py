@@ -54,8 +54,8 @@ def second_primaries(status: ClusterStatus) -> Iterator[Unmet]:
         if together.issuperset(names):
             continue
         why = (
-            f"{resource} is promoted on both sides of the split, on {listed(sorted(names))}; the join"
-            " could demote the one with the right data"
+            f"{resource} is promoted on both sides of the split, on {listed(sorted(names))}. When"
+            " the nodes rejoin, the one with the right data could be demoted"
         )
         way_forward = (
             "Save the data of both, and choose the primary to keep. Run this on the other one, and then"
@@ -180,13 +180,13 @@ def _starts_beside_unread_nodes(
     others = tuple(item.id for item in services if item.id not in disks)
     if disks:
         text = (
-            f"hadoctor has not searched {listed(unread)} for the disk of {listed(disks)}; if it is"
+            f"hadoctor has not searched {listed(unread)} for the disk of {listed(disks)}. If it is"
             " in use there, a second mount can destroy its data"
         )
         yield Unchecked(text, is_unread_node=True, harm=Harm.SECOND_MOUNT, subjects=disks)
     if others:
         text = (
-            f"hadoctor has not checked {listed(unread)}; if {either(others)} was started there"
+            f"hadoctor has not checked {listed(unread)}. If {either(others)} was started there"
             " manually, it will run twice"
         )
         yield Unchecked(text, is_unread_node=True, harm=Harm.SECOND_INSTANCE, subjects=others)
@@ -204,7 +204,7 @@ def _starts_beside_offline_nodes(
         if resources := tuple(sorted(starting & unsearched)):
             text = (
                 f"hadoctor cannot check whether {either(resources)} was started manually on {name},"
-                " which is offline; if so, it will run twice"
+                " which is offline. If it was, it will run twice"
             )
             yield Unchecked(text, harm=Harm.SECOND_INSTANCE, subjects=resources)
 
@@ -301,7 +301,7 @@ def objections_to(
     if not any(copy.is_certain for copy in copies):
         for sighting, _ in copies:
             text = (
-                f"{node} has {sighting.evidence} outside the cluster's control; if that is"
+                f"{node} has {sighting.evidence} outside the cluster's control. If that is"
                 f" {sighting.resource}, it may run twice afterwards"
             )
             yield Risk(
@@ -309,19 +309,22 @@ def objections_to(
             )
         return
     names = listed(sorted(copy.sighting.resource for copy in copies))
-    why = f"{node} runs {names} outside the cluster's control, so a second copy could start"
+    why = (
+        f"{node} is running {names} outside the cluster's control, so a second instance could start"
+    )
     if primaries := [copy.sighting.resource for copy in copies if copy.sighting.may_be_primary]:
         way_forward: tuple[str, ...] = (keep_running(listed(primaries), node), "Then repair again.")
     elif PACEMAKER in status.nodes[node].running:
         way_forward = (
             instruction(
-                f"Run this on {node}. Pacemaker then finds that copy, and may stop it until you repair again",
+                f"Run this on {node}. Pacemaker will then find that instance, and may stop it"
+                " until you repair again",
                 sh("crm_resource --refresh --node {}", status.uname(node)),
             ),
         )
     else:
         way_forward = (
-            f"Stop that copy on {node}, and then repair again:",
+            f"Stop that instance on {node}, and then repair again:",
             *(instruction("", sh("{}", copy.sighting.stop_command)) for copy in copies),
         )
     yield Unmet(why, way_forward)

@@ -25,11 +25,11 @@ from hadoctor.repair.work.step import Argv, CuredSymptom, Harm
 from hadoctor.thing import port
 
 _EXECUTE_BITS = 0o111
-_CANNOT_BIND = "a service that binds a floating address may no longer start"
+_CANNOT_BIND = "a service that binds a virtual IP may no longer start"
 _WITHOUT_SYSCTL = {
     "net.ipv4.ip_nonlocal_bind=0": _CANNOT_BIND,
     "net.ipv6.ip_nonlocal_bind=0": _CANNOT_BIND,
-    "net.ipv4.conf.all.promote_secondaries=0": "the stop of one floating address may remove others",
+    "net.ipv4.conf.all.promote_secondaries=0": "stopping one virtual IP may remove others",
 }
 _AGENT_BY_TRAFFIC = {
     service_traffic.DLM: "controld",
@@ -96,8 +96,8 @@ def _folder_risk(node: _Node, path: str) -> Risk:
     may_fence = path == SHARED_MEMORY and node.may_be_fenced
     effect = "the node may be fenced" if may_fence else "it or its resources may fail"
     return Risk(
-        f"Pacemaker runs on {node.name} and could no longer write to {path}, so {effect};"
-        " to avoid that, first move the resources away and stop the cluster there",
+        f"Pacemaker is running on {node.name} and could no longer write to {path}, so {effect}. To"
+        " avoid that, first move the resources away and stop the cluster there",
         needs_person=may_fence,
         harm=Harm.FENCING if may_fence else Harm.OUTAGE,
     )
@@ -131,17 +131,17 @@ def _user_risks(node: _Node, change: str, users: Sequence[Instances]) -> Iterato
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
         effect = f"{node.name} cannot take over {quoted(names)}{end}"
-        yield Risk(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
+        yield Risk(f"{change}: {effect}. To avoid that, keep it in standby ({standby})")
 
 
 def _command_risks(node: _Node, command: Argv, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
     # Of all stops of a unit, only that of a second copy cures no finding.
     if command[:2] == ("systemctl", "start") and not cures:
         yield Risk(
-            f"{command[-1]} would start on {node.name} outside the cluster's control, so it may run twice;"
-            " to avoid that, first stop its resource",
+            f"{command[-1]} would start on {node.name} outside the cluster's control, so it may"
+            " run twice. To avoid that, first stop its resource",
             harm=Harm.SECOND_INSTANCE,
         )
     elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:
         effect = _WITHOUT_SYSCTL[command[-1]]
-        yield Risk(f"{effect} on {node.name}; to avoid that, first move the resources away")
+        yield Risk(f"{effect} on {node.name}. To avoid that, first move the resources away")

@@ -72,7 +72,7 @@ class UnseenJoin:
             return prediction
         idle = set(self._status.nodes)
         if unread:
-            text = f"not checked: a service that was started by hand on {listed(unread)} could run twice"
+            text = f"not checked: a service that was started manually on {listed(unread)} could run twice"
             prediction = prediction._replace(unchecked=(Unchecked(text, is_unread_node=True),))
         else:
             idle -= {node for _, node in strays}

@@ -326,7 +326,7 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
         return
     for cib in (cib for cib in cibs if cib is not right):
         own, missing = sorted(right.lacks(cib)), sorted(right.resources - cib.resources)
-        subject, others = f"the CIB of {listed(cib.nodes)}", listed(right.nodes)
+        subject, others = f"the CIB on {listed(cib.nodes)}", listed(right.nodes)
         would_win = cib.version >= right.version and cib.differs_from(right)
         if (
             would_win
@@ -338,19 +338,21 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
             yield WrongCib(cib.nodes, why, is_dispensable=False)
             continue
         if not own and _are_rivals(right, cib):
-            why = f"{subject} and that of {others} were both edited, and the edits of one would be lost"
+            why = f"{subject} and the one on {others} were both edited, and the edits of one would be lost"
             yield WrongCib(cib.nodes, why, is_dispensable=False)
             continue
         if would_win:
             loss = f", and lacks {listed(missing)}" if missing else ""
             gain = f"; only it has {listed(own)}" if own else ""
-            why = f"{subject} would replace that of {others}{loss}{gain}"
+            why = f"{subject} would replace the one on {others}{loss}{gain}"
             if cib.resources and (edits := cib.edits_beyond(right)):
                 why += f"; its other differences: {listed(edits, 3)}"
         elif not own and cib.version >= right.version and cib.contradicts_primary_of(right):
-            why = f"{subject} would replace that of {others}, and may name another primary"
+            why = (
+                f"{subject} would replace the one on {others}, and may specify a different primary"
+            )
         elif own:
-            why = f"only {subject} has {listed(own)}, and that of {others} would replace it"
+            why = f"only {subject} has {listed(own)}, and the one on {others} would replace it"
         else:
             continue
         is_outvoted = right.serving_members > cib.serving_members and 2 * len(right.nodes) > sum(

@@ -58,7 +58,7 @@ class Consent(NamedTuple):
         if self.prints_json:
             return "a run that prints JSON shows no prompts (add --yes, or --approve with a saved plan)"
         if not operator.can_be_asked():
-            return "there is no terminal to ask (--yes applies repairs that disrupt nothing)"
+            return "there is no terminal for the prompt (--yes applies repairs that are not disruptive)"
         return ""
 
     def refusal(self, job: Job, *, ssh_may_help: bool = False) -> str:
@@ -113,7 +113,9 @@ class StopConsent:
         self._confirmed_by_option = cluster_name is not None
         if cluster_name is not None and cluster_name not in self._names:
             known = " or ".join(map(repr, self._names))
-            raise UsageError(f"--stop-cluster names {cluster_name!r}, but this cluster is {known}")
+            raise UsageError(
+                f"--stop-cluster specifies {cluster_name!r}, but this cluster is {known}"
+            )
 
     def refusal(self, operator: Operator, *, yes: bool) -> str:
         """Returns why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
@@ -122,4 +124,8 @@ class StopConsent:
             return ""
         if yes:
             return f"it stops all nodes, which needs {sh('--stop-cluster {}', name)}"
-        return "" if operator.ask_cluster_name(name) in self._names else "its name was not typed"
+        return (
+            ""
+            if operator.ask_cluster_name(name) in self._names
+            else "you did not enter the cluster's name"
+        )

@@ -62,7 +62,9 @@ DEAD_ADDRESS = "RUN016"
 STALE_BINDING_CODES = (DEAD_ADDRESS, "RUN294")
 _OUTDATED_CODES = (*STALE_BINDING_CODES, "RUN061", "RUN062", *_REJECTED_CODES)  # outdated settings
 RUNS_SAMPLE = ", where corosync still runs with the package's sample file"
-_CHECK_FIRST = "First check that the other nodes run, and that its CIB is not newer than theirs."
+_CHECK_FIRST = (
+    "First check that the other nodes are running, and that its CIB is not newer than theirs."
+)
 _SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
 
 
@@ -354,16 +356,16 @@ def _step_by_hand(observed: Observed, conf: Corosync, host: LiveHost) -> tuple[s
     if need is None:
         return "corosync does not answer, so it may still use the old file.", None
     if is_member and need is Requires.NOTHING:
-        return "no reload or restart is needed: corosync already runs with these files.", None
+        return "nothing is left to do, because corosync is already running with these files.", None
     if is_member and need is Requires.RELOAD:
         return (
-            "corosync still runs with other settings. When all nodes have the same file and key:",
+            "corosync is still running with other settings. When all nodes have the same file and key:",
             Reload(host.name),
         )
     if is_member and {*needs_of(observed.members, conf).values()} == {Requires.FULL_STOP}:
         return "corosync must be stopped on all nodes at once to use the new file.", None
     risk = ", and the other nodes must have quorum without it" if is_member else ""
-    text = f"corosync must be restarted there. {_CHECK_FIRST} Services on this node move or stop{risk}:"
+    text = f"corosync must be restarted there. {_CHECK_FIRST} Services on this node will move or stop{risk}:"
     return text, WhileStopped((host.name,), units)
 
 
@@ -459,7 +461,7 @@ def _key_of_quorate_node(causes: list[Reported], hosts: Sequence[LiveHost]) -> I
             WhileStopped(cluster.peers, cluster.units, (copy,)),
         )
         yield rollout_procedure(
-            f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
+            f"copy the authkey from {cluster.local} to {cluster.peers[0]}", cures, cluster, *actions
         )._replace(evidence=(f"{cluster.local} has quorum, and {cluster.peers[0]} does not",))
 
 

@@ -198,7 +198,8 @@ def _refused_for_sbd(
     others = listed(observed.unreached)
     why = f"SBD could reset {observed.hosts[0].name} while it waits for {others}"
     condition = (
-        f"By hand, only if the cluster runs on {others} with the settings that this file will have:"
+        f"Do this manually, but only if the cluster is running on {others} with the settings that"
+        " this file will have:"
     )
     lines = (*WITH_SSH, condition, *steps_on_each_node(actions))
     return procedure._replace(
@@ -219,9 +220,9 @@ def _doubts_about_restart(
     is_seen = isinstance(host.facts.get(ClusterState), ClusterState)
     services = "its services" if is_seen else "any services that it runs"
     yield Unmet(
-        f"{services} would be down until {others} is back, and it is not known whether {others} runs",
+        f"{services} would be down until {others} is back, and it is not known whether {others} is running",
         (instruction(f"First run this on {others}", FIX_COMMAND),),
-        risk=f"{host.name} stops {services} until {others} is back, and {others} may not be running",
+        risk=f"{host.name} will stop {services} until {others} is back, and {others} may not be running",
         harm=Harm.OUTAGE,
     )
 

@@ -42,7 +42,7 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
                 names = listed(nodes, len(nodes))
                 yield f"Continue only if corosync on {names} has no other node as a member."
             case Require(Need.DOWN, [node]):
-                yield f"Continue only if corosync does not run on {node}."
+                yield f"Continue only if corosync is not running on {node}."
             case Require(need, nodes):
                 yield f"Check {listed(nodes, len(nodes))}, and continue only if {need.value}."
             case Expect(nodes, command, text):
@@ -72,7 +72,7 @@ def steps_on_each_node(actions: Iterable[Action]) -> Iterator[str]:
             case InMaintenance(inner):
                 yield from (_set_property("maintenance-mode", "true"), _WAIT_FOR_IDLE)
                 yield from (*steps_on_each_node(inner), _WHEN_ONLINE)
-                yield "Leave the next step out if maintenance mode was on before."
+                yield "If maintenance mode was already enabled, skip the next step."
                 yield _set_property("maintenance-mode", "false")
             case OnStandby(node, inner):
                 yield f"Continue only if the other nodes can take over from {node}, with current data."

@@ -158,11 +158,11 @@ def _announcement(cluster: ClusterContext, steps: list[Action]) -> Iterator[str]
         if not cluster.maintenance:
             yield "If the next command stops halfway, end that mode once all nodes are back."
     elif OnStandby in kinds:
-        yield "Services move away first. If the next command stops halfway, a node stays on standby."
+        yield "Services move away first. If the next command stops halfway, a node will stay in standby."
         if cluster.primaries:
             yield "Before each standby, it waits until another node can take over every primary."
     elif full_stop and cluster.pacemaker:
-        yield "This stops all services of the cluster."
+        yield "This will stop all of the cluster's services."
     if full_stop:
         yield "Stop corosync on all nodes, and start it again:"
     elif stops[1:]:

@@ -27,7 +27,7 @@ from hadoctor.repair.work.step import (
 )
 
 PROBE_AGAIN = in_order(
-    "First, for each resource that was started or stopped by hand",
+    "First, for each resource that was started or stopped manually",
     sh("crm_resource --refresh -r NAME"),
 )
 

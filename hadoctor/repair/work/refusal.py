@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.command import Command, instruction, sh
 from hadoctor.repair.work.step import Harm
 
-WITH_SSH = (instruction("With ssh, hadoctor can check this", sh("hadoctor diagnose --all --fix")),)
+WITH_SSH = (instruction("With SSH, hadoctor can check this", sh("hadoctor diagnose --all --fix")),)
 """Begins a way forward, and is left out for a user whose ssh has just failed."""
 
 

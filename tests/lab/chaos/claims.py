@@ -17,7 +17,7 @@ _ALLOWANCE = re.compile(
     r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation|a terminal)"
 )
 _WAY_FORWARD = (
-    "(?<!Then )repair again|Resolve that first|(?:With ssh|On a terminal), hadoctor|First run this"
+    "(?<!Then )repair again|Resolve that first|(?:With SSH|On a terminal), hadoctor|First run this"
 )
 _GATE = (
     re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),

@@ -51,7 +51,7 @@ from .draw import (
 
 _IGNORE = ("--ignore", "TIM,FEN033")
 """The nodes have no watchdog, and no time service, which saves processor time."""
-_REFUSED = {TERMINAL: (), WITHOUT_SSH: ("ssh", FALSE_ASSURANCES)}
+_REFUSED = {TERMINAL: (), WITHOUT_SSH: ("SSH", FALSE_ASSURANCES)}
 _WITH_SSH = (TERMINAL, DRILL)
 """In these ways, hadoctor runs on a node and logs in to the others."""
 

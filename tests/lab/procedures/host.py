@@ -29,7 +29,7 @@ CASES = (
     ),
     Case(
         "plan.planners.clock.start_time_service",
-        "start a time service",
+        "start an NTP service",
         f"{VIRTUAL}; systemctl mask --now chrony",
         ("unmask", "enable"),
         clear=f"umount {_DETECT}",

@@ -35,7 +35,7 @@ CASES = (
         "plan.planners.network.make_addresses_static",
         "make 10.10.1.1 on eth1 a fixed address",
         "ip address change 10.10.1.1/24 dev eth1 valid_lft 900 preferred_lft 900",
-        told={"set it by hand": "ip address change 10.10.1.1/24 dev eth1"},
+        told={"set it manually": "ip address change 10.10.1.1/24 dev eth1"},
     ),
     Case(
         "plan.planners.network.correct_routes",

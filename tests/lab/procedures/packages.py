@@ -10,7 +10,7 @@ _DHCP = "-p 0 -i eth1 -F 10.10.1.1,10.10.1.1 --no-ping --leasefile-ro"
 CASES = (
     Case(
         "plan.planners.clock.start_time_service",
-        "install a time service on every node",
+        "install an NTP service on every node",
         f"{VIRTUAL}; cp {CHRONY} /run; dpkg -P --force-depends chrony;"
         f" printf '{_READ_ONLY}' >> {UNITS}/chrony.service.d/lab.conf; {RELOAD}",
         # The package's own time servers are on the internet.

@@ -155,7 +155,7 @@ def test_the_options_choose_the_scope(diagnose, options, titles, undo):
     done = diagnose(cluster, f"{options} --yes --allow failover")
     assert cluster.orders == [f"{verb} {title}" for title in titles for verb in ("apply", "keep")]
     assert undo in " ".join(done.stdout.split())
-    assert ("left out, because it needs --fix-cluster" in done.stdout) == (len(titles) < 3)
+    assert ("skipped, because it needs --fix-cluster" in done.stdout) == (len(titles) < 3)
 
 
 @table(

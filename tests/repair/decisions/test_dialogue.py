@@ -60,7 +60,7 @@ MOVES = RESTART._replace(prediction=Prediction(("db moves",), frozenset([MOVE]))
 STOPS_ALL = rollout("c", FAILOVER, stops=NODES, prediction=Prediction(losses=frozenset([OUTAGE])))
 DELIBERATE = repair("b", who="root set it")
 _QUESTIONS = {
-    "ssh": r"with ssh",
+    "ssh": r"with SSH",
     "name": r"type its name",
     "keep": r"Keep it\?",
     "outage": r"outage of",
@@ -142,14 +142,14 @@ def test_an_allowed_outage_needs_no_question_of_its_own(diagnose):
 def test_a_script_is_told_of_a_denied_login(diagnose):
     cluster = FakeCluster([A], silent=("n2",))
     cluster.ssh_failure = ConnectionFailure.LOGIN
-    assert diagnose(cluster, "--fix-cluster --yes").stdout.count("no ssh to n2: ") == 1
+    assert diagnose(cluster, "--fix-cluster --yes").stdout.count("no SSH connection to n2: ") == 1
 
 
 def test_if_ssh_reaches_nobody_this_node_does_its_share(diagnose):
     cluster = FakeCluster([A, RESTART], silent=("n2",))
     done = diagnose(cluster, "--fix", "y\ny\n")
     assert (cluster.scopes, applied(cluster)) == ([NODE, CLUSTER, WITHOUT_SSH], ["a"])
-    assert "no ssh to n2: no answer" in done.stdout
+    assert "no SSH connection to n2: no answer" in done.stdout
 
 
 @pytest.mark.parametrize(
@@ -361,7 +361,7 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
         "all nodes": (
             [transfer(), A, RESTART],
             "y y",
-            "undo (not change 3):\n  hadoctor undo --all n1:id-a n2:id-copy\n",
+            "undo (except change 3):\n  hadoctor undo --all n1:id-a n2:id-copy\n",
         ),
     },
 )

@@ -272,11 +272,11 @@ def test_ignore_overrides_the_objection_that_its_finding_reports(run, changes, c
 
 
 def test_an_all_clear_needs_all_nodes(run):
-    assert "nothing stays down" in run(Scene(), "--dry-run")[1].stdout
+    assert "nothing will stay down" in run(Scene(), "--dry-run")[1].stdout
     _, done = run(Scene(reached=("n1",)), "--dry-run")
-    assert (done.returncode, "nothing stays down" in done.stdout) == (Exit.CLEAN, False)
+    assert (done.returncode, "nothing will stay down" in done.stdout) == (Exit.CLEAN, False)
     *_, risk, ending = done.stdout.splitlines()
-    assert ("risk: n2 was not examined" in risk, ending) == (True, "nothing was changed")
+    assert ("risk: n2 was not checked" in risk, ending) == (True, "nothing was changed")
 
 
 @table(
@@ -308,7 +308,7 @@ def test_an_all_clear_needs_all_nodes(run):
 def test_the_question_names_the_worst_that_it_accepts(run, changes, options, question):
     said = " ".join(run(Scene(**changes), options, "n\n")[1].stdout.split())
     assert (
-        f"There will be {question}. Put n2 on standby for this test? [y/N] nothing was changed"
+        f"There will be {question}. Put n2 in standby for this test? [y/N] nothing was changed"
         in said
     )
 

@@ -216,7 +216,7 @@ def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
             "RUN029",
             "unless you have done so already:\n  hadoctor diagnose --fix\nif ",
         ),
-        "it cannot": (disagreement(), "--fix --all\nor by hand: ports differ; use one file\n"),
+        "it cannot": (disagreement(), "--fix --all\nor manually: ports differ; use one file\n"),
     },
 )
 def test_a_run_that_changes_nothing_gives_a_way_out(diagnose, monkeypatch, cause, ending):
@@ -297,7 +297,7 @@ def test_a_problem_without_a_repair_gets_its_advice(diagnose, monkeypatch, helps
     )
     said = diagnose(FakeCluster([Fault(repair(), helps=helps)]), "--all --fix", "y\n").stdout
     assert said.count("RUN432 is wrong") == 1
-    assert said.endswith("\nnext, by hand: accept tcp/80\n")
+    assert said.endswith("\nnext, manually: accept tcp/80\n")
 
 
 @table("code, is_named", {"a comparison": ("CLU001", True), "another rule": ("TOT001", False)})
@@ -333,7 +333,7 @@ def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypa
     diagnosis = diagnosed(NODE, "QUO005")
     monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
     assert (
-        "\nnext, by hand: correct line 1 of x, as QUO005"
+        "\nnext, manually: correct line 1 of x, as QUO005"
         in diagnose(FakeCluster(), "--fix", "n\n").stdout
     )
 
@@ -373,7 +373,7 @@ def test_a_prediction_says_that_it_ignores_an_earlier_change(preview, is_alone):
     first = rollout(prediction=Prediction(preview))
     second = rollout(prediction=Prediction(("db stops",), affected=frozenset(["db"])))
     said = text_of(job_lines(second, 2, with_node=True, earlier=[first]))
-    assert ("for this change alone" in said[-2]) == is_alone
+    assert ("does not include the changes above" in said[-2]) == is_alone
 
 
 @pytest.mark.parametrize("fails", [True, False])
@@ -392,8 +392,8 @@ def test_the_copy_of_a_key_shows_only_its_way():
     job = transfer()
     key = job._replace(work=job.work._replace(old=None, new=None))
     title, way = text_of(job_lines(key, 1, with_node=True))
-    assert title == "1. Copy"
-    assert "through hadoctor's own connections" in way
+    assert title == "1. Copy the authkey from n1 to n2"
+    assert "over hadoctor's own connections" in way
     assert len(text_of(job_lines(job, 1, with_node=True))) == 3
 
 
@@ -420,9 +420,9 @@ def test_the_last_lines_of_a_log_have_the_fate_of_each_change(diagnose):
     assert len([line for line in ending if not line.endswith(":")]) < 12
     for start in (
         "done: a (on n1)",
-        "change 1 only lasts until a reboot",
+        "change 1 will only last until the next reboot",
         "failed: b (on n1)",
-        "not tried: c (on n1)",
+        "skipped: c (on n1)",
         "  hadoctor undo ",
         "  $ hadoctor ",
         "exit code 5: ",
@@ -522,7 +522,7 @@ def test_without_a_repair_the_cause_is_not_repeated(diagnose, monkeypatch, typed
     )
     said = diagnose(FakeCluster(silent=silent), "--fix", typed).stdout
     assert (said.count("RUN029 is wrong"), said.count("plug it in")) == (1, 1)
-    assert ("if that does not help, with ssh" in said) == (not silent)
+    assert ("if that does not help, with SSH" in said) == (not silent)
 
 
 @table("options, typed", {"a person": ("--fix", "y\n"), "a script": ("--fix --yes", None)})
@@ -541,7 +541,9 @@ def test_half_a_repair_names_the_other_half(diagnose, code, options, is_left):
     cluster = FakeCluster([repair(code=code)])
     said = diagnose(cluster, f"{options} --select {code}", "y\n").stdout
     assert cluster.applied
-    assert (f"each other node:\n  hadoctor diagnose --fix --select {code}" in said) == is_left
+    assert (
+        f"each of the other nodes:\n  hadoctor diagnose --fix --select {code}" in said
+    ) == is_left
 
 
 @table("options, typed, has_steps", {
@@ -562,4 +564,4 @@ def test_a_refusal_ends_with_its_way_forward(diagnose, monkeypatch, options, typ
     )
     said = diagnose(FakeCluster(), options, typed).stdout
     assert ("$ start" in said) is has_steps
-    assert said.endswith("refused: start pacemaker: it is unsafe\nnext, by hand: Stop the copy.\n")
+    assert said.endswith("refused: start pacemaker: it is unsafe\nnext, manually: Stop the copy.\n")

@@ -140,16 +140,16 @@ def with_risk(job, **fields):
     "its fix has a second step": (
         ended(results=(FAILED_FIX,), failed=True),
         (cause("RUN432", guided("restart it with", FIX_COMMAND, "or else open the port")),),
-        "next, by hand: or else open the port",
+        "next, manually: or else open the port",
     ),
     "another fix has":
         (ended(results=(FAILED_FIX,), failed=True), (MASKED,), "unmask it; then run this again"),
     "the way forward needs ssh": (ended(procedures=(NEEDS_SSH,)), (PORT,), "--all --fix Compare them."),
     "which has just failed":
-        (ended(procedures=(NEEDS_SSH,), ssh_failed=True), (PORT,), "by hand: Compare them."),
+        (ended(procedures=(NEEDS_SSH,), ssh_failed=True), (PORT,), "manually: Compare them."),
     "an edit of the resource needs no retry": (ended(), (WRONG_NIC,), "remove nic then: diagnose"),
     "the fix is refused": (
-        ended(procedures=(steps("RUN432", refused=True),)), (PORT,), "by hand: Stop the copy on n2.",
+        ended(procedures=(steps("RUN432", refused=True),)), (PORT,), "manually: Stop the copy on n2.",
     ),
     "also after a failure": (
         ended(procedures=(steps("RUN432", refused=True),), failed=True), (PORT,), "Stop the copy on n2.",
@@ -161,8 +161,8 @@ def with_risk(job, **fields):
         ended(procedures=(changed_by_hand("db"),)), (MASKED,), "Stop the copy on n2.",
     ),
     "to another resource": (ended(procedures=(changed_by_hand("ip"),)), (MASKED,), "run this again"),
-    "the cause has a fix": (ended(), (PORT,), "next, by hand, on n1: accept tcp/80"),
-    "on two nodes": (ended(), (PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
+    "the cause has a fix": (ended(), (PORT,), "next, manually, on n1: accept tcp/80"),
+    "on two nodes": (ended(), (PORT, PORT_ON_N2), "next, manually, on n1 and n2: accept tcp/80"),
     "after another repair": (ended(results=done()), (PORT,), "accept tcp/80"),
     "it has steps of its own": (ended(procedures=(steps("RUN432"),)), (PORT,), sh("restart it")),
     "another cause has steps": (ended(procedures=(steps("RUN002"),)), (PORT,), "accept tcp/80"),
@@ -194,11 +194,11 @@ def with_risk(job, **fields):
     "its retry has worked on the other node": (
         ended(results=(JobResult(RETRY, "id", Status.KEPT),)),
         (failure("n2"),),
-        "older than the retry; unless you have corrected it on n2 too: on n2, create /srv;"
+        "older than the retry. Unless you have already corrected it on n2: on n2, create /srv;"
         " in either case, run this again",
     ),
     "the cause of the failure is a finding of its own": (
-        ended(), (MASKED,), "next, by hand, on n1: unmask it; then run this again",
+        ended(), (MASKED,), "next, manually, on n1: unmask it; then run this again",
     ),
     "its job has waited for the end of the outage": (
         ended(results=done(), postponed=(OPEN,)), (PORT,), "next: $ diagnose --fix",
@@ -241,7 +241,7 @@ def test_a_script_is_sent_to_a_plan(consent, command):
 
 @table("warning, ending", {
     "nothing moves": ("", f"create /srv; then: {CLEANUP}"),
-    "it moves": ("it moves db", "/srv; then type this cleanup, if you accept that it moves db: clear db"),
+    "it moves": ("it moves db", "/srv; then run this cleanup, if you accept that it moves db: clear db"),
 })  # fmt: skip
 def test_a_cleanup_that_no_run_will_offer_is_printed_with_its_prediction(
     warning, ending, monkeypatch
@@ -259,9 +259,9 @@ def test_a_program_gets_a_command_where_a_person_gets_the_fix():
 
 
 @table("causes, line", {
-    "a fix": ((PORT, PORT_ON_N2), "next, by hand, on n1 and n2: accept tcp/80"),
-    "none": ((cause("RUN432"),), "next, by hand: correct line 1 of x, as RUN432 reports"),
-    "a failure": ((failure(),), f"next, by hand: on n1, create /srv; then: {CLEANUP}"),
+    "a fix": ((PORT, PORT_ON_N2), "next, manually, on n1 and n2: accept tcp/80"),
+    "none": ((cause("RUN432"),), "next, manually: correct line 1 of x, as RUN432 reports"),
+    "a failure": ((failure(),), f"next, manually: on n1, create /srv; then: {CLEANUP}"),
 })  # fmt: skip
 def test_a_plain_diagnosis_ends_in_the_same_way(causes, line):
     step = step_for_a_person(diagnosed(causes)._replace(has_looked_for_remedies=True))
@@ -312,7 +312,7 @@ def test_a_no_ends_with_each_way_out():
 def test_an_old_error_is_called_old_also_if_no_retry_is_offered():
     outcome = ended(results=(JobResult(RETRY, "id", Status.KEPT),), procedures=(HARD_ERROR,))
     said, _ = last_lines(outcome, (failure("n2"),), Consent(yes=True, dry_run=True))
-    assert "older than the retry; unless you have corrected it on n2 too" in said
+    assert "older than the retry. Unless you have already corrected it on n2" in said
 
 
 @table("code, ending", {

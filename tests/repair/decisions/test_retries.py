@@ -159,9 +159,9 @@ def typed(causes, prediction, procedures=(), **fields):
 @table("prediction, warning, is_suggested", {
     "nothing happens": (Prediction(), "", True),
     "a move and a restart":
-        (MOVES.plus(RESTARTS), "it moves ip, with a short outage; it interrupts site", True),
+        (MOVES.plus(RESTARTS), "it will move ip, with a short outage; it will interrupt site", True),
     "a probe may fail": (PROBES, "it may restart app", True),
-    "that adds nothing to a move": (PROBES.plus(MOVES), "it moves ip, with a short outage", True),
+    "that adds nothing to a move": (PROBES.plus(MOVES), "it will move ip, with a short outage", True),
     "the start may fail": (Prediction(risks=(Risk("an outage", harm=Harm.OUTAGE),)), "", True),
     "writes may be lost": (Prediction(risks=(Risk("old data", harm=Harm.WRITES),)), "old data", False),
     "or that is unknown":
@@ -196,5 +196,5 @@ def test_the_steps_for_a_cleanup_begin_with_its_prediction(
         "clear", cures, "", (instruction("", sh("clear")),), is_cleanup=is_cleanup
     )
     plan = typed("? ?", prediction, (procedure,))
-    assert ("moves ip" in plan.by_node["n1"].procedures[0].lines[0]) is is_warned
+    assert ("will move ip" in plan.by_node["n1"].procedures[0].lines[0]) is is_warned
     assert not any(item.is_suggested for item in plan.typed_cleanups)

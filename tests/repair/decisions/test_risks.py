@@ -45,7 +45,7 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
 )
 def test_a_cleanup_says_that_it_corrects_nothing(command, is_said):
     job = UNKNOWN._replace(work=UNKNOWN.work._replace(steps=(Run(command, ()),)))
-    assert ("helps only if" in " ".join(change_of(job, 1, with_node=False).notes)) is is_said
+    assert ("only helps if" in " ".join(change_of(job, 1, with_node=False).notes)) is is_said
 
 
 @table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})
@@ -104,7 +104,7 @@ def test_a_person_is_offered_ssh_before_a_join_and_told_what_it_can_do(
 ):
     job = repair(prediction=Prediction(joins=joins))
     said = " ".join(diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout.split())
-    assert ("ssh?" in said) is bool(joins)
+    assert ("SSH?" in said) is bool(joins)
     assert ("risk:" in said) is is_warned
     assert ("hadoctor has not checked n2" in said) is is_warned
     assert ("This may replace the cluster's configuration. A?" in said) is is_warned
@@ -120,7 +120,7 @@ def test_a_join_on_proxmox_names_its_own_risk(diagnose):
 
 
 @table("join, gap", {
-    "a service": (Join(True, (), ("app",)), "could not look for copies of app"),
+    "a service": (Join(True, (), ("app",)), "could not check whether a second instance of app"),
     "nothing": (Join(True), ""),
 })  # fmt: skip
 def test_a_script_joins_and_ends_with_what_was_not_searched(diagnose, join, gap):
@@ -128,7 +128,7 @@ def test_a_script_joins_and_ends_with_what_was_not_searched(diagnose, join, gap)
     said = " ".join(diagnose(cluster, "--fix --yes").stdout.split())
     assert cluster.orders == ["apply a", "keep a"]
     ending = said.partition("whether the cluster works")[2]
-    assert ("twice unnoticed" in ending, gap in ending) == (bool(gap), True)
+    assert ("a second instance" in ending, gap in ending) == (bool(gap), True)
 
 
 @table("kind, options, typed, is_undone", {
@@ -150,7 +150,7 @@ def test_a_risk_is_said_once(diagnose, options, typed):
     job = MAY_FENCE._replace(work=MAY_FENCE.work._replace(risk=FENCING.risk))
     said = " ".join(diagnose(FakeCluster([job]), f"--fix-cluster {options}", typed).stdout.split())
     assert said.count(FENCING.risk) == 1
-    assert "not tried" not in said
+    assert "skipped" not in said
 
 
 def test_a_no_to_a_doubt_gets_the_way_to_settle_it(diagnose):

@@ -91,7 +91,7 @@ def test_a_script_gets_no_guessed_file(diagnose, options):
     cluster = FakeCluster([transfer()._replace(is_proposed=True)])
     said = diagnose(cluster, f"{options} --yes --allow failover").stdout
     assert cluster.orders == []
-    assert "left out, because it needs a terminal or an approved plan: copy" in said
+    assert "skipped, because it needs a terminal or an approved plan: copy corosync.conf" in said
 
 
 def with_risk(text, harm, *subjects):

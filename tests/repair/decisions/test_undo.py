@@ -459,6 +459,6 @@ def test_the_list_shows_the_state_of_a_rollout(run, words):
 def test_the_undo_of_a_rollout_with_an_outage_needs_its_id():
     run = stored_run(RunState.DONE, job=rollout("a", Disruption.FAILOVER))
     cluster = FakeCluster(runs=(run,), prediction=Prediction(losses=frozenset([OUTAGE])))
-    with pytest.raises(RefusedError, match="name the repair"):
+    with pytest.raises(RefusedError, match="specify the repair"):
         undo(cluster)
     assert undo(cluster, run.identity).succeeded

@@ -44,7 +44,7 @@ FULL_STOP = with_failover(stored_run(RunState.DONE, MIDDLE, rollout(stops=NODES)
 def test_when_a_script_must_name_the_repair(change, prediction, needs_name):
     cluster = FakeCluster(**change, prediction=prediction)
     if needs_name:
-        with pytest.raises(RefusedError, match=r"db.*; to accept that, name the repair"):
+        with pytest.raises(RefusedError, match=r"db.*; to accept that, specify the repair"):
             undo(cluster, stop="web")
     else:
         assert undo(cluster, stop="web").succeeded

@@ -107,7 +107,7 @@ def test_an_answer_does_not_cover_a_resource_that_has_arrived_meanwhile():
         cluster.status = running(ON_N2).status
         return True
 
-    with pytest.raises(RefusedError, match="changed since the question"):
+    with pytest.raises(RefusedError, match="changed since the prompt"):
         undo(cluster, answers=[answer_late])
     assert cluster.orders == []
 

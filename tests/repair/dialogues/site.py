@@ -87,7 +87,7 @@ def end_of_standby(prediction):
         "RUN064",
         steps,
         prediction,
-        name="end the standby of n2",
+        name="take n2 out of standby",
         who="root set it 5 min ago",
     )
 

@@ -154,7 +154,7 @@ def test_no_login_is_offered_once_a_retry_has_ended_the_outage(monkeypatch):
     shown = screen(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix", "y n"
     )
-    assert "nginx is back" in shown
+    assert "nginx is running again" in shown
     assert "Connect to" not in shown
 
 

@@ -85,14 +85,16 @@ def test_nobody_is_told_to_run_again_for_a_cleanup_that_is_never_offered(
     shown = screen(
         monkeypatch, lambda scope: FakePlanner(site, scope), site.operations, "--fix --all", "n"
     )
-    assert step in " ".join(shown.partition("next, by hand")[2].split())
+    assert step in " ".join(shown.partition("next, manually")[2].split())
 
 
 def with_reason(seen, reason):
     return seen._replace(failures=tuple(item._replace(reason=reason) for item in seen.failures))
 
 
-@pytest.mark.parametrize(("reason", "error"), [("gone (pid=8)", "the same"), ("full", "another")])
+@pytest.mark.parametrize(
+    ("reason", "error"), [("gone (pid=8)", "the same"), ("full", "a different")]
+)
 def test_a_new_pid_is_no_other_error(monkeypatch, reason, error):
     down = with_reason(state(failed=["n1"]), "gone (pid=7)")
     site = Site(Stage(down, (RETRY,)), Stage(with_reason(state(failed=["n1"], minute=1), reason)))

@@ -56,7 +56,7 @@ class ChangingSite(Site):
 
 @for_everyone
 @table("later, expected, is_back", {
-    "it keeps running": (RUNNING, "nginx is back, on n1. The cluster works.", True),
+    "it keeps running": (RUNNING, "nginx is running again on n1. The cluster works.", True),
     "it dies": (DEAD, "nginx is still down.", False),
     "it dies and Pacemaker restarts it": (RESTARTED, "nginx has started on n1, but", False),
 })  # fmt: skip
@@ -66,7 +66,9 @@ def test_a_retried_start_is_back_only_after_its_next_monitor(
     site = ChangingSite(clock, Stage(DOWN, (RETRY,)), Stage(RUNNING), later=later)
     shown = output(monkeypatch, site, user)
     assert expected in shown
-    assert {"is back" in shown, "cluster works" in shown, "and verified" in shown} == {is_back}
+    assert {"is running again" in shown, "cluster works" in shown, "and verified" in shown} == {
+        is_back
+    }
     assert ("[exit code 5]" in shown) is not is_back
 
 
@@ -77,7 +79,7 @@ def test_a_failed_service_that_starts_on_another_node_is_watched_too(monkeypatch
     stages = Stage(state(failed=["n1"], standby=True), (standby,)), Stage(on_n2)
     site = ChangingSite(clock, *stages, later=dead if dies else on_n2)
     shown = output(monkeypatch, site, PERSON)
-    assert ("nginx is back" in shown, "nginx failed soon" in shown) == (not dies, dies)
+    assert ("nginx is running again" in shown, "nginx failed soon" in shown) == (not dies, dies)
     assert not any(order.startswith("roll back") for order in site.orders)
 
 
@@ -90,7 +92,9 @@ class SilentSite(Site):
 def test_a_start_that_no_monitor_has_confirmed_is_still_a_success(monkeypatch, user):
     shown = output(monkeypatch, SilentSite(Stage(DOWN, (RETRY,)), Stage(RUNNING)), user)
     assert "nginx has started on n1, but no monitor has confirmed" in shown
-    assert not any(claim in shown for claim in ("is back", "cluster works", "and verified"))
+    assert not any(
+        claim in shown for claim in ("is running again", "cluster works", "and verified")
+    )
     assert shown.endswith("[exit code 0]")
 
 
@@ -127,7 +131,7 @@ def test_the_wait_for_a_monitor_does_not_delay_the_retry_of_another_service(monk
     assert "waiting" not in before_second
     assert "waiting 30 s for the next monitor of nginx and nginx-ip" in rest
     # The monitor of the address is due in 30 s, which leaves no time for its result.
-    assert "nginx is back, on n1." in rest
+    assert "nginx is running again on n1." in rest
     assert "nginx-ip has started" in rest
 
 

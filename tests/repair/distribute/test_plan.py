@@ -52,7 +52,7 @@ UNDECIDED = {
     "all differ": ((GOOD, SLOW, conf(token=8000)), None, "no version has a majority"),
     "newer minority": ((GOOD, GOOD, conf(config_version=1)), GOOD, "under way"),
     "newer with a mistake": ((GOOD, GOOD, conf(config_version=1, version=3)), GOOD, "under way"),
-    "the minority runs": ((SLOW, SLOW, GOOD), GOOD, "runs with that of n3"),
+    "the minority runs": ((SLOW, SLOW, GOOD), GOOD, "running with the version from n3"),
     "all rejected": ((REJECTED, REJECTED, None), None, "no node has a usable"),
     "rejected majority, stopped": ((REJECTED, REJECTED, GOOD), None, "may be outdated"),
     "unseen node": ((GOOD, None), None, "not all nodes"),

@@ -38,7 +38,7 @@ def test_which_node_runs_it(node, keep_standby, runner, monkeypatch):
 
 def test_it_does_not_guess_which_node_to_empty():
     request = DrillRequest(None, 60, keep_standby=True, on=("admin@n1", "admin@n2"))
-    with pytest.raises(UsageError, match="name the one"):
+    with pytest.raises(UsageError, match="specify the node"):
         drill_route(Snapshots((), ssh_results=REACHED), request)
 
 
@@ -46,7 +46,7 @@ def test_it_does_not_log_in_through_the_address_that_it_moves():
     pacemaker = Scene().member("n1").facts.get(Pacemaker)
     world = SimpleNamespace(resolve={"web": ("10.0.0.100",), "n1": ("10.0.0.1",)}.get)
     drill_start._check_destinations(world, pacemaker, DrillRequest(None, 60, on=("admin@n1",)))
-    with pytest.raises(UsageError, match="floating IP"):
+    with pytest.raises(UsageError, match="virtual IP"):
         drill_start._check_destinations(world, pacemaker, DrillRequest(None, 60, on=("admin@web",)))
 
 

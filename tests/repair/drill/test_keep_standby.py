@@ -66,12 +66,14 @@ def test_it_stays_on_standby_if_the_service_answers(trial):
     outcome = trial.run(confirm_working=pytest.fail)
     assert (trial.state, trial.calls) == (EMPTIED, ["begin", "keep"])
     assert outcome.way_back.endswith("hadoctor drill n2")
-    assert summary(outcome) == ("drill passed: n1 stays on standby; app is now on n2 (was on n1)")
+    assert summary(outcome) == (
+        "drill passed: n1 will stay in standby; app is now on n2 (was on n1)"
+    )
 
 
 def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
     outcome = trial.run()
-    assert "clients may still be refused" in summary(outcome)
+    assert "may not work for clients" in summary(outcome)
     assert outcome.way_back.startswith("crm_attribute --node n1 --name standby ")
     assert outcome.way_back.endswith(" && hadoctor drill n2")
 

@@ -263,7 +263,8 @@ def test_it_stays_unless_the_way_back_restores_the_earlier_state(trial, way_back
 
 def test_a_constraint_that_stays_is_named(trial):
     trial.away, trial.unpinning = lose_documents, Result(Status.LOST, "no route")
-    assert_fails(trial.run(), "problems", "still there: no route; by hand: cibadmin --delete")
+    expected = "still there: no route. To end the drill manually, run: cibadmin --delete"
+    assert_fails(trial.run(), "problems", expected)
 
 
 def test_a_signal_does_not_leave_the_constraint(trial):
@@ -308,7 +309,7 @@ def test_the_requests_decide(trial, on_n1, on_n2, expected, is_moved_back, unrea
     outcome = trial.run()
     assert_fails(outcome, "problems", expected)
     assert bool(outcome.brought_back) is is_moved_back
-    assert "no request was tried" not in summary(outcome)
+    assert "no health check was run" not in summary(outcome)
     if is_moved_back:
         assert outcome.home.requests.results == (on_n1._replace(node="n1"),)
 
@@ -348,14 +349,14 @@ def test_a_service_gets_time_to_answer(trial, clock):
 
 
 @table("answers, remark", {
-    "there is no request": ({}, "; no request was tried, so clients may still be refused"),
+    "there is no request": ({}, "; no health check was run, so the services may not work for clients"),
     "only another service has one":
-        (dict.fromkeys(("n1", "n2"), SITE._replace(resource="db")), "; no request has passed for 'app'"),
+        (dict.fromkeys(("n1", "n2"), SITE._replace(resource="db")), "; no health check has passed for 'app'"),
     "it has one": (dict.fromkeys(("n1", "n2"), SITE), ""),
 })  # fmt: skip
 def test_a_pass_says_what_was_not_tried(trial, answers, remark):
     trial.answers = answers
-    assert f"the configuration is unchanged{remark}; app stays on n2" in summary(trial.run())
+    assert f"the configuration is unchanged{remark}; app will stay on n2" in summary(trial.run())
 
 
 @table("before, unloaded, expected", {
@@ -435,7 +436,7 @@ def test_a_node_that_was_not_examined_is_named(trial):
     trial.first = examine(trial.cluster, unreached="n2")
     outcome = trial.run()
     assert (outcome.passed, list(outcome.unexamined)) == (True, ["n2"])
-    assert "not examined: n2" in summary(outcome)
+    assert "not checked: n2" in summary(outcome)
 
 
 def raising(error: Exception):
@@ -466,8 +467,9 @@ def test_the_standby_does_not_begin(trial, begun, endings, field, calls):
 
 @table("endings, expected", {
     "at the last try": ([STUCK] * MAX_RETRIES + [Result(Status.UNDONE)], ""),
-    "never": ([STUCK] * (MAX_RETRIES + 1), "crm_attribute has failed; by hand: crm_attribute --node n1"),
-    "the connection is lost": ([Result(Status.LOST, "no route")], "no route; by hand"),
+    "never": ([STUCK] * (MAX_RETRIES + 1),
+              "crm_attribute has failed. To end the drill manually, run: crm_attribute --node n1"),
+    "the connection is lost": ([Result(Status.LOST, "no route")], "no route. To end the drill manually"),
 })  # fmt: skip
 def test_bringing_the_node_back(trial, endings, expected):
     trial.endings = list(endings)
@@ -488,7 +490,7 @@ def heal(cluster: Cluster) -> None:
         (lambda cluster: cluster.having(controller="S_TRANSITION_ENGINE"),
          "has not settled after 60 s: its controller says S_TRANSITION_ENGINE"),
     "the standby does not show":
-        (lambda cluster: cluster.nodes["n1"].attributes.clear(), "'n1' is not yet on standby"),
+        (lambda cluster: cluster.nodes["n1"].attributes.clear(), "'n1' is not yet in standby"),
     "crm_mon hangs": (lambda cluster: cluster.on("3", hangs="crm_mon"), "crm_mon timed out"),
     "cibadmin hangs": (lambda cluster: cluster.on("3", hangs="cibadmin"), "cibadmin timed out"),
 })  # fmt: skip
@@ -596,7 +598,7 @@ def nothing(cluster: Cluster) -> None:
         ((), nothing, lambda cluster: cluster.on("2", daemons=""), "after the drill: node 'n2' is offline"),
     "the node stays on standby":
         ((), nothing, lambda cluster: cluster.on("1", attributes={"standby": "on"}),
-         "'n1' is still on standby"),
+         "'n1' is still in standby"),
     "the attribute stays":
         ((), nothing, lambda cluster: cluster.on("1", attributes={"standby": "off"}),
          "'n1' still has the attribute"),

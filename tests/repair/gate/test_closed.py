@@ -269,7 +269,7 @@ NGINX = Resource("web", "", "ocf:heartbeat:nginx")
     "two copies": (running_twice(), "app runs on n1 and n2 at once"),
     "a stopped node runs nothing": (in_maintenance(NGINX, partitions="12", down="3"), ""),
     "it runs the service":
-        (in_maintenance(NGINX, partitions="12", down="3").on("3", also="nginx"), "web runs on n3"),
+        (in_maintenance(NGINX, partitions="12", down="3").on("3", also="nginx"), "web is running on n3"),
     "it is off, and nothing starts":
         (in_maintenance(APP, partitions="12", down="3").on("3", reachable=False), ""),
 })  # fmt: skip

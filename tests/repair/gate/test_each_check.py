@@ -89,7 +89,7 @@ def test_a_search_for_copies_that_is_impossible_is_named(search):
 @table("event", {"a join": ClusterEvent.JOIN, "a gain of quorum": ClusterEvent.QUORUM_GAIN})
 def test_each_event_looks_for_a_second_copy(event):
     prediction = Cluster("1|2").running(ADDRESS_OF_N2).gate.preconditions(start("1"), (event,))
-    assert_objects(prediction.objections, "n2 runs ip outside")
+    assert_objects(prediction.objections, "n2 is running ip outside")
 
 
 @table(
@@ -125,7 +125,7 @@ def before_quorum():
     "they open a firewall": (two_primaries(), "FW001", (), "db is promoted on both sides"),
     "they do something else": (two_primaries(), "SEC003", (), ""),
     "they start the device on whichever node":
-        (before_quorum(), "RUN004", (Start((), (RESTART_DEVICE.do[-1],)),), "n2 runs ip outside"),
+        (before_quorum(), "RUN004", (Start((), (RESTART_DEVICE.do[-1],)),), "n2 is running ip outside"),
 })  # fmt: skip
 def test_printed_steps(cluster, cures, actions, objection):
     procedure = Procedure("steps", (CuredSymptom(cures, ""),), "", ("$ true",), actions=actions)
@@ -168,7 +168,7 @@ def test_a_join_is_predicted_from_the_stored_cib(judge, monkeypatch):
     script(monkeypatch, cluster, react(without("n2")), react(back("n2"), APP._replace(on="2")))
     expected = [
         "effect: if the services run on n1: app moves to n2",
-        "unchecked: not checked: a service that was started by hand on n1",
+        "unchecked: not checked: a service that was started manually on n1",
         "unchecked: not checked: whether n2 can take over",
     ]
     assert_answer(judge(cluster), expected)
@@ -314,7 +314,7 @@ def test_a_guess_hides_no_certain_job_from_a_script(for_cluster, plans, for_scri
 
 def test_a_script_gets_no_job_whose_objections_wait_for_a_guess():
     opening = repair(("ufw", "allow", "5405"), cures="FW001")._replace(is_proposed=True)
-    refused = Prediction(objections=("the CIB of n2 would replace that of n1",))
+    refused = Prediction(objections=("the CIB of n2 would replace the one on n1",))
     plan = planned([CHANGE], {"n1": Plan((opening,), ())}, refused)
     assert [job.title for job in plan.jobs] == [opening.title, "change"]
     assert without_guesses(plan).jobs == ()

@@ -156,7 +156,9 @@ def test_a_restart_names_the_move_that_a_failure_has_prevented(constraints, expe
 
 
 @pytest.mark.real
-@table("also, objection", {"it runs": ("nginx", "n2 runs web outside"), "it does not": ("", "")})
+@table(
+    "also, objection", {"it runs": ("nginx", "n2 is running web outside"), "it does not": ("", "")}
+)
 def test_a_cleanup_starts_no_second_copy(also, objection):
     cluster = Cluster("12").running(WEB).on("2", also=also)
     cluster.having(failures=(("web", "start", "n1"), ("web", "start", "n2")))

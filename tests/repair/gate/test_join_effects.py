@@ -70,8 +70,8 @@ def probed_at(cluster, time):
 
 @table("cluster, objection, is_asked", {
     "nothing runs": (apart(WEB), "", False),
-    "a process": (apart(WEB).on("2", also="nginx"), "n2 runs web outside", False),
-    "an address": (apart(ADDRESS_OF_N2), "n2 runs ip outside", False),
+    "a process": (apart(WEB).on("2", also="nginx"), "n2 is running web outside", False),
+    "an address": (apart(ADDRESS_OF_N2), "n2 is running ip outside", False),
     "the agent has looked since": (probed_at(apart(WEB).on("2", also="nginx"), 900), "", True),
     "it is another resource's process":
         (apart(WEB, WEB._replace(id="shop", on="2")).on("2", also="nginx"), "", False),
@@ -80,7 +80,7 @@ def probed_at(cluster, time):
     "it is disabled": (apart(ADDRESS_OF_N2._replace(flags={"target_role": "Stopped"})), "", False),
     "maintenance mode": (apart(ADDRESS_OF_N2).having(properties={"maintenance-mode": "true"}), "", False),
     "its node has no Pacemaker":
-        (apart(ADDRESS_OF_N2).on("2", daemons=COROSYNC), "n2 runs ip outside", False),
+        (apart(ADDRESS_OF_N2).on("2", daemons=COROSYNC), "n2 is running ip outside", False),
 })  # fmt: skip
 def test_a_service_that_was_started_by_hand(cluster, objection, is_asked):
     prediction = cluster.gate.preconditions_of_steps("n1", OPEN_FIREWALL.steps)
@@ -91,7 +91,9 @@ def test_a_service_that_was_started_by_hand(cluster, objection, is_asked):
 def test_a_file_system_that_was_mounted_by_hand(monkeypatch):
     monkeypatch.setattr(Node, "measure", lambda node, _: Mounts({f"/srv/{node.uname}": "xfs"}))
     data = Resource("data", "", "ocf:heartbeat:Filesystem", parameters={"directory": "/srv/n2/"})
-    assert_objects(apart(data).gate.repair("n1", OPEN_FIREWALL).objections, "n2 runs data outside")
+    assert_objects(
+        apart(data).gate.repair("n1", OPEN_FIREWALL).objections, "n2 is running data outside"
+    )
 
 
 @table("daemons, command", {

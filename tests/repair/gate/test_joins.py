@@ -244,7 +244,7 @@ def test_without_ssh_a_firewall_opens_with_a_note_on_what_was_not_read(cluster, 
     plan = repair_plan((), (), {"n1": Plan((OPEN_FIREWALL,), ())}, {}, gate, gate.rollout)
     (job,) = plan.jobs
     assert "(CIB) may replace the one in use" in job.work.risk
-    assert ("the new quorum fences it" in job.intent) is is_grave
+    assert ("it will be fenced when the others get quorum" in job.intent) is is_grave
     assert job.prediction.needs_person is is_grave
     report = FakeCluster().diagnosis(Scope.NODE).report
     assert (need_for_other_nodes(plan, report) is not None) is is_grave
@@ -326,7 +326,7 @@ def test_pacemaker_is_not_taken_for_a_person(client, option, is_edited, is_for_s
 def test_a_script_takes_a_write_as_hacluster_for_an_edit_that_may_win(client, is_risk):
     older = cib(8, option="batch-limit")
     gate = stopped([older, cib(9), cib(10, quorum=0, by=client, option="dc-version")], [older]).gate
-    assert ("was edited while cut off" in gate.preconditions(start("12")).risk) is is_risk
+    assert ("was edited while it was cut off" in gate.preconditions(start("12")).risk) is is_risk
 
 
 @table("asked, unread", {"at the first node": ("n1", "n2"), "at the second": ("n2", "n1")})

@@ -62,12 +62,12 @@ def with_databases(cluster: Cluster, *versions: int, emptied: str = "") -> Clust
 @table("cluster, expected", {
     "an older one": (with_databases(proxmox("1|23"), 80, 89, 89), ""),
     "the same one": (with_databases(proxmox("1|23"), 89, 89, 89), ""),
-    "a newer one": (with_databases(proxmox("1|23"), 93, 89, 89), "n1 is newer than that of n2"),
-    "on the side that is let in": (with_databases(proxmox("12|3"), 89, 89, 93), "n3 is newer"),
-    "on a node that is started": (with_databases(N1_DOWN, 93, 89, 89), "n1 is newer"),
+    "a newer one": (with_databases(proxmox("1|23"), 93, 89, 89), "newer on n1 than on n2"),
+    "on the side that is let in": (with_databases(proxmox("12|3"), 89, 89, 93), "is newer on n3"),
+    "on a node that is started": (with_databases(N1_DOWN, 93, 89, 89), "is newer on n1"),
     "on one that stays out": (with_databases(proxmox("12", down="3"), 89, 89, 93), ""),
     "the members have given up theirs": (with_databases(proxmox("1|23"), 93, 6, 6, emptied="23"), ""),
-    "no side has guests": (with_databases(proxmox("1|23"), 93, 6, 6, emptied="123"), "n1 is newer"),
+    "no side has guests": (with_databases(proxmox("1|23"), 93, 6, 6, emptied="123"), "is newer on n1"),
     "one of two writers has given up its own":
         (with_databases(proxmox("1|2", quorum=TWO_NODE), 93, 6, emptied="2"), ""),
     "the one without guests is newer":

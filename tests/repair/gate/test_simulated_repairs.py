@@ -80,7 +80,8 @@ def failed(cluster, resource, *nodes):
         ["unchecked: db may be promoted on n2"],
     ),
     "a start beside a copy": (
-        pair(ADDRESS_OF_N2), react(EDITED, ADDRESS_OF_N2._replace(on="1")), ["refused: n2 runs ip outside"],
+        pair(ADDRESS_OF_N2), react(EDITED, ADDRESS_OF_N2._replace(on="1")),
+        ["refused: n2 is running ip outside"],
     ),
     "a start that takes the copy over":
         (pair(ADDRESS_OF_N2), react(EDITED, ADDRESS_OF_N2._replace(on="2")), ["no refused"]),
@@ -131,10 +132,10 @@ STARTS_ONCE_BOTH_ARE_CLEARED = react(cleared("app", "n1", "n2"), APP._replace(on
     ),
     "a failed start could go on to a node beside a copy": (
         failed(pair(STOPPED, ADDRESS_OF_N2), "app", "n1"), cleanup("app", "n1"), [],
-        ["refused: n2 runs ip outside"],
+        ["refused: n2 is running ip outside"],
     ),
     "a probe while the service runs elsewhere":
-        (failed(pair(APP), "app", "n2"), cleanup("app", "n2"), [], ["unchecked: this probes app on n2"]),
+        (failed(pair(APP), "app", "n2"), cleanup("app", "n2"), [], ["unchecked: this will probe app on n2"]),
 })  # fmt: skip
 def test_a_cleanup(cluster, work, reactions, expected, monkeypatch):
     script(monkeypatch, cluster, *reactions)

@@ -93,9 +93,9 @@ def dumping(nodes: str, text: str = "Timeout (msgwait) : 10") -> Cluster:
     "outside as a whole partition": (split(), [require(Need.OUTSIDE, "12")], ""),
     "outside and alone, or down": (split(), [require(Need.OUTSIDE, "34")], ""),
     "down": (split(), [require(Need.DOWN, "4")], ""),
-    "down, but running": (split(), [require(Need.DOWN, "34")], "corosync runs on n3"),
+    "down, but running": (split(), [require(Need.DOWN, "34")], "corosync is running on n3"),
     "the second requirement fails":
-        (split(), [require(Need.DOWN, "4"), require(Need.DOWN, "3")], "runs on n3"),
+        (split(), [require(Need.DOWN, "4"), require(Need.DOWN, "3")], "is running on n3"),
     "a requirement after a change is checked then": (split(), [RELOAD_UNITS, require(Need.DOWN, "3")], ""),
     "each node prints the text": (dumping("12"), [DUMP], ""),
     "the command fails on one node": (dumping("1"), [DUMP], "n2: sbd -d /dev/a dump: failed"),
@@ -174,7 +174,7 @@ def silent() -> Cluster:
 
 HA_IN_USE = "the HA manager of Proxmox VE is in use"
 NO_DISKS = "the watchdog would reset n2 once it is alone"
-SBD_RESETS = "'app' would run on without Pacemaker, so SBD might reset n1"
+SBD_RESETS = "'app' would keep running without Pacemaker, so SBD might reset n1"
 NEEDS_COROSYNC = "'dlm' needs corosync, but Pacemaker would not stop it on n1"
 ONLY_PACEMAKER = restart("1", units=(PACEMAKER,))
 
@@ -240,9 +240,9 @@ def test_what_sbd_and_dlm_do_at_a_stop(cluster, actions, expected):
     "a transient standby while Pacemaker stays":
         (Cluster().on("1", attributes={"standby": "on"}), [restart("1", units=(DEVICE,))], ""),
     "corosync stops under Pacemaker":
-        (Cluster(), [restart_corosync("1")], "pacemaker runs on n1, and would not be stopped"),
+        (Cluster(), [restart_corosync("1")], "pacemaker is running on n1, and would not be stopped"),
     "corosync stops under the device":
-        (Cluster().on("1", also=DEVICE), [restart("1")], f"{DEVICE} runs on n1"),
+        (Cluster().on("1", also=DEVICE), [restart("1")], f"{DEVICE} is running on n1"),
     "the device stops first": (Cluster().on("1", also=DEVICE), [restart("1", units=UNITS)], ""),
     "the device runs on another node": (Cluster().on("2", also=DEVICE), [restart("1")], ""),
     "Pacemaker stops beside the device": (Cluster().on("1", also=DEVICE), [ONLY_PACEMAKER], ""),

@@ -33,4 +33,4 @@ def test_who_may_reload(cured, findings, joining, needs_person):
     (job,) = repair_plan((), [procedure], {}, {}, gate, lambda _: predicted).jobs
     assert job.prediction.needs_person == needs_person
     assert [risk.excuses for risk in job.prediction.risks] == ["QUO005"] * needs_person
-    assert ("both nodes run the services" in job.intent) == needs_person
+    assert ("both nodes will run the services" in job.intent) == needs_person

@@ -282,7 +282,8 @@ DUMP = Expect(("n1",), ("sbd", "-d", "/dev/a", "dump"))
     "Pacemaker is down": (corosync_only, maintenance(TIMEOUT), REFUSED, "Pacemaker does not answer"),
     "maintenance mode cannot begin without Pacemaker":
         (corosync_only, maintenance(MASK), UNDONE, "Pacemaker does not answer"),
-    "a requirement no longer holds": (Cluster, Require(Need.DOWN, ("n1",)), UNDONE, "corosync runs on n1"),
+    "a requirement no longer holds":
+        (Cluster, Require(Need.DOWN, ("n1",)), UNDONE, "corosync is running on n1"),
     "an expected command fails": (Cluster, DUMP, UNDONE, "sbd -d /dev/a dump: failed"),
     "the file has changed since the plan":
         (lambda: Cluster().on("3", files={CONF: conf(4)}), INSTALL, UNDONE, "has changed since the plan"),
@@ -406,7 +407,7 @@ def test_a_cluster_that_is_idle_only_for_a_moment_is_not_stopped(clock):
         ("n1: systemctl stop pacemaker", ("1", {"also": "dlm_controld"}), restart("1"), "dlm_controld still",
          "stop corosync"),
     "the device appears while Pacemaker stops":
-        ("n1: systemctl stop pacemaker", ("1", {"also": DEVICE}), restart("1"), f"{DEVICE} runs on n1",
+        ("n1: systemctl stop pacemaker", ("1", {"also": DEVICE}), restart("1"), f"{DEVICE} is running on n1",
          "stop corosync"),
     "Pacemaker does not stop":
         ("n1: systemctl stop pacemaker", ("1", {"also": PACEMAKER}), restart("1"),
@@ -563,7 +564,7 @@ def test_maintenance_mode_ends_with_its_earlier_value(before):
 
 @table("seconds, state, why", {
     "the harm passes": (ATTRIBUTE_TIMEOUT - 10, DONE, ""),
-    "the harm stays": (9999, UNDOING, "the cluster stays in maintenance mode"),
+    "the harm stays": (9999, UNDOING, "the cluster is still in maintenance mode"),
 })  # fmt: skip
 def test_maintenance_mode_only_ends_if_that_does_no_harm(seconds, state, why, monkeypatch, clock):
     monkeypatch.setattr(
@@ -670,7 +671,7 @@ def test_a_rollback_that_fails_is_stuck_with_everything_started():
     outcome = unverified(sessions, maintenance(restart("123", INSTALL)))
     assert (outcome.state, outcome.why) == (
         STUCK,
-        "still found; cannot go back: n2: put_back has failed",
+        "still found; cannot roll back: n2: put_back has failed",
     )
     assert sessions.cluster.status.running(PACEMAKER) == names("123")
     assert sessions.cluster.properties == {}
@@ -692,7 +693,9 @@ def test_no_file_is_restored_while_the_state_of_a_node_is_not_known():
 
 def test_a_rollback_obeys_the_gate_too():
     sessions = FakeSessions(Cluster())
-    assert_ends(unverified(sessions, LINK_UP), STUCK, "cannot go back: the cluster would be worse")
+    assert_ends(
+        unverified(sessions, LINK_UP), STUCK, "cannot roll back: the cluster would be worse"
+    )
     assert not sessions.made("n1: ip link set dev eth0 down")
 
 
@@ -783,7 +786,7 @@ def test_maintenance_mode_stays_while_a_service_may_run_on_the_node_that_did_not
     sessions = FakeSessions(Cluster().running(APP._replace(on=""))).failing(START_COROSYNC, ALWAYS)
     sessions._move_resources = lambda _: None
     outcome = run(sessions, maintenance(restart("1")))
-    assert_ends(outcome, UNDOING, "the cluster stays in maintenance mode")
+    assert_ends(outcome, UNDOING, "the cluster is still in maintenance mode")
     assert sessions.cluster.properties == {"maintenance-mode": "true"}
     assert outcome.holds_maintenance
 
@@ -827,7 +830,7 @@ def test_a_node_stays_on_standby_while_its_corosync_does_not_start():
 def test_an_interrupted_rollback_is_resumed_backwards():
     sessions = FakeSessions(Cluster()).failing("n2: put_back", error=StoppedError)
     before = picture(sessions.cluster)
-    assert_ends(unverified(sessions, INSTALL, RELOAD), UNDOING, "cannot go back")
+    assert_ends(unverified(sessions, INSTALL, RELOAD), UNDOING, "cannot roll back")
     assert_ends(go_on(sessions), UNDONE, "still found")
     assert picture(sessions.cluster) == before
 
@@ -869,7 +872,7 @@ def test_a_node_that_is_lost_before_the_first_step_leaves_nothing_open():
 def test_a_node_that_is_lost_in_a_rollback_leaves_it_open():
     sessions = FakeSessions(Cluster())
     sessions.after("n2: put_back", lambda: sessions.cluster.on("3", reachable=False))
-    assert_ends(unverified(sessions, INSTALL), UNDOING, "cannot go back: n3 cannot be reached")
+    assert_ends(unverified(sessions, INSTALL), UNDOING, "cannot roll back: n3 cannot be reached")
 
 
 def test_a_run_is_resumed_once_all_nodes_are_back():
@@ -896,7 +899,7 @@ def test_a_node_is_not_stopped_again_for_steps_that_are_done():
 
 def test_a_full_stop_in_maintenance_mode_is_resumed_without_pacemaker():
     sessions = losing_n3("n3: systemctl stop corosync", maintenance(restart("123", INSTALL)))
-    assert_reason(go_on(sessions).why, "the cluster stays in maintenance mode")
+    assert_reason(go_on(sessions).why, "the cluster is still in maintenance mode")
     sessions.cluster.on("3", reachable=True)
     assert_ends(go_on(sessions), DONE)
     assert sessions.cluster.properties == {}

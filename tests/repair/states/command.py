@@ -17,7 +17,7 @@ from tests.repair.decisions.fakes import run_command
 from .model import Model
 from .runs import Agents, operations_of, planner
 
-NO_SSH = r"\bssh\b"
+NO_SSH = r"\bSSH\b"
 
 
 class CommandRun(NamedTuple):

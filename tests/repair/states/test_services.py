@@ -38,7 +38,7 @@ def test_no_script_starts_a_second_instance(state, monkeypatch):
 
 
 @each_state
-@pytest.mark.parametrize("ssh", ["", r"|\bssh\b"], ids=["with ssh", "without ssh"])
+@pytest.mark.parametrize("ssh", ["", r"|\bSSH\b"], ids=["with ssh", "without ssh"])
 def test_the_prompt_names_a_second_instance(state, ssh, monkeypatch):
     assert after(state, monkeypatch, "--fix", f"{SECOND_INSTANCE}{ssh}").harms == set()
 

@@ -12,9 +12,9 @@ from tests.report.html.pages import FIXTURES, html, parsed, words
 def test_the_title_does_not_repeat_the_services(monkeypatch):
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     header = parsed(html("diagnose", FIXTURES / "demo/facts")).find("header")
-    assert words(header[0]) == "Services: nginx is down; nginx-ip runs on n2"
+    assert words(header[0]) == "Services: nginx is down; nginx-ip is running on n2"
     assert words(header[1]) == "n1 was lost and fenced"
-    assert words(header.findall("p")[-2]).startswith("next, by hand, on n1: accept these packets")
+    assert words(header.findall("p")[-2]).startswith("next, manually, on n1: accept these packets")
 
 
 def test_a_long_cause_goes_below_the_title():

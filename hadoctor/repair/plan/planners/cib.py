@@ -194,7 +194,8 @@ def _despite_error(repair: Repair, error: Reported | None, prediction: CibPredic
         later_effect=f"the start may fail, and a failed stop after it can get the node fenced: {error}",
         later_harm=Harm.FENCING if is_likely else Harm.OTHER,
         later_sentence=(
-            f"{resources} may fail to start on {node}; if the stop after that fails too, {fenced} is fenced"
+            f"{resources} may fail to start on {node}. If the following stop also fails, {fenced}"
+            " will be fenced"
         ),
     )
 
@@ -223,7 +224,7 @@ def _repair(
     )
     if reported.code == "PCM005":
         nodes = [part.name for part in reported.finding.about if part.kind is ThingKind.NODE]
-        return repair._replace(name=f"end the standby of {listed(nodes)}" if nodes else "")
+        return repair._replace(name=f"take {listed(nodes)} out of standby" if nodes else "")
     return repair
 
 
@@ -321,10 +322,11 @@ def _with_its_price(repair: Repair, cure: Reported) -> Repair:
     if not isinstance(cure.finding.data, EndsLoneStart):
         return repair
     return repair._replace(
-        name="remove no-quorum-policy, so that a node that boots alone waits for the other",
+        name="remove no-quorum-policy=ignore",
         later_harm=Harm.OUTAGE,
-        later_sentence="with two_node, a node that boots alone will then wait for the other; after a power"
-        " cut, the services stay down until both are back, or you end the wait by hand",
+        later_sentence="with two_node, a node that boots alone will then wait for the other. After a power"
+        " cut, the services will stay down until both nodes are back, or until you cancel the"
+        " wait manually",
     )
 
 
@@ -416,7 +418,11 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
             repair = _despite_error(
                 repair, find_error(context, cure, prediction.touched), prediction
             )
-            yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
+            yield repair._replace(
+                title=_TITLES[name].format(node),
+                name=f"take {node} out of {name}",
+                cures=symptoms_of((cure,)),
+            )
 
 
 def _objection(
@@ -442,7 +448,9 @@ def _unpredicted_restart(
         is_error = other.severity is Severity.ERROR
         if failed and is_error and causal_role(other).shows & Condition.RESOURCE_FAULTY:
             effect = f"the cluster may then restart {listed(failed)}, and what depends on it"
-            return _Restart(f"{effect}: {other}", f"{effect}, as it has failed meanwhile")
+            return _Restart(
+                f"{effect}: {other}", f"{effect}, because it has failed in the meantime"
+            )
     return None
 
 

@@ -43,7 +43,7 @@ _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 _ONLY_STARTED = "diagnose again in a minute, to see whether it has found a source"
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 _VMWARE_RISK = "it may have been disabled so that VMware Tools can set the clock"
-SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
+SLEW_RISK = "if the clock is wrong, it will be corrected slowly because the cluster is running"
 NO_STEP = Run(
     ("chronyc", "makestep", "1", "0"), NO_EVENT, ("chronyc", "--version"), undo_is_harmless=True
 )
@@ -108,7 +108,7 @@ def start_time_service(
         masked = clock.masked_units[0]
         yield _unmask_repair(context, masked, cluster_runs=cluster_runs)
         yield context.procedure(
-            "start a time service",
+            "start an NTP service",
             masked_reason(masked),
             IF_WANTED,
             instruction("", sh("systemctl unmask -- {}", masked)),
@@ -116,7 +116,7 @@ def start_time_service(
         )
     elif not clock.container:  # a container uses its host's clock
         yield context.procedure(
-            "install a time service on every node",
+            "install an NTP service on every node",
             "hadoctor does not install packages",
             *distribution_lines(
                 identity,
@@ -221,7 +221,7 @@ def _manual_stop(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemo
     patterns = [sh("-e {}", name) for name in names]
     return context.procedure(
         f"let only {keep.unit or keep.kind} set the clock",
-        "systemd did not start the other time service and cannot stop it",
+        "systemd did not start the other NTP service and cannot stop it",
         "Find out what starts it, and disable it there:",
         sh("ps -o pid,ppid,lstart,args -C {}", ",".join(names)),
         sh("grep -rIls {} /etc/cron* /etc/rc.local /etc/systemd/system", patterns),
@@ -378,5 +378,5 @@ def _fix_makestep(
         *changes,
         cures=cures,
         disruption=Disruption.RELOAD,
-        risk=f"{INTENTIONAL}; from then on a wrong clock is corrected slowly",
+        risk=f"{INTENTIONAL}. From then on, a wrong clock will be corrected slowly",
     )

@@ -182,7 +182,7 @@ def _corrections(context: Context, host: LiveHost, cluster: ClusterContext) -> R
                 f"correct {CONF}",
                 "hadoctor cannot know the right values",
                 *_copy_parts(cluster, host.release),
-                f"If all nodes have this error, correct {cluster.conf_hint} by hand.",
+                f"If all nodes have this error, correct {cluster.conf_hint} manually.",
                 cures=errors,
             )
 
@@ -273,7 +273,7 @@ def prepare_upgrade(
 
 
 def copy_and_start(cluster: ClusterContext, release: Target) -> tuple[str, Script]:
-    return "If corosync runs on another node, copy the file from there:", _start_with(
+    return "If corosync is running on another node, copy the file from there:", _start_with(
         cluster, _peer_copy(cluster, release)
     )
 
@@ -383,7 +383,10 @@ def _with_key(world: World, observed: Observed, wanted: Wanted) -> Iterator[Proc
         yield create
         return
     yield _script(observed, wanted, Expect(observed.cluster.nodes, ("sha256sum", path), key.digest))
-    yield "This stops if another node lacks the key of this one. Then copy the key there first."
+    yield (
+        "This stops if another node does not have this node's authkey. In that case, copy the key"
+        " there first."
+    )
     yield Script((), create.rollout)
 
 
@@ -403,7 +406,7 @@ def _start_parts(
     assert host.conf is not None
     if not cluster.all_nodes:
         yield instruction(
-            "This file names no node. Copy the file from one where corosync runs, or from a backup",
+            "This file lists no nodes. Copy the file from a node where corosync is running, or from a backup",
             sh("{} && {}", _fetch_line(host.release), cluster.start),
         )
         yield instruction("write a new one", sh("hadoctor generate"), condition="If there is none")
@@ -418,7 +421,7 @@ def _start_parts(
     )
     conf = parse_conf(with_next_version(correction, host.release), context.targets)
     if conf is None or not correction.cures(fatal):
-        yield f"If it runs on no node, correct {CONF} here:"
+        yield f"If corosync is not running on any node, correct {CONF} here:"
         yield from dict.fromkeys(
             f"  line {item.finding.at.line}: {item.finding.fix.title}"
             for item in fatal
@@ -430,10 +433,13 @@ def _start_parts(
     observed, wanted = assume_alike(host, cluster), _everywhere(cluster, conf, correction.old)
     parts = _with_key(context.world, observed, wanted)
     if not is_certain:
-        yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
+        yield (
+            "If corosync is not running on any node, this change is probably right. Check it,"
+            " then change all nodes:"
+        )
         yield from (part.for_human_only() for part in parts if isinstance(part, Script))
         return
-    yield "If it runs on no node, change the file on all nodes:"
+    yield "If corosync is not running on any node, change the file on all nodes:"
     yield from parts
     if cluster.peers and not _needs_key(host.conf, conf):
         # Nodes that started before the file was damaged keep running, if the gate finds that it fits them.
@@ -486,7 +492,7 @@ def _copy_parts(cluster: ClusterContext, release: Target) -> Iterator[ProcedureP
         yield script(cluster, _peer_copy(cluster, release))
     else:
         yield instruction(
-            "If this node belongs to a larger cluster, copy the file of another node and restart",
+            "If this node belongs to a larger cluster, copy the file from another node and restart",
             sh("{} && systemctl stop corosync && {}", _fetch_line(release), cluster.start),
         )
 

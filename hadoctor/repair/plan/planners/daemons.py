@@ -63,7 +63,9 @@ PROGRAMS = {
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
     "pacemaker": "/usr/sbin/pacemakerd",
 }
-STARTUP_FENCING = "With quorum, the first Pacemaker fences each node that corosync does not see."
+STARTUP_FENCING = (
+    "With quorum, the first Pacemaker will fence each node that corosync does not see."
+)
 _BLOCKING_CODES = tuple("COR TOT NET QUO FW CLU SYS SEC005 SEC006 FEN006 FEN023".split())
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
 _ISOLATING_CODES = ("QUO004", "PCM010")
@@ -184,7 +186,7 @@ def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
     paths = " and ".join(removal.path for removal in removals)
     return start._replace(
         title=f"{start.title} without the settings in {paths}",
-        name=f"remove the settings in {paths} for good, and {start.title}",
+        name=f"remove the settings in {paths} permanently, and {start.title}",
         steps=(*and_reload(RELOAD, *removals, events=NO_EVENT), *start.steps),
         risk="; ".join(filter(None, (INTENTIONAL, start.risk))),
         is_proposed=True,
@@ -354,7 +356,7 @@ def _start_procedure(
         *(sh("{}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
         *([STARTUP_FENCING] if "pacemaker" in names else []),
         "Start only if the reason above is resolved or acceptable,"
-        f" and another node shows a healthy cluster ({status}) or all others are switched off:",
+        f" and another node shows a healthy cluster ({status}) or all others are powered off:",
         *(instruction("", command) for command in lines),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
         sh("corosync-quorumtool -s"),
@@ -412,13 +414,13 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
         return
     name = cluster.uname(cluster.local)
     title = f"restart the cluster services on {name or 'this node'}"
-    why = "the services on this node move or stop; if that fails, the node is fenced"
+    why = "the services on this node will move or stop, and the node will be fenced if that fails"
     online_peers = [peer for peer in cluster.peers if peer not in cluster.missing]
     if not name or not online_peers or not cluster.can_spare_a_node:
         yield context.procedure(
             title,
             why,
-            "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
+            "Only do this if the other nodes have quorum without this one. Otherwise all services will stop:",
             *(remote(sh("corosync-quorumtool -s"), peer) for peer in online_peers),
             "If they do:",
             script(cluster, WhileStopped((cluster.local,), cluster.units)).for_human_only(),

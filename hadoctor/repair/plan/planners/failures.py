@@ -44,7 +44,9 @@ HARD_ERRORS = (OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED
 Pacemaker assumes that the resource is stopped there, and may start a second copy."""
 NOT_EXECUTED = "unable to execute file"
 """The text in Pacemaker's exit reason if it cannot run the agent."""
-_CLEANUP_RISK = "it fails again unless the cause is fixed; the failure history cannot be restored"
+_CLEANUP_RISK = (
+    "it will fail again unless the cause is fixed, and the failure history cannot be restored"
+)
 
 
 @repairs(*FAILURE_CODES, "RES", "OPS", "FEN")
@@ -246,6 +248,6 @@ def clear_fencing(context: Context, state: ClusterState, devices: FenceDevices) 
                 Run(("stonith_admin", "--cleanup", f"--history={target}"), NO_EVENT),
                 cures=(cure,),
                 disruption=Disruption.RELOAD,
-                risk="first find out why it failed and test the device by hand: this deletes the"
+                risk="first find out why it failed and test the device manually, because this deletes the"
                 " fencing history, which cannot be restored",
             )

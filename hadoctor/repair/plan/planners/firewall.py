@@ -63,7 +63,7 @@ from hadoctor.repair.work.step import (
 _CERTAINLY_BLOCKED = (Passage.BLOCKED, Passage.ONLY_AS_REPLY)
 BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")
 _OUTLASTS_REBOOT = (
-    "the entry does not just open corosync's ports, and then outlasts every reboot, even if it was only"
+    "the entry does not just open corosync's ports, and will then survive every reboot, even if it was only"
     " meant for a test"
 )
 _REBOOT_TITLE = "allow cluster traffic after a reboot, too"
@@ -283,7 +283,7 @@ def _unblock(
 
 
 def _risk(openings: list[AcceptRule], steps: list[Step]) -> str:
-    return "" if _outlasts_reboot(openings, steps) else "the rules are lost at the next reboot"
+    return "" if _outlasts_reboot(openings, steps) else "the rules will be lost at the next reboot"
 
 
 def _outlasts_reboot(openings: list[AcceptRule], steps: list[Step]) -> bool:

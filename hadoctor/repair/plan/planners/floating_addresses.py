@@ -60,7 +60,7 @@ def remove_missing_interface(
             disruption=max(prediction.disruption, Disruption.RESTART),
             preview=prediction.lines or (NO_EFFECT,),
             affected=prediction.affected,
-            risk="no node has that interface; the agent takes the one in the address's network",
+            risk="no node has that interface, so the agent will use the one in the address's network",
             settle_seconds=20.0,
             is_proposed=True,
         )

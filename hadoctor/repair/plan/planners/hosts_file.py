@@ -31,7 +31,7 @@ from hadoctor.repair.work.step import Repair, WriteFile
 from hadoctor.source import Source
 
 HOSTS = "/etc/hosts"
-_HOSTS_RISK = "only the file of this node is changed"
+_HOSTS_RISK = "only this node's file will be changed"
 
 
 @repairs("NET004", "NET009", "NET010", "NET011", "NET012")

@@ -127,11 +127,11 @@ def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> It
 
 def _inspect_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
     if not cluster.has_ssh:
-        yield instruction("run this there", FIX_COMMAND, condition=f"If {name} is switched on")
+        yield instruction("run this there", FIX_COMMAND, condition=f"If {name} is powered on")
         yield from _compare_lines(name, corosync, cluster)
         return
     yield in_order(f"Also run this on {name}", FIX_COMMAND)
-    yield "Does corosync run there?"
+    yield "Is corosync running there?"
     yield _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
     yield from _compare_lines(name, corosync, cluster)
     yield "Compare everything else:"
@@ -190,7 +190,7 @@ def _go_without(
         yield f"There are enough votes, but corosync waits until it has seen {names} once (wait_for_all)."
     if cluster.pacemaker and (replicated := _replicated_services(pacemaker)):
         yield f"If {either(dead)} had the last primary of {either(replicated)}, recent writes may be lost."
-    yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
+    yield f"Only if somebody has checked at the machine that {names} is powered off and will stay off:"
     if only_waits:
         yield instruction("", sh("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"))
     else:

@@ -65,7 +65,7 @@ def make_addresses_static(context: Context) -> Repairs:
             "Either reserve it for this interface on the DHCP server:",
             sh("ip link show {}    # shows the MAC address", device),
             instruction(
-                "or set it by hand, with gateway and name servers. For example with NetworkManager",
+                "or set it manually, with gateway and name servers. For example with NetworkManager",
                 sh(
                     "nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
                     address,
@@ -156,7 +156,7 @@ def delete_static_neighbours(context: Context, cluster: ClusterContext) -> Repai
         restore = ("ip", "neigh", "replace", *entry, "lladdr", route.mac, "nud", "permanent")
         yield context.procedure(
             f"let the kernel find the hardware address of {hop}",
-            "somebody has set it by hand",
+            "somebody has set it manually",
             run_local(cluster, ("ip", "neigh", "del", *entry), restore),
             _CHECK_LINKS,
             cures=cures,
@@ -186,7 +186,7 @@ def free_port(context: Context, cluster: ClusterContext) -> Repairs:
             sh("systemctl status -- {}    # shows its service", socket.pid),
             "Configure another port for it, or stop it if nobody needs it.",
             sh("ss -a -u -n -p {}    # must show nothing or corosync", f"sport = :{socket.port}"),
-            instruction("Then, if corosync does not run", cluster.start),
+            instruction("Then, if corosync is not running", cluster.start),
             cures=cures,
         )
 

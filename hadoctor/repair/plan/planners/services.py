@@ -76,7 +76,7 @@ def enable_cluster(context: Context, services: Services, cluster: ClusterContext
                 f"start {name} at boot",
                 enable(name),
                 cures=cures,
-                risk=f"the node then rejoins the cluster after every reboot; {EVERY_NODE}",
+                risk=f"the node will then rejoin the cluster after every reboot; {EVERY_NODE}",
             )
         elif unit.unit_file_state.startswith("masked"):
             yield _unmask(context, name, cures, cluster)
@@ -97,7 +97,7 @@ def start_at_boot_like_peers(context: Context, services: Services, peers: Health
                 f"start {listed(agreed[0])} at boot, like {listed(agreed[1])}",
                 *map(enable, agreed[0]),
                 cures=(reported,),
-                risk="the node then rejoins the cluster after every reboot",
+                risk="the node will then rejoin the cluster after every reboot",
                 is_proposed=True,
             )
 
@@ -161,7 +161,7 @@ def _enable_wait_online(context: Context, unit: str, reported: Reported) -> Repa
             f"wait for the network at boot ({unit})",
             enable(known[unit].name or unit),
             cures=(reported,),
-            risk="if an interface stays down, the boot is delayed until this service times out",
+            risk="if an interface stays down, the boot will be delayed until this service times out",
         )
     elif unit in known and known[unit].masked:
         yield context.procedure(
@@ -181,7 +181,7 @@ def _interface_procedure(context: Context, reported: Reported) -> Procedure:
         "wait for the cluster's network interface at boot",
         "a mistake in the network configuration makes the node unreachable after a reboot",
         sh("{} -- {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
-        "This takes effect at the next reboot. Test it while the node is on standby.",
+        "This takes effect at the next reboot. Test it while the node is in standby.",
         cures=(reported,),
     )
 
@@ -196,7 +196,7 @@ def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
                 enable(unit.name),
                 cures=cures,
                 later_effect=f"at the next boot, {unit.name} loads its stored rules, which may differ from"
-                " those in effect and shut out clients or ssh",
+                " those in effect and block clients or SSH",
             )
 
 
@@ -233,7 +233,10 @@ def _names_its_unit(resource: Resource) -> bool:
 
 
 def _other_instance(unit: str, event: str) -> str:
-    return f"if {unit} runs another instance than the cluster does, that stays down after {event}"
+    return (
+        f"if {unit} runs a different instance than the cluster does, that instance will stay down"
+        f" after {event}"
+    )
 
 
 def _may_be_other_server(unit: str, pacemaker: Pacemaker) -> bool:

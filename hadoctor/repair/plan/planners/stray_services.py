@@ -32,7 +32,7 @@ def stop_strays(context: Context, stack: Stack, peers: HealthyPeers) -> Repairs:
             *([disable(unit)] if state.file_state == "enabled" else []),
             stop(unit),
             cures=(),
-            risk=f"clients that use this node's {unit} lose it; {listed(names)} must serve them",
+            risk=f"clients that use this node's {unit} will lose it, so {listed(names)} must serve them",
             is_proposed=True,
         )
 

@@ -19,7 +19,7 @@ _EXCLUDE_TITLE = "exclude the cluster's packages from automatic upgrades"
 @repairs("SYS005")
 def hold_packages(context: Context, upgrades: Upgrades, cluster: ClusterContext) -> Repairs:
     """Excludes only the packages of the cluster; all others are upgraded as before."""
-    risk = "you must then install their security updates by hand, node by node"
+    risk = "you must then install their security updates manually, node by node"
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
     text = f"// hadoctor:SYS005\nUnattended-Upgrade::Package-Blacklist {{ {names} }};\n"
     if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT_FILE):
@@ -32,7 +32,7 @@ def hold_packages(context: Context, upgrades: Upgrades, cluster: ClusterContext)
             else f"hadoctor does not change the settings of {upgrades.program}",
             "On every node:",
             *_exclude_lines(upgrades, text.splitlines()[1]),
-            "Then install their security updates by hand, node by node:",
+            "Then install their security updates manually, node by node:",
             while_stopped(cluster, ("UPGRADE",)),  # a placeholder for the upgrade command
         )
 
