@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import accumulate
 
+from hadoctor.command import commands_in, rewritten
 from hadoctor.engine.registry import has_trait
 from hadoctor.engine.repeated_variables import about_repeated_line, about_repeated_variable
 from hadoctor.engine.results import Skipped
@@ -277,19 +278,28 @@ def _contains(outer: Span, inner: Span) -> bool:
 def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
     """Returns the finding with the placeholders instead of their stand-in names."""
 
-    def restore(text: str) -> str:
+    def restore(text: str, shown_as: Callable[[str], str] = str) -> str:
         # `collect/inputs/templates/stand_ins.py` makes up these names, such as `zqa1z`.
-        return re.sub(
-            r"zq[a-z]\d+z", lambda word: reading.placeholder_by_name.get(word[0], word[0]), text
-        )
+        names = reading.placeholder_by_name
+        return re.sub(r"zq[a-z]\d+z", lambda word: shown_as(names.get(word[0], word[0])), text)
+
+    def restore_title(title: str) -> str:
+        if commands_in(title):
+            return rewritten(title, lambda text: restore(text, _as_plain_word))
+        return restore(title)
 
     return finding._replace(
         message=restore(finding.message),
         why=restore(finding.why),
         notes=tuple(note._replace(text=restore(note.text)) for note in finding.notes),
-        fix=finding.fix and finding.fix._replace(title=restore(finding.fix.title)),
+        fix=finding.fix and finding.fix._replace(title=restore_title(finding.fix.title)),
         about=tuple(thing._replace(name=restore(thing.name)) for thing in finding.about),
     )
+
+
+def _as_plain_word(placeholder: str) -> str:
+    """Returns `FIRST_NODE` for `{{ first.node }}`, because a command must not contain text from a file."""
+    return "_".join(re.findall("[A-Za-z0-9]+", placeholder)).upper() or "VALUE"
 
 
 def _common_finding(versions: list[Finding]) -> Finding:

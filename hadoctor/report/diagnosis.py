@@ -6,12 +6,14 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import commands_in
 from hadoctor.diagnosis.advice import without_confirmation
-from hadoctor.diagnosis.cures import is_corrected, with_predicted_cleanups
+from hadoctor.diagnosis.cures import Cure, is_corrected, with_predicted_cleanups
 from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.next_command import NextCommand, needs_sudo
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.finding import guided
 from hadoctor.hint import Hint
 from hadoctor.report import board
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
@@ -27,7 +29,7 @@ from hadoctor.report.short_entry import (
     severity_and_code,
     with_reason_once,
 )
-from hadoctor.report.short_report import causes_with_nodes, short_report
+from hadoctor.report.short_report import ShortReport, causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
 from hadoctor.report.text import HANG, Lines, Piece, printable
@@ -36,6 +38,9 @@ from hadoctor.thing import ThingKind
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.finding import Reported
+
+MAX_REPEATED_COMMANDS = 4
+"""A fix with more commands than this is printed only once."""
 
 
 def render_diagnosis(
@@ -60,6 +65,7 @@ def render_diagnosis(
         short = short._replace(last_line=None)
     elif isinstance(step := short.last_line, NextCommand) and needs_sudo(step, diagnosis):
         short = short._replace(last_line=step._replace(command=as_typed(step.command)))
+    short = _with_procedure_once(short)
     if snapshots.pasted:
         lines = pasted_document(diagnosis, short, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
@@ -78,6 +84,20 @@ def render_diagnosis(
 
         lines = document(diagnosis, short, columns, verbose=verbose)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
+
+
+def _with_procedure_once(short: ShortReport) -> ShortReport:
+    """Replaces a long fix with a reference if the report also ends with it."""
+    cure = short.last_line
+    if not isinstance(cure, Cure) or len(commands_in(cure.advice)) <= MAX_REPEATED_COMMANDS:
+        return short
+    first, *others = short.causes
+    reported = first.shown.reported
+    if reported.finding.fix is None or reported.finding.fix.title != cure.advice:
+        return short
+    finding = reported.finding._replace(fix=guided("follow the steps at the end of this report"))
+    shown = first.shown._replace(reported=reported._replace(finding=finding))
+    return short._replace(causes=[first._replace(shown=shown), *others])
 
 
 class ShortCause(NamedTuple):

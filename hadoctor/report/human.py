@@ -35,6 +35,8 @@ if TYPE_CHECKING:
     from hadoctor.report.older_releases import ReleaseNames
 
 
+LONG_FIX_LINES = 10
+"""If the first finding's fix has more lines than this, it counts as one of the `FINDING_LINES`."""
 FINDING_LINES = 38
 """The number of lines for the findings. With the verdict and the summary they fill two screens of 24
 lines."""
@@ -380,6 +382,12 @@ def _count_full_entries(
     # In full a finding takes at least three lines, and in the list one. So each finding in full costs at
     # least two lines more than the `len(shown)` of a pure list.
     maximum = min(len(shown), (FINDING_LINES - len(shown)) // 2)
+    # A long procedure at the top would otherwise push all findings, and so itself, into the list.
+    first = _full_entries(shown[:1], columns, fixable)
+    longest = max(
+        (len([*wrapped(with_command_rows([line]), columns)]) for line in first), default=0
+    )
+    room = FINDING_LINES + (longest - 1 if longest > LONG_FIX_LINES else 0)
     # This tries all findings in full, then fewer and fewer, until the lines fit.
     for number in (
         len(shown),
@@ -387,7 +395,7 @@ def _count_full_entries(
     ):
         if number <= maximum:
             lines = with_command_rows(_finding_lines(shown, number, columns, fixable))
-            if sum(1 for _ in wrapped(lines, columns)) <= FINDING_LINES:
+            if sum(1 for _ in wrapped(lines, columns)) <= room:
                 return number
     return minimum
 

@@ -45,6 +45,10 @@ quorum {
 * Pacemaker Explained, "Fencing"
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.fencing_setup import fencing_setup
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -60,7 +64,9 @@ from hadoctor.rule import Condition, Findings, rule
     # Clusters are often set up like this on purpose, so `diagnose` lists it after likely oversights.
     is_often_intentional=True,
 )
-def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
+def two_node_without_fencing(
+    corosync: Corosync, pacemaker: Pacemaker, identity: Identity | Unknown
+) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
     fencing_setting = pacemaker.fencing_enabled_setting
     if not (
@@ -77,5 +83,5 @@ def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findin
             fencing_setting.at,
             notes=(Note(entry.span, "two_node is on"),),
             why="after a network split both nodes keep quorum and run all resources",
-            fix=guided("set up a fence device and turn fencing on"),
+            fix=guided(fencing_setup(shell_of(identity, pacemaker), pacemaker, corosync).steps),
         )

@@ -67,10 +67,9 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
         expires = any(
             element.tag == "date_expression" for rule_ in location.rules for element in rule_.walk()
         )
-        from hadoctor.facts.node.shell import Shell, shell_of  # imported late: rarely needed
+        from hadoctor.facts.node.shell import shell_of  # imported late: rarely needed
 
-        uses_pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
-        command = (Shell.PCS if uses_pcs else shell_of(identity)).clear_move(name)
+        command = shell_of(identity, pacemaker).clear_move(name)
         yield Finding(
             f"leftover move constraint '{location.id}' {_describe_effect(location)}"
             + (" until its end date" if expires else ""),

@@ -18,8 +18,8 @@ In a lab, and for a single-node cluster.
 ## Bad
 
 ```crm
-node a
-node b
+node n1
+node n2
 primitive fs Filesystem params device=/dev/sdb1 directory=/srv fstype=xfs
 property stonith-enabled=false
 ```
@@ -27,10 +27,10 @@ property stonith-enabled=false
 ## Good
 
 ```crm
-node a
-node b
-primitive fence-a stonith:fence_ipmilan params ip=10.0.1.1 pcmk_host_list=a op monitor interval=60s
-primitive fence-b stonith:fence_ipmilan params ip=10.0.1.2 pcmk_host_list=b pcmk_delay_base=10s op monitor interval=60s
+node n1
+node n2
+primitive fence-n1 stonith:fence_ipmilan params ip=10.0.1.1 pcmk_host_list=n1 op monitor interval=60s
+primitive fence-n2 stonith:fence_ipmilan params ip=10.0.1.2 pcmk_host_list=n2 pcmk_delay_base=10s op monitor interval=60s
 primitive fs Filesystem params device=/dev/sdb1 directory=/srv fstype=xfs
 property stonith-enabled=true
 ```
@@ -39,7 +39,12 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; dlm_controld(8)
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.fencing_setup import fencing_setup
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.agent_info import is_agent, loses_data_if_run_twice
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -63,7 +68,9 @@ SHARED_STORAGE_AGENTS = (
     is_often_intentional=True,
     traits=Trait.FENCING_SWITCH,
 )
-def fencing_disabled(pacemaker: Pacemaker) -> Findings:
+def fencing_disabled(
+    pacemaker: Pacemaker, corosync: Corosync | Unknown, identity: Identity | Unknown
+) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting
     if fencing_setting is None or pacemaker.is_fencing_enabled is not False:
         return
@@ -79,11 +86,7 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
         tuple(Note(device.resource.id_at, "unused fence device") for device in devices[:4]),
         why="a node that only seems dead keeps running, and its resources are started a second time",
         severity=severity,
-        fix=guided(
-            f"test the existing fence devices, then set {fencing_setting.name}=true"
-            if devices
-            else f"add a fence device for every node, test them, then set {fencing_setting.name}=true"
-        ),
+        fix=guided(fencing_setup(shell_of(identity, pacemaker), pacemaker, corosync).steps),
     )
 
 

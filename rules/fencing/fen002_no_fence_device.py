@@ -14,8 +14,8 @@ If you will load the devices from another file.
 ## Bad
 
 ```crm
-node a
-node b
+node n1
+node n2
 primitive web nginx
 property no-quorum-policy=stop
 ```
@@ -23,9 +23,9 @@ property no-quorum-policy=stop
 ## Good
 
 ```crm
-node a
-node b
-primitive fence stonith:fence_virsh params pcmk_host_map="a:vm-a;b:vm-b" pcmk_delay_max=15s op monitor interval=60s
+node n1
+node n2
+primitive fence stonith:fence_virsh params pcmk_host_map="n1:vm-n1;n2:vm-n2" pcmk_delay_max=15s op monitor interval=60s
 primitive web nginx
 property stonith-enabled=true
 ```
@@ -35,7 +35,12 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; sbd(8)
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.fencing_setup import fencing_setup
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.completeness import leaves_fencing_open
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -49,7 +54,9 @@ from hadoctor.rule import Condition, Findings, rule
     covers=Condition.NEVER_STARTS,
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
 )
-def no_fence_device(pacemaker: Pacemaker) -> Findings:
+def no_fence_device(
+    pacemaker: Pacemaker, corosync: Corosync | Unknown, identity: Identity | Unknown
+) -> Findings:
     if (
         not pacemaker.is_complete
         or leaves_fencing_open(pacemaker)
@@ -84,6 +91,6 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         fix=guided(
             f"add a fence device, or set {timeout} to twice SBD_WATCHDOG_TIMEOUT (not with two_node)"
             if sbd_runs
-            else "add a fence device for every node"
+            else fencing_setup(shell_of(identity, pacemaker), pacemaker, corosync).steps
         ),
     )

@@ -31,7 +31,11 @@ property stonith-enabled=true no-quorum-policy=stop
 Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 """
 
+from hadoctor.command import instruction
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.fencing_setup import fencing_setup
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -45,7 +49,9 @@ from hadoctor.rule import Condition, Findings, rule
     depends_only_on=Reach.REPORTED_STATEMENTS,
     covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED,
 )
-def no_fencing_and_no_quorum(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
+def no_fencing_and_no_quorum(
+    pacemaker: Pacemaker, corosync: Corosync | Unknown, identity: Identity | Unknown
+) -> Findings:
     fencing_setting, policy = (
         pacemaker.fencing_enabled_setting,
         pacemaker.property("no-quorum-policy"),
@@ -59,7 +65,8 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker, corosync: Corosync | Unknown)
     keeps_quorum = isinstance(corosync, Corosync) and (
         corosync.votes.two_node_in_force or corosync.votes.device or len(corosync.nodes) > 2
     )
-    two_node = "" if keeps_quorum else "with two nodes, set two_node: 1 in corosync.conf; "
+    two_node = "" if keeps_quorum else "With two nodes, set two_node: 1 in corosync.conf."
+    shell = shell_of(identity, pacemaker)
     yield Finding(
         f"no protection against split-brain: {fencing_setting.name} is '{fencing_setting.value}' and no-quorum-policy is"
         f" '{policy.value}'",
@@ -67,5 +74,9 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker, corosync: Corosync | Unknown)
         notes=(Note(policy.at, "quorum is ignored"),),
         why="after a network split both halves run all resources: they write to the same data and use the"
         " same IP addresses",
-        fix=guided(f"set up and enable fencing; {two_node}then remove no-quorum-policy"),
+        fix=guided(
+            fencing_setup(shell, pacemaker, corosync).steps,
+            two_node,
+            instruction("Then remove no-quorum-policy", shell.delete_property(policy.name)),
+        ),
     )

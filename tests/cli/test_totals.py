@@ -10,4 +10,5 @@ def test_the_tutorial(cli, monkeypatch):
     out = cli(f"diagnose --no-config {TUTORIAL}").out
     assert "2 errors, 6 warnings (4 merged into the findings above)" in out
     # Its corosync.conf already has two_node.
-    assert "fix: set up and enable fencing; then remove no-quorum-policy" in out
+    assert "Then remove no-quorum-policy" in out
+    assert "set two_node" not in out

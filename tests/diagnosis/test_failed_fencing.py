@@ -70,7 +70,9 @@ def test_the_cause_gives_the_way_out_after_its_warning(node):
 
 
 def test_the_cause_is_not_confirmed_away_if_there_is_no_device(node):
-    assert first_finding(without_devices(node)).fix.title == "add a fence device for every node"
+    advice = first_finding(without_devices(node)).fix.title
+    assert advice.startswith("add a fence device for every node")
+    assert "--confirm" not in advice
 
 
 def test_a_fencing_in_progress_needs_no_confirmation(node):

@@ -9,6 +9,7 @@ from enum import Enum
 from hadoctor.command import Command, is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.xml_output import VALUE_ESCAPES
 
 
@@ -273,27 +274,45 @@ class Shell(Enum):
             tools="crm_node --force --remove {}",
         )
 
-    def new_fence_device(self, node: str) -> Command:
-        """Creates a fence device for a node, with the placeholders AGENT and PARAMETERS. The command is
-        empty without a shell."""
-        node = node if is_plain(node) else "NODE"
+    @property
+    def describe_fence_agent(self) -> Command:
+        """Lists the parameters of the fence agent with the placeholder AGENT."""
         return self._command(
-            f"fence-{node}",
-            node,
-            crm="crm configure primitive {} stonith:AGENT params pcmk_host_list={} PARAMETERS",
+            crm="crm ra info stonith:AGENT",
+            pcs="pcs stonith describe AGENT",
+            tools="crm_resource --show-metadata stonith:AGENT",
+        )
+
+    def new_fence_device(self, device: str, node: str) -> Command:
+        """Creates a fence device for a node, with the placeholders AGENT and PARAMETERS. Pacemaker's tools
+        have no such command, so crm stands in for them, and NODE for an unusual name."""
+        crm = "crm configure primitive {} stonith:AGENT pcmk_host_list={} PARAMETERS op monitor interval=60s"
+        return self._command(
+            device,
+            node if is_plain(node) else "NODE",
             pcs="pcs stonith create {} AGENT pcmk_host_list={} PARAMETERS",
-            tools="",
+            tools=crm,
         )
 
 
-def shell_of(identity: Identity | Unknown) -> Shell:
+def shell_of(identity: Identity | Unknown, pacemaker: Pacemaker | None = None) -> Shell:
     """Returns the installed shell. If both are installed, that is pcs where it has set up the cluster, and
-    otherwise the distribution's default. For files without a node, it returns crm."""
+    otherwise the distribution's default. For files without a node, it returns pcs if `pacemaker` is written
+    for pcs or by it, and otherwise crm."""
     if isinstance(identity, Unknown):
-        return Shell.CRM
+        return Shell.PCS if pacemaker and _is_from_pcs(pacemaker) else Shell.CRM
     if identity.pcs and identity.pcs_knows_hosts:
         return Shell.PCS
     default = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
     if identity.crmsh is None:
         return Shell.PCS if identity.pcs else Shell.NONE
     return default if identity.pcs else Shell.CRM
+
+
+def _is_from_pcs(pacemaker: Pacemaker) -> bool:
+    """In a CIB, pcs is recognised by the IDs of its operations, such as `vip-monitor-interval-10s`."""
+    operations = (element for element in pacemaker.configuration.walk() if element.tag == "op")
+    return pacemaker.notation.startswith("pcs") or (
+        pacemaker.notation == "cib"
+        and any("-interval-" in (operation.get("id") or "") for operation in operations)
+    )

@@ -29,11 +29,12 @@ While a new cluster is being set up.
   since 3.0.2.
 """
 
-from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.fencing_setup import FencingSetup
+from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -44,14 +45,15 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="fencing",
     when=When.NOW,
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
-    advice=in_order("add a fence device for every node", sh("pcs stonith create")),
 )
 def pcs_finds_no_fence_device(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     if cluster.lacks_fence_device and not (
         isinstance(pacemaker, Pacemaker) and pacemaker.is_complete
     ):
+        members = [node.name for node in cluster.nodes if node.type == "member"]
         yield Finding(
             "fencing is enabled, but there is no fence device",
             at=evidence("pcs status"),
             why="the cluster does not start any resource, and cannot fence a lost node",
+            fix=guided(FencingSetup(Shell.PCS, members, needs_delay=len(members) == 2).steps),
         )

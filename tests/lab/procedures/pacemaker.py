@@ -131,16 +131,16 @@ CASES = (
             "plan.planners.fencing.set_up_fencing",
             "set up fencing",
             f"{system}; {_NO_DEVICES}",
-            (f"  {shell} ", end_of_standby),
-            {"AGENT": "fence_lab", "PARAMETERS": "pcmk_delay_max=1", "NODE": "n2"},
-            told={"has rejoined": _REJOINED},
+            (f"  {shell} {create}", "pcmk_delay", "--reboot n2", end_of_standby, "stonith-enabled"),
+            {"AGENT": "fence_lab", "PARAMETERS": "pcmk_delay_max=1"},
+            told={"n2 has rejoined": _REJOINED},
             peers=("processes",),
             options=("--select", "FEN,QUO"),
             clear=clear,
         )
-        for shell, end_of_standby, system, clear in (
-            ("crm", "crm_standby", "true", "true"),
-            ("pcs", "unstandby", AS_RHEL, AS_BEFORE),
+        for shell, create, end_of_standby, system, clear in (
+            ("crm", "configure primitive", "--node n2 --delete", "true", "true"),
+            ("pcs", "stonith create", "unstandby n2", AS_RHEL, AS_BEFORE),
         )
     ),
 )

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
 
 from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.fencing_setup import fencing_setup
 from hadoctor.facts.node.power_button import PowerKey
-from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import EDITOR
@@ -59,7 +58,6 @@ def set_up_fencing(
     context: Context,
     pacemaker: Pacemaker,
     corosync: Corosync | Unknown,
-    state: ClusterState | Unknown,
     cluster: ClusterContext,
 ) -> Repairs:
     """Sets up and tests fencing, once everything else works: it is slow and restarts each node once."""
@@ -70,51 +68,12 @@ def set_up_fencing(
         for item in context.related
     ):
         return
-    if not isinstance(state, Unknown):
-        known = [node.name for node in state.nodes if node.type == "member"]
-    else:
-        known = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
     yield context.procedure(
         "set up fencing" if not pacemaker.fence_devices else "test fencing, then turn it on",
         "only somebody at the machines can see whether the right one is switched off",
-        *(() if pacemaker.fence_devices else _new_device_lines(cluster.shell, known)),
-        "Each node needs a device that another node can use:",
-        *(sh("stonith_admin --list {}", name) for name in known),
-        instruction(
-            "At a quiet time, fence each node once from another node, and check that the right machine"
-            " restarts",
-            sh(
-                "{} && crm_resource --wait && stonith_admin --reboot NODE",
-                cluster.shell.standby("NODE"),
-            ),
-        ),
-        instruction(
-            "When it has rejoined the cluster, and before you test the next node",
-            cluster.shell.online_after_start("NODE"),
-        ),
-        *(_enable_lines(cluster.shell, pacemaker) if pacemaker.is_fencing_enabled is False else ()),
+        fencing_setup(cluster.shell, pacemaker, corosync).steps,
         cures=cures,
     )
-
-
-def _enable_lines(shell: Shell, pacemaker: Pacemaker) -> Iterator[str]:
-    # The property has two names; use the one that is set.
-    name = (
-        pacemaker.fencing_enabled_setting.name
-        if pacemaker.fencing_enabled_setting
-        else "stonith-enabled"
-    )
-    yield instruction("When that works for all nodes", shell.set_property(name, "true"))
-
-
-def _new_device_lines(shell: Shell, names: list[str]) -> Iterator[str]:
-    yield "Choose the agent for your hardware:"
-    yield sh("crm_resource --list-agents stonith")
-    if shell is Shell.NONE:
-        yield "Install pcs or crmsh, and create a device for each node."
-        return
-    yield "Create a device for each node ('crm_resource --show-metadata stonith:AGENT' lists the parameters):"
-    yield from (instruction("", shell.new_fence_device(name)) for name in names or ["NODE"])
 
 
 _LOGIND_FILE = "/etc/systemd/logind.conf.d/99-hadoctor.conf"

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from hadoctor.command import Command, in_order, sh
+from hadoctor.command import Command, sh
+from hadoctor.facts.node.fencing_setup import fencing_setup
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
@@ -244,5 +245,6 @@ class NoFenceDevice(Obstacle):
         return self._factor(text, switch.span if switch else None)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
-        example = self.cluster.shell.new_fence_device(next(iter(self.cluster.hosts), "NODE"))
-        yield self._lifting_option(in_order("add a fence device for each node", example))
+        setup = fencing_setup(self.cluster.shell, self.cluster.pacemaker, None)
+        example = setup.new_device(next(iter(self.cluster.hosts), "NODE"))
+        yield self._lifting_option("add a fence device for each node, such as", example)

@@ -1,0 +1,146 @@
+"""The steps that set up fencing: create the devices, test them, and only then enable fencing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.command import Command, Instructions, in_order, instruction, sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.shell import Shell
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.fencing import fence_devices, has_two_nodes
+from hadoctor.model.pacemaker.node_names import NodeNames
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
+
+_ANY_NODE = "NODE"
+_MOST_DEVICES, _MOST_TESTS = 8, 3
+"""For more nodes than these, only the commands for the first node are printed."""
+
+
+class FencingSetup(NamedTuple):
+    """What a cluster lacks for fencing."""
+
+    shell: Shell
+    members: Sequence[str]
+    """The nodes that run corosync; empty if they are unknown."""
+    remote_nodes: Sequence[str] = ()
+    fenceable: frozenset[str] = frozenset()
+    """The nodes that have a device already."""
+    used_ids: frozenset[str] = frozenset()
+    needs_delay: bool = False
+    """Whether two nodes could fence each other at the same time."""
+    disabled_by: str = ""
+    """The name of the property that disables fencing; empty if fencing is enabled."""
+
+    @property
+    def steps(self) -> Instructions:
+        tests = _for_each(self._nodes, _MOST_TESTS, self._test)
+        return in_order(*self._creation(), self._warning(), *tests, *self._enabling())
+
+    @property
+    def _nodes(self) -> list[str]:
+        return [*(self.members or [_ANY_NODE]), *self.remote_nodes]
+
+    def new_device(self, node: str) -> Command:
+        """Returns the command that creates the device for a node."""
+        return self.shell.new_fence_device(self._device_id(node), node)
+
+    def _device_id(self, node: str) -> str:
+        id_ = re.sub(r"[^\w.-]", "_", f"fence-{node}", flags=re.ASCII)
+        while id_ in self.used_ids:
+            id_ += "-new"
+        return id_
+
+    def _creation(self) -> Iterator[str]:
+        nodes = [node for node in self._nodes if node not in self.fenceable]
+        if not nodes:
+            yield "test the existing fence devices, and then enable fencing."
+            return
+        yield instruction(
+            "add a fence device for every node. Look up the AGENT for your hardware, and its PARAMETERS",
+            sh("crm_resource --list-agents stonith"),
+            self.shell.describe_fence_agent,
+        )
+        if not self.disabled_by:
+            yield "With the first device, the cluster starts its services and fences any lost node."
+        if self.shell is Shell.NONE:
+            yield "Install crmsh, because Pacemaker's own tools can only create a device from XML."
+        yield "Create the devices" if self.members else "Create a device for each NODE"
+        yield from _for_each(nodes, _MOST_DEVICES, self.new_device)
+        if self.needs_delay:
+            yield instruction(
+                "Delay one device, so that the two nodes cannot fence each other at the same time",
+                self.shell.set_fence_parameter(self._device_id(nodes[0]), "pcmk_delay_base", "10s"),
+            )
+
+    def _warning(self) -> str:
+        which = "each device" if self.members else "each NODE in turn"
+        return (
+            f"When all nodes are online, test {which}. A test interrupts the node's services while they"
+            " move, and then really reboots the node, or another machine if the PARAMETERS are wrong."
+        )
+
+    def _test(self, node: str) -> Instructions:
+        """Returns the test of one node. It runs on the node that was tested before, and so cannot begin
+        while that node is still down, when a standby would stop all services."""
+        is_remote = node in self.remote_nodes
+        position = 0 if is_remote else self._nodes.index(node)
+        tester = self.members[position - 1] if self.members[1:] else "another node"
+        fence = sh(
+            "{} && crm_resource --wait && stonith_admin --reboot {}", self.shell.standby(node), node
+        )
+        return in_order(
+            instruction(f"Reboot {node}", fence, node=tester),
+            instruction(
+                "end its standby",
+                self.shell.online_after_start(node),
+                condition=f"When {node} has rejoined, or if the test has failed",
+                node=tester if is_remote else node,
+            ),
+        )
+
+    def _enabling(self) -> Iterator[str]:
+        if self.disabled_by:
+            yield instruction(
+                "enable fencing",
+                self.shell.set_property(self.disabled_by, "true"),
+                condition="If each test has rebooted the right machine",
+            )
+
+
+def _for_each(nodes: Sequence[str], most: int, steps_for: Callable[[str], str]) -> Iterator[str]:
+    if len(nodes) <= most:
+        yield from map(steps_for, nodes)
+    else:
+        yield steps_for(nodes[0])
+        yield f"Do the same for {listed(nodes[1:])}, one at a time."
+
+
+def fencing_setup(
+    shell: Shell, pacemaker: Pacemaker, corosync: Corosync | Unknown | None
+) -> FencingSetup:
+    """Returns what a configuration lacks. A device that lists no nodes is assumed to fence all of them."""
+    conf = corosync if isinstance(corosync, Corosync) else None
+    names = NodeNames(pacemaker, conf)
+    members, remote_nodes = [*names.members.values()], [*names.remote_without_guests.values()]
+    devices = [device for device in fence_devices(pacemaker) if not device.disabled]
+    targets = [device.targets for device in devices]
+    has_tie_breaker = (conf and conf.votes.device) or any(device.may_delay for device in devices)
+    fenceable = (
+        node
+        for node in (*(members or [_ANY_NODE]), *remote_nodes)
+        if any(not members or nodes is None or node.lower() in nodes for nodes in targets)
+    )
+    setting = pacemaker.fencing_enabled_setting
+    return FencingSetup(
+        shell,
+        members,
+        remote_nodes,
+        frozenset(fenceable),
+        frozenset(pacemaker.resources),
+        needs_delay=has_two_nodes(pacemaker, conf) and not has_tie_breaker,
+        disabled_by=setting.name if setting and pacemaker.is_fencing_enabled is False else "",
+    )
