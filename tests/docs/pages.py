@@ -23,6 +23,7 @@ RECIPE_PAGES = (
     "docs/monitoring.md",
     "docs/nodes.md",
     "docs/on-call.md",
+    "docs/production.md",
 )
 STEP = re.compile(r"# on (?P<node>the workstation|every node|n\d)(?:, with (?P<shell>crm|pcs))?\n")
 """The first line of a block that is a step of a recipe."""

@@ -82,14 +82,14 @@ class Recipe:
         """Types these steps, or all, and returns what they print. Each command must succeed."""
         printed = ""
         for number in numbers or self.fences:
-            for node, line in self._commands(number):
+            for node, line in self.commands(number):
                 ran = node.run("bash", "-o", "pipefail", "-c", f"cd; {line}", timeout=LIMIT)
                 print(f"{number}. {node.name}$ {line}\n{ran.out}{ran.err}", flush=True)
                 assert ran.code in ((0, 1) if may_find else (0,)), f"{line}: {ran}"
                 printed += ran.out
         return printed
 
-    def _commands(self, number: int) -> Iterator[tuple[Node, str]]:
+    def commands(self, number: int) -> Iterator[tuple[Node, str]]:
         by_line = {block.line: block for block in blocks(self.page) if block.kind == "step"}
         for fence in self.fences[number]:
             place = STEP.match(fence.content)
