@@ -154,7 +154,7 @@ def test_the_votes_are_not_lowered_for_a_node_that_lives(name, changes, tmp_path
     "no answer": (ConnectionFailure.OFF, ["pvecm expected 1"], "Save"),
     "it denies the login": (ConnectionFailure.LOGIN, ["cut the power"], "pvecm"),
     "it has a new host key":
-        (ConnectionFailure.CHANGED_HOST_KEY, ["/etc/pve /root/", "switch n2 off"], "pvecm"),
+        (ConnectionFailure.CHANGED_HOST_KEY, ["/etc/pve /root/", "power off n2"], "pvecm"),
 })  # fmt: skip
 def test_what_ssh_shows_of_a_missing_node(failure, parts, absent, tmp_path):
     report, snapshots, *_ = diagnosed(tmp_path, "one-of-two-off")
@@ -573,7 +573,7 @@ def test_a_firewall_stays_closed_until_a_newer_database_is_set_aside(tmp_path):
     cause = behind_a_firewall(tmp_path, OLDER, NEWER)
     assert cause.finding.code == "FW001"
     assert_in_order(
-        "\n".join(cause.steps), ["config.db", "ssh keys fail on n3", "--fix", "copy back"]
+        "\n".join(cause.steps), ["config.db", "SSH keys will not work on n3", "--fix", "copy back"]
     )
     assert not behind_a_firewall(tmp_path, NEWER, OLDER).steps
 
@@ -730,7 +730,8 @@ def test_the_later_run_offers_the_guests_and_the_removal(tmp_path):
     assert_in_order(text, [
         "EITHER power on n2", "OR only if somebody has checked", "shared storage",
         "mv /etc/pve/nodes/n2/lxc/101.conf /etc/pve/nodes/n1/lxc/101.conf",
-        "gone for good", "never start again", "Could not kill node", "pvecm delnode n2", "HA groups or rules",
+        "permanently gone", "never start again", "Could not kill node", "pvecm delnode n2",
+        "HA groups or rules",
     ])  # fmt: skip
     # HA recovers vm:100.
     assert not [word for word in ("100", "QDevice", "pvecm expected") if word in text]

@@ -137,7 +137,7 @@ def test_healthy_only_names_requests_that_were_answered():
     def state(*results):
         return describe_state(*(member.facts for member in cluster([], results).snapshots.members))
 
-    assert state(GET).endswith("1 service answered a request from a node")
+    assert state(GET).endswith("1 service passed a health check from a node")
     assert "request" not in state(outcome(GET, NOT_TRIED))
 
 

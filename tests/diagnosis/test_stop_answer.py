@@ -474,7 +474,10 @@ def printed(plan):
     return ["".join(text for _, text in row) for row in lines(plan, verbose=False)]
 
 
-TRIED, UNTRIED = "tried with 'db'", "not tried: whether the services work without n1"
+TRIED, UNTRIED = (
+    "The health check passed for 'db'.",
+    "No health check shows that the services will work without n1.",
+)
 
 
 @table(
@@ -509,8 +512,8 @@ def test_the_first_line_says_what_was_shown(ask, row):
     if answer is NO:
         assert first.startswith(words)
     else:
-        assert first.startswith("n1 may be stopped, ")
-        assert first.split("; ")[1] == words
+        assert first.startswith("yes: stopping n1 will ")
+        assert first.split(". ", 1)[1].startswith(words)
 
 
 @pytest.mark.parametrize("status", [200, 404])
@@ -550,7 +553,7 @@ def test_one_service_does_not_answer_for_another(ask):
         before=PROMOTION.after | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
     )
     plan = ask(cluster(3), "n1", asked(ANSWERED), crm=DATABASE + WEB, handover=both)
-    assert printed(plan)[0].split("; ")[1] == "not tried with 'web'"
+    assert printed(plan)[0].split(". ")[1] == "No health check was run for 'web'."
     assert (document(plan)["tried"], document(plan)["not_tried"]) == (False, ("web",))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -114,8 +115,8 @@ def test_a_redis_user_that_only_the_primary_has(lab: Lab) -> None:
         assert REDIS.ask(cluster, f"ACL SETUSER {user}").code == 0
         assert until(lambda: run(replica, "diagnose", "--all", "--wait", "0").code == 0, bool)
         planned = run(replica, "plan", "--stop", replica.name, "--all")
-        assert planned.out.startswith(f"{replica.name} may be stopped, ")
-        assert "; not tried" in " ".join(planned.out.split())
+        assert planned.out.startswith(f"yes: stopping {replica.name} ")
+        assert re.search("[Nn]o health check", " ".join(planned.out.split()))
         assert (run(replica, "drill", "--yes").code, shop_can_write()) == (0, True)
 
 

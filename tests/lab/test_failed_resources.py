@@ -262,7 +262,7 @@ def test_a_host_list_is_corrected_while_its_node_is_lost(lab: Lab) -> None:
             lambda: survivor.sh("crm_mon -1").out, lambda out: "Failed Fencing" in out, 60
         )
         assert "Failed Fencing" in status, status
-        pattern = r"only cut off and still serves: (crm .*? pcmk_host_list n\d)"
+        pattern = r"only cut off and is still serving clients: (crm .*? pcmk_host_list n\d)"
         correct = InWords(pattern, lambda advice: sh(survivor, advice[1]))
         obey(cluster, survivor, lambda: reaches(cluster, FLOATING), correct, first=FIX, patience=60)
         assert "fence-" in survivor.sh(f"stonith_admin --list {lost.name}").out

@@ -64,7 +64,7 @@ def test_a_disabled_fence_device_is_started_and_nothing_is_confirmed(lab: Lab) -
 
         assert "--confirm" not in ending(run_line(survivor, "hadoctor diagnose"))
         screen = run_line(survivor, FIX)
-        assert f"switches {lost.name} off, even if it is only cut off" in ending(screen)
+        assert f"will then power off {lost.name}, even if it is only cut off" in ending(screen)
         assert "--confirm" in screen.text
         assert "--confirm" not in ending(screen)
         for node, command in commands(cluster, survivor, screen):

@@ -150,4 +150,4 @@ def test_the_fault_breaks_ssh_too(lab, code, match):
         cluster.switch.drop('oifname "n3e0" tcp dport 22')
         found, board = first(cluster["n1"], code, "n3", "--all")
         assert found["on"] == ["n3"], board
-        assert f"first fix what may keep ssh out too: {found['message']}" in board
+        assert f"first fix what may also be blocking SSH: {found['message']}" in board

@@ -42,7 +42,7 @@ def wait_for_hang(site):
 
 def test_sound_devices_are_asked_once_and_only_with_the_option(site):
     before = len(devices.requests(site))
-    assert "configured, not tried" in in_a_script(site.desk, "diagnose", *ON).out
+    assert "configured, but not tested" in in_a_script(site.desk, "diagnose", *ON).out
     assert not devices.requests(site)[before:]
     code, said = probe(site, "plan", "--stop", "node2", "--fail-on", "unsafe", *ON)
     assert code == 0

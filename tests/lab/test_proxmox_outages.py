@@ -19,8 +19,8 @@ from .terminal import no_to
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-OFF, GONE = "somebody has checked", "gone for good"
-ANEW = "was installed anew"
+OFF, GONE = "somebody has checked", "permanently gone"
+ANEW = "was reinstalled"
 FILES = "cksum /etc/corosync/authkey /etc/corosync/corosync.conf; pidof corosync"
 CASES = (
     (faults.changed_address, 3, "n1"),

@@ -75,7 +75,7 @@ def test_the_quorum_device_of_a_peer_is_repaired_there() -> None:
 def test_if_root_has_no_keys_the_user_logs_in_unless_this_node_has_a_repair() -> None:
     made = local(Plan((), ()), CAUSE)._replace(sudo_user="admin")
     step = NextCommand(
-        f"{FIX_COMMAND} --on admin@n1", purpose="without sudo, where your ssh key is"
+        f"{FIX_COMMAND} --on admin@n1", purpose="without sudo, so that your SSH key is used"
     )
     assert next_command(made) == next_command(made, after_fix=True, ssh_denied=True) == step
     made = local(Plan((repair(CAUSE),), ()), CAUSE)._replace(sudo_user="admin")

@@ -254,7 +254,7 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
     assert any(
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)
     )
-    assert said[-2].endswith("--all (no other node was examined)")
+    assert said[-2].endswith("--all (no other node was checked)")
 
 
 def test_a_wrong_value_without_effect_is_named_once() -> None:

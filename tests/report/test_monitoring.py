@@ -138,7 +138,7 @@ def test_what_was_not_seen_is_missing(wait):
 def test_every_format_says_that_no_node_answers(wait, form):
     code, text = wait(BOOTING, form=form)
     assert code == 3
-    assert "n1 cannot be examined: ssh is refused" in text
+    assert "n1 cannot be checked: ssh is refused" in text
 
 
 @pytest.mark.parametrize("more", ["--fix", "--watch", "--compare=good", "bundle.tar", "--wait=-1"])

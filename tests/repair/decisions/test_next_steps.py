@@ -316,7 +316,8 @@ def test_an_old_error_is_called_old_also_if_no_retry_is_offered():
 
 
 @table("code, ending", {
-    "a device is disabled": ("FEN008", "even if it is only cut off and still serves: start the device"),
+    "a device is disabled":
+        ("FEN008", "even if it is only cut off and is still serving clients: start the device"),
     "a device has failed": ("RUN044", "only then: stonith_admin --confirm n2"),
 })  # fmt: skip
 def test_a_wait_for_fencing_has_a_safe_and_a_dangerous_way_out(code, ending, monkeypatch):

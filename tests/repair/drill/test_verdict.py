@@ -647,7 +647,7 @@ def test_the_verdict_on_measured_outages(trial, gap, predicted_down, expected, m
     "a current replica": ({}, "STREAMING|SYNC", "", ""),
     "a stale replica": ({}, "DISCONNECT", "the replica of 'db' on n2 cannot take over", ""),
     "a primary that needs a new copy":
-        ({"rep_mode": "sync"}, "STREAMING|SYNC", "", "'db' does not come back on n1"),
+        ({"rep_mode": "sync"}, "STREAMING|SYNC", "", "'db' will not come back on n1"),
 })  # fmt: skip
 def test_the_risks_for_a_database(parameters, status, objection, warning):
     require()

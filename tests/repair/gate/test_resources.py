@@ -244,7 +244,7 @@ def test_a_standby(cluster, node, expected):
 
 
 @table("cluster, action, expected", {
-    "shutdown-lock keeps it down": (locking(), restart("1"), "shutdown-lock keeps 'app' down"),
+    "shutdown-lock keeps it down": (locking(), restart("1"), "shutdown-lock will keep 'app' down"),
     "a standby avoids the lock": (locking(), standby("1", restart("1")), ""),
     "the other node lacks a file": (lacking("2"), restart("1"), "n2 cannot take over 'app'"),
     "nothing is handed over in maintenance mode": (lacking("2"), maintenance(restart("1")), ""),
