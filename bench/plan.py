@@ -64,18 +64,19 @@ def stops(folder: Path) -> dict[str, Callable[[], float]]:
 
 
 def drift_checks(folder: Path, resources: int) -> dict[str, Callable[[], float]]:
-    """A cluster that matches its crm text; empty without crm_diff and crm_simulate.
+    """A cluster that matches its crm text; empty without crm_diff.
 
-    crm_diff gets the same CIB twice, as it cannot read crm text."""
-    if not (shutil.which("crm_diff") and shutil.which("crm_simulate")):
+    crm_diff gets the same CIB twice, as it cannot read crm text. The CIB has no status, because crm_simulate
+    needs minutes to start 1,000 resources."""
+    if not shutil.which("crm_diff"):
         return {}
     warm_up, check = (
         ["plan", str(cib.with_suffix(".crm")), "--against", str(cib), "--fail-on", "change"]
-        for cib in (running_cluster(folder, 5), running_cluster(folder, resources))
+        for cib in (stopped_cluster(folder, 5), stopped_cluster(folder, resources))
     )
     return {
         "hadoctor plan": lambda: cpu([*beside("hadoctor"), *check]),
-        "without start-up": lambda: cpu_after_start(warm_up, check, "on return"),
+        "without start-up": lambda: cpu_after_start(warm_up, check, "matches the files"),
         "crm_diff": lambda: cpu(["crm_diff", "--original", check[3], "--new", check[3]]),
     }
 
@@ -84,12 +85,18 @@ def _plan(change: Path, cib: Path) -> Callable[[], float]:
     return lambda: cpu([*beside("hadoctor"), "plan", str(change), "--against", str(cib)])
 
 
-def running_cluster(folder: Path, resources: int) -> Path:
-    """The CIB of two nodes that run the resources."""
-    text, down, cib = (folder / f"plan{resources}.{end}" for end in ("crm", "down", "xml"))
+def stopped_cluster(folder: Path, resources: int) -> Path:
+    """The CIB of two nodes without a status. Its crm text has the same name, with the suffix .crm."""
+    text, down = (folder / f"plan{resources}.{end}" for end in ("crm", "cib"))
     text.write_text(cluster(resources, nodes=2))
     convert = [*beside("hadoctor"), "convert", str(text), "--to", "cib"]
     configuration = subprocess.run(convert, capture_output=True, text=True, check=True).stdout
     down.write_text(f"{HEAD}{configuration}<status/></cib>")
+    return down
+
+
+def running_cluster(folder: Path, resources: int) -> Path:
+    """The CIB of two nodes that run the resources."""
+    down, cib = stopped_cluster(folder, resources), folder / f"plan{resources}.xml"
     cpu(["crm_simulate", f"-x{down}", "-unode1", "-unode2", "--simulate", f"--save-output={cib}"])
     return cib
