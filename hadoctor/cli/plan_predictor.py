@@ -176,9 +176,7 @@ class Predictor:
             parts["pacemaker"] = PacemakerPrediction(LoadMode.COMMANDS, unknown=notes), ([], [])
         # Damage that a shell would stumble over is added to the reasons why the change would be rejected.
         if damage := tuple(_damage_notes(subjects)):
-            part, difference = parts.get("pacemaker", (None, ([], [])))
-            if not isinstance(part, PacemakerPrediction):
-                part = PacemakerPrediction(LoadMode.COMMANDS)
+            part, difference = _pacemaker_part(parts, LoadMode.COMMANDS)
             parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
         return self._forecast(name, parts, [source, *configurations_of(subjects)])
 
@@ -207,9 +205,7 @@ class Predictor:
             if notes := [
                 PredictionNote(unused.text) for unused in files.unused if unused.is_required
             ]:
-                part, findings = parts.get(PACEMAKER, (None, ([], [])))
-                if not isinstance(part, PacemakerPrediction):
-                    part = PacemakerPrediction(LoadMode.REPLACE)
+                part, findings = _pacemaker_part(parts, LoadMode.REPLACE)
                 parts[PACEMAKER] = part._replace(unknown=(*part.unknown, *notes)), findings
         sources = configurations_of(filter(None, (files.conf, files.cib)))
         forecast = self._forecast(", ".join(self.options.names), parts, sources)
@@ -440,6 +436,14 @@ class Predictor:
             hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
             fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
         return cluster
+
+
+def _pacemaker_part(
+    parts: dict[str, ProgramPrediction], mode: LoadMode
+) -> tuple[PacemakerPrediction, FindingChanges]:
+    """Returns the prediction for Pacemaker, or an empty one to which notes can be added."""
+    part, findings = parts.get(PACEMAKER, (None, ([], [])))
+    return part if isinstance(part, PacemakerPrediction) else PacemakerPrediction(mode), findings
 
 
 def _new_votes(parts: dict[str, ProgramPrediction]) -> Corosync | None:

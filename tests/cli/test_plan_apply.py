@@ -296,6 +296,13 @@ def test_a_corosync_conf_that_would_do_harm_has_no_commands(cli, facts, token):
     assert commands(steps["steps"] + steps["way_back"]) == []
 
 
+@pytest.mark.real
+def test_a_rejected_configuration_has_no_commands(cli, write):
+    write({"new.crm": (DEMO / "cluster.crm").read_text() + "location l gone 5: n1\n"})
+    document = plan(cli, f"new.crm {DEMO / 'new.conf'} --against {DEMO / 'before'} --load replace")
+    assert (document["outcome"], document["apply"]["steps"]) == ("rejected", [])
+
+
 def test_a_part_that_is_not_predicted_withholds_all_commands(cli, facts):
     document = plan(cli, f"corosync.conf {DEMO / 'cluster.crm'} --against facts")
     assert (document["outcome"], document["apply"]["steps"]) == ("incomplete", [])

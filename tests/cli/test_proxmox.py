@@ -33,6 +33,7 @@ def test_a_new_address(name, changes, is_paused, cli, tmp_path):
     assert_in_order(out, parts)
     assert ("watchdog" in out) is is_paused
     assert "Pacemaker" not in out
+    assert "To apply the change" not in out, "a copy to each node would bypass /etc/pve"
 
 
 def test_a_file_alone_may_belong_to_a_cluster_with_ha(cli):

@@ -68,7 +68,7 @@ def load_steps(
         )
         return (terminal.as_root(sh("cd {}", directory), commit),)
 
-    text = "Check that the CIB has not changed since this plan, and load the file into a copy"
+    text = "Check that the CIB has not changed, and load the file into a copy of it"
     return ApplySteps(
         (
             Instruction(text, (*uploads, prepare), node=node),
