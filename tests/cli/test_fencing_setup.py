@@ -39,7 +39,9 @@ def test_each_node_is_emptied_and_fenced_from_the_other_before_fencing_is_enable
     rows = fix(nodes(2) + WEB + OFF)
     assert created(rows) == ["fence-n1", "fence-n2"]
     assert "crm resource param fence-n1 set pcmk_delay_base 10s" in rows
-    first = rows.index("crm node standby n1 && crm_resource --wait && stonith_admin --reboot n1")
+    first = rows.index(
+        "crm_standby --node n1 --update on && crm_resource --wait && stonith_admin --reboot n1"
+    )
     assert "really reboots" in rows[first - 1]
     assert rows[first - 1].endswith("on n2:")
     assert rows[first + 2 : first + 4] == ["crm_standby --node n1 --delete", "Reboot n2, on n1:"]

@@ -24,7 +24,9 @@ MENTIONS = {
     "without --now",
     "add --lifetime",
 }
-_PROSE = re.compile(r" (?:a|an|and|for|if|in|is|it|of|on|or|that|the|then|to|with)(?= )")
+_PROSE = re.compile(
+    r"(?<!--update) (?:a|an|and|for|if|in|is|it|of|on|or|that|the|then|to|with)(?= )"
+)
 
 
 def misplaced_parts(text: str) -> Iterator[str]:

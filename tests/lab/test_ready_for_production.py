@@ -99,7 +99,7 @@ def follow_the_checklist(cluster: Cluster, names: Sequence[str], shell: str) -> 
     with Client(cluster) as client:
         commands = reader.set_up_fencing(reader.step(2)[0].out)
         cluster.wait_sound(LIMIT)
-    assert sum(command.startswith(f"{shell} ") for command in commands) >= 6
+    assert sum(command.startswith(f"{shell} ") for command in commands) >= 4
     assert client.rebooted == ["n1", "n2"]
     print(f"longest outage: {client.without_page:.1f} s")
     assert first.sh("crm_attribute --name stonith-enabled --query --quiet").out == "true\n"

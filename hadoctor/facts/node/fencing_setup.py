@@ -89,9 +89,9 @@ class FencingSetup(NamedTuple):
         is_remote = node in self.remote_nodes
         position = 0 if is_remote else self._nodes.index(node)
         tester = self.members[position - 1] if self.members[1:] else "another node"
-        fence = sh(
-            "{} && crm_resource --wait && stonith_admin --reboot {}", self.shell.standby(node), node
-        )
+        # `crm node standby` succeeds without doing anything if it cannot ping the node's name.
+        standby = (Shell.NONE if self.shell is Shell.CRM else self.shell).standby(node)
+        fence = sh("{} && crm_resource --wait && stonith_admin --reboot {}", standby, node)
         return in_order(
             instruction(f"Reboot {node}", fence, node=tester),
             instruction(
