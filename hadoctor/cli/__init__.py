@@ -35,12 +35,12 @@ if TYPE_CHECKING:
 
 COMMANDS = {
     "check": "Find mistakes in corosync.conf, crm and CIB files, scripts and playbooks.",
-    "diagnose": "Find the cause of an outage; with --fix, repair it.",
+    "diagnose": "Find the cause of an outage, and repair it with --fix.",
     "plan": "Predict what a change would start, stop, restart or move, before you make it.",
-    "history": "Tell what happened in a cluster and why, from its logs.",
+    "history": "Show what happened in a cluster and why, from its logs.",
     "why": "Explain why a resource or node is in its state, and what would change it.",
     "undo": "Undo a repair.",
-    "drill": "Test failover: put a node on standby, measure the outage, bring it back online.",
+    "drill": "Test failover: put a node in standby, measure the outage, and bring the node back online.",
     "generate": "Generate all configuration files for a cluster.",
     "show": "Export the state of this node, or show the settings in effect.",
     "convert": "Convert a file to another format, as corosync or the crm shell reads it.",
@@ -122,7 +122,7 @@ def _run_guarded(arguments: list[str]) -> None:
             _report_and_exit("not enough memory for this input", Exit.INPUT)
         from hadoctor.engine.apply_rule import describe_exception
 
-        fault = "this is a fault of hadoctor; please report it"
+        fault = "this is a bug in hadoctor; please report it"
         _report_and_exit(f"internal error: {describe_exception(error)}\n{fault}", Exit.INTERNAL)
 
 

@@ -47,7 +47,7 @@ def poll_all_nodes(
     poll; a node among them is only tried by the ssh route that worked then. For `guessed`, see `survey`."""
     destinations = parse_destinations(on)
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
-        fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
+        fail("this computer is not a cluster node, so specify one with --on NODE", Exit.USAGE)
 
     def poll_once(meanwhile: Callable[[], object] = lambda: None) -> Survey:
         with showing_progress("waiting for the nodes"), counting_progress() as advance:
@@ -92,7 +92,7 @@ def _correct_sudo_password() -> bool:
     if _ask_sudo_password() is None:  # The user has given up.
         return False
     with progress_paused():
-        say("sudo rejected the password; type it again, or only Enter to give up")
+        say("sudo rejected the password; enter it again, or press Enter to give up")
     _ask_sudo_password.cache_clear()
     if _ask_sudo_password() is None:
         return False

@@ -119,7 +119,9 @@ def _print_preview(preview: Preview) -> None:
     for line in lines:
         print(line)
     if not is_verbatim(lines, before, after):
-        say(f"{path}: patch cannot apply this diff, as it hides or escapes some text; --fix can")
+        say(
+            f"{path}: patch cannot apply this diff, because it hides or escapes some text. Use --fix instead"
+        )
 
 
 def _confirm_fix(reported: Reported, before: bytes, after: bytes) -> bool:

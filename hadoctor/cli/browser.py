@@ -40,7 +40,9 @@ def open_page(write: Callable[[TextIO], None]) -> None:
         with open(descriptor, "w", encoding="ascii") as stream:
             write(stream)
     except OSError as error:
-        fail(f"cannot write the page: {error.strerror}; set TMPDIR to another folder", Exit.USAGE)
+        fail(
+            f"cannot write the page: {error.strerror}; set TMPDIR to another directory", Exit.USAGE
+        )
     say(f"wrote {path}")
     if not webbrowser.open(Path(path).as_uri()):
         say("cannot open a browser; copy the file to your computer")

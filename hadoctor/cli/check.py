@@ -63,7 +63,7 @@ def check(
         list[str] | None,
         typer.Argument(
             metavar="[PATH]...",
-            help="Files or folders, or - for standard input (default: this node's corosync.conf).",
+            help="Files or directories, or - for standard input (default: this node's corosync.conf).",
         ),
     ] = None,
     format_: Format = DEFAULT_OPTIONS.format,
@@ -82,15 +82,19 @@ def check(
         typer.Option(
             "--baseline",
             metavar="FILE",
-            help="Hide the findings recorded in this file. --fix still fixes them.",
+            help="Hide the findings recorded in this file. --fix will still fix them.",
         ),
     ] = None,
     write_baseline: Annotated[
         str | None,
-        typer.Option("--write-baseline", metavar="FILE", help="Record all current findings."),
+        typer.Option(
+            "--write-baseline",
+            metavar="FILE",
+            help="Record all current findings in this baseline file.",
+        ),
     ] = None,
     no_baseline: Annotated[
-        bool, typer.Option("--no-baseline", help="Ignore the baseline that the settings name.")
+        bool, typer.Option("--no-baseline", help="Ignore the baseline that the settings specify.")
     ] = False,
     fail_on: FailOn = DEFAULT_OPTIONS.fail_on,
     counted: Annotated[
@@ -98,12 +102,18 @@ def check(
         typer.Option(
             "--count",
             metavar="KINDS",
-            help="In directories, also fail on the advice in these files, and let --fix change them:"
-            " scripts, playbooks, configurations, documents, templates or all; comma-separated.",
+            help="In directories, also fail on the advice in these kinds of files, and let --fix"
+            " change them. Takes a comma-separated list of scripts, playbooks,"
+            " configurations, documents, templates or all.",
         ),
     ] = None,
     exit_zero: Annotated[
-        bool, typer.Option("--exit-zero", help="Exit with 0 even if there are findings.")
+        bool,
+        typer.Option(
+            "--exit-zero",
+            help="Exit with 0 even if there are findings. --diff still exits with 1 if it shows a"
+            " difference.",
+        ),
     ] = False,
     statistics: Annotated[
         bool, typer.Option("--statistics", help="Also count the findings by rule.")
@@ -112,15 +122,15 @@ def check(
         bool,
         typer.Option(
             "--fix",
-            help="Apply the safe fixes; with -v, also for info findings. With - as the path,"
-            " print the fixed text.",
+            help="Apply the safe fixes. With -v, --full or --fail-on info, also fix info findings."
+            " If the path is -, print the fixed text.",
         ),
     ] = False,
     unsafe_fixes: Annotated[
         bool,
         typer.Option(
             "--unsafe-fixes",
-            help="With --fix or --diff: also fixes that change what the cluster does.",
+            help="With --fix or --diff: include fixes that change the cluster's behaviour.",
         ),
     ] = False,
     fixable: Annotated[
@@ -132,13 +142,13 @@ def check(
     diff: Annotated[
         bool, typer.Option("--diff", help="Show what --fix would change, and write nothing.")
     ] = False,
-    ask: Annotated[bool, typer.Option("--ask", help="With --fix: ask for each fix.")] = False,
+    ask: Annotated[bool, typer.Option("--ask", help="With --fix: ask before each fix.")] = False,
     verdict: Annotated[
         bool,
         typer.Option(
             "--verdict",
-            help="Ask Pacemaker's scheduler (crm_simulate) whether everything starts, and"
-            " survives the loss of each node.",
+            help="Ask Pacemaker's scheduler (crm_simulate) whether all resources will start, and"
+            " will survive the loss of any one node.",
         ),
     ] = False,
     stdin_name: Annotated[
@@ -154,14 +164,19 @@ def check(
         bool,
         typer.Option(
             "--pre-commit",
-            help="Run as a hook: check the files that Git tracks (default: in this folder), fail"
-            " on mistakes in any of them, and pass if there is nothing to check.",
+            help="Run as a pre-commit hook. Check the files that Git tracks (default: in this"
+            " directory), and fail on mistakes in any of them. Pass if there is nothing to"
+            " check.",
         ),
     ] = False,
     color: Color = DEFAULT_OPTIONS.color,
     full: Annotated[
         bool,
-        typer.Option("--full", help="Show every finding, also info ones, with its source lines."),
+        typer.Option(
+            "--full",
+            help="Show every finding with its source lines, including info findings. --fix will"
+            " then also fix info findings.",
+        ),
     ] = False,
     verbose: Verbose = False,
 ) -> None:
@@ -322,7 +337,7 @@ def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
 def _say_what_was_recorded(baseline: BaselineFile) -> None:
     findings = baseline.written_findings
     if findings is None:
-        say(f"{baseline.path}: not written, as not everything could be checked")
+        say(f"{baseline.path}: not written, because not everything could be checked")
         return
     blocking = sum(bool(reported.finding.blocks) and not reported.upgrade for reported in findings)
     note = f" ({blocking} blocking)" if blocking else ""

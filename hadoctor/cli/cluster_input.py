@@ -106,7 +106,7 @@ def read_cluster(
     """Reads the cluster from `inputs`, from other nodes, or else from this node. `on` has the values of
     --on, and is empty for --all. Returns `Unknown` if the input has no Pacemaker configuration."""
     if inputs and on is not None:
-        fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
+        fail("--all and --on check live nodes, and cannot be combined with files", Exit.USAGE)
     return most_reliable(list(_from_files(inputs, target) if inputs else _from_nodes(on, target)))
 
 

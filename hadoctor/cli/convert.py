@@ -17,16 +17,19 @@ ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
 
 
 def convert(
-    file: Annotated[str, typer.Argument(metavar="FILE", help="The file; - for standard input.")],
+    file: Annotated[
+        str, typer.Argument(metavar="FILE", help="The file to convert, or - for standard input.")
+    ],
     to: Annotated[
         str,
         typer.Option(
             "--to",
             metavar="|".join(ALL_FORMS),
             autocompletion=complete_from(ALL_FORMS),
-            help="cmap: corosync's flat map; cib: the <configuration> that the crm shell would"
-            " store; crm: what crm configure show would print; pcs: a script with pcs commands;"
-            " json: as nested values; tree: with places.",
+            help="The target format: cmap (corosync's flat map), cib (the <configuration> that the"
+            " crm shell would store), crm (what crm configure show would print), pcs (a"
+            " script with pcs commands), json (nested values) or tree (values with their"
+            " positions).",
         ),
     ],
     target: Target = None,

@@ -51,9 +51,9 @@ def diagnose(
         typer.Argument(
             metavar="[FILE]...",
             show_default=False,
-            help="Diagnose these instead of this node: status output, logs and configurations in"
-            " any mixture (- to paste them), a CIB, saved facts, or bundles from crm report,"
-            " crm_report, pcs cluster report, sos report or supportconfig.",
+            help="Diagnose these instead of this node: any mix of status output, logs and"
+            " configurations (- to paste them), a CIB, saved facts, or bundles from crm"
+            " report, crm_report, pcs cluster report, sos report or supportconfig.",
         ),
     ] = None,
     all_: AllNodes = False,
@@ -63,9 +63,9 @@ def diagnose(
         bool,
         typer.Option(
             "--probe",
-            help="Also send a few test packets to the other nodes, to measure the path from this"
-            " one, test the configurations of the services in a sandbox, and make a client's request"
-            " to each. Needs no ssh. --all and --on always do that.",
+            help="Also send a few test packets to the other nodes, test the services'"
+            " configurations in a sandbox, and run a health check on each service. This does"
+            " not need SSH. --all and --on imply --probe.",
         ),
     ] = False,
     compare: Annotated[
@@ -73,17 +73,16 @@ def diagnose(
         typer.Option(
             "--compare",
             metavar="FACTS",
-            help="Also list what differs from the facts of a good day: a file from"
-            " 'hadoctor show facts', or a folder of them. Differences do not affect the exit"
-            " code.",
+            help="Also list what differs from a known good state. Takes a file from 'hadoctor show"
+            " facts', or a directory of such files. Differences do not affect the exit code.",
         ),
     ] = None,
     fix: Annotated[
         bool,
         typer.Option(
             "--fix",
-            help="Repair: show one plan, ask, then apply and verify it. Asks before it connects to"
-            " the other nodes. In a script, it repairs only this node, or with --all or --on only"
+            help="Show a repair plan, ask, then apply and verify it. Asks before connecting to"
+            " other nodes. In a script, repairs only this node, or with --all or --on only"
             " corosync.conf and the authkey.",
         ),
     ] = False,
@@ -91,8 +90,8 @@ def diagnose(
         bool,
         typer.Option(
             "--fix-cluster",
-            help="For scripts: repair all nodes over ssh, with reloads and restarts. On a terminal,"
-            " --fix does that too.",
+            help="For scripts: repair all nodes over SSH, including reloads and restarts. On a"
+            " terminal, --fix already does this.",
         ),
     ] = False,
     stop_cluster: Annotated[
@@ -100,7 +99,8 @@ def diagnose(
         typer.Option(
             "--stop-cluster",
             metavar="NAME",
-            help="With --fix-cluster: a repair may stop the cluster with this name on all nodes at once.",
+            help="With --fix-cluster: allow a repair to stop the cluster with this name on all"
+            " nodes at once.",
         ),
     ] = None,
     dry_run: Annotated[
@@ -120,7 +120,11 @@ def diagnose(
     yes: Annotated[
         bool,
         typer.Option(
-            "--yes", help="With --fix: apply repairs that disrupt nothing without asking."
+            "--yes",
+            help="With --fix: apply repairs without asking, if their predicted disruption is"
+            " within --allow. This includes letting nodes rejoin, which can have effects that"
+            " hadoctor does not predict. It never accepts a known risk of lost data, a second"
+            " instance or fencing.",
         ),
     ] = False,
     allow: Annotated[
@@ -129,8 +133,8 @@ def diagnose(
             "--allow",
             metavar="|".join(ALLOW_CHOICES),
             autocompletion=complete_from(ALLOW_CHOICES),
-            help="For scripts: the highest disruption that --yes applies. On a terminal, hadoctor asks"
-            " instead.",
+            help="For scripts: the highest level of disruption that --yes accepts. On a terminal,"
+            " hadoctor asks instead.",
         ),
     ] = None,
     watch: Annotated[
@@ -143,8 +147,8 @@ def diagnose(
             metavar="SECONDS",
             min=0,
             max=86400,
-            help="Wait this long until the cluster is ready: it works, is idle, and has current"
-            " replicas. Only that decides the exit code.",
+            help="Wait up to this long for the cluster to be working and idle, with current"
+            " replicas. The exit code only shows whether it is ready.",
         ),
     ] = None,
     interval: Annotated[
@@ -154,7 +158,7 @@ def diagnose(
             metavar="SECONDS",
             min=1,
             max=86400,
-            help="The pause between two checks of --watch (default: 5) or --wait (2).",
+            help="Time between checks for --watch (default: 5) or --wait (default: 2).",
         ),
     ] = None,
     format_: Annotated[str, format_option(DIAGNOSIS_FORMATS)] = DEFAULT_OPTIONS.format,
@@ -310,7 +314,7 @@ def _check_modes(
         (files and fix, "a bundle cannot be repaired: run 'hadoctor diagnose --fix' on the node"),
         (
             files and other_nodes,
-            "--all and --on ask live nodes, and cannot be combined with bundles",
+            "--all and --on check live nodes, and cannot be combined with bundles",
         ),
     )
 

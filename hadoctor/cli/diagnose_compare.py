@@ -17,7 +17,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input
 
-COMPARE_USAGE = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
+COMPARE_USAGE = "--compare takes a file from 'hadoctor show facts', or a directory of such files"
 
 
 def read_saved_facts(path: str) -> dict[str, NodeSnapshot]:

@@ -42,7 +42,7 @@ def drill(
     node: Annotated[
         str | None,
         typer.Argument(
-            metavar="[NODE]", help="Node to put on standby (default: the one with the floating IP)."
+            metavar="[NODE]", help="Node to put in standby (default: the one with the virtual IP)."
         ),
     ] = None,
     on: Annotated[
@@ -50,22 +50,23 @@ def drill(
         typer.Option(
             "--on",
             metavar="[USER@]NODE,...",
-            help="Run the drill from any computer, over ssh. Name the nodes as your ssh knows them:"
+            help="Run the drill from any computer, over SSH. Use your SSH names for the nodes:"
             " --on admin@n1,admin@n2.",
         ),
     ] = None,
     dry_run: Annotated[
         bool,
         typer.Option(
-            "--dry-run", help="Examine the nodes, make the requests, and show the prediction."
+            "--dry-run",
+            help="Only check the nodes, run the health checks, and show the prediction.",
         ),
     ] = False,
     keep_standby: Annotated[
         bool,
         typer.Option(
             "--keep-standby",
-            help="Empty the node (default: this one, or that of --on) for planned work: it stays on standby"
-            " if the services work on the other nodes.",
+            help="Move all resources off the node for planned work (default: this node, or the one"
+            " in --on). It will stay in standby if the services work on the other nodes.",
         ),
     ] = False,
     yes: Yes = False,
@@ -80,7 +81,8 @@ def drill(
         typer.Option(
             "--limit",
             metavar="SECONDS",
-            help="Time for the cluster to settle, each way (default: 120, or 600 with --keep-standby).",
+            help="How long to wait for the cluster to settle, in each direction (default: 120, or"
+            " 600 with --keep-standby).",
         ),
     ] = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,

@@ -33,19 +33,19 @@ def generate(
     description: Annotated[
         str | None,
         typer.Argument(
-            metavar="[FILE.toml]", help="Description of the cluster; - reads standard input."
+            metavar="[FILE.toml]", help="Description of the cluster, or - for standard input."
         ),
     ] = None,
     into: Annotated[
         str | None,
-        typer.Option("-o", "--into", metavar="FOLDER", help="Folder to write the files to."),
+        typer.Option("-o", "--into", metavar="DIR", help="Directory to write the files to."),
     ] = None,
     start: Annotated[
         str | None,
         typer.Option(
             "--from",
             metavar="PATH|node",
-            help="Start from an existing cluster: a folder, a corosync.conf, or this node.",
+            help="Start from an existing cluster: a directory, a corosync.conf, or this node.",
         ),
     ] = None,
     name: Annotated[str | None, typer.Option("--name", help="Cluster name.")] = None,
@@ -63,7 +63,7 @@ def generate(
         typer.Option(
             "--service",
             metavar="ADDRESS=AGENT|none",
-            help="Service that moves with an address, e.g. vip=systemd:haproxy; repeatable.",
+            help="Service that moves with a virtual IP, e.g. vip=systemd:haproxy; repeatable.",
         ),
     ] = None,
     transport: Annotated[
@@ -130,8 +130,8 @@ def generate(
         str | None,
         typer.Option(
             "--diff",
-            metavar="FOLDER|/",
-            help="Show the differences to a folder or to this node; write nothing.",
+            metavar="DIR|/",
+            help="Show the differences from a directory or from this node, and write nothing.",
         ),
     ] = None,
 ) -> None:
@@ -241,7 +241,7 @@ def _write_or_list(
 
     if into is None:
         print("\n".join(names))
-        print_text("Dry run, nothing was written. To write these files: -o FOLDER")
+        print_text("Dry run, nothing was written. To write these files: -o DIR")
         return
     try:
         write(into)
@@ -361,7 +361,7 @@ def _print_differences(files: Mapping[str, bytes], description: str, folder: str
     from hadoctor.report.text import difference
 
     if not os.path.isdir(folder):
-        fail(f"{folder}: no such folder", Exit.INPUT)
+        fail(f"{folder}: no such directory", Exit.INPUT)
     is_root = os.path.isdir(os.path.join(folder, "etc", "corosync"))
 
     def read(path: str) -> str | None:
@@ -388,7 +388,8 @@ def _print_differences(files: Mapping[str, bytes], description: str, folder: str
         )
         if not differs:
             print_text(
-                "the folder is untouched, and describes the same cluster; -o updates it", sys.stderr
+                "the directory is untouched, and describes the same cluster; -o updates it",
+                sys.stderr,
             )
     sys.exit(Exit.FINDINGS if differs else Exit.CLEAN)
 

@@ -81,7 +81,7 @@ def write_folder(
                 names = ", ".join(sorted(changes.conflicting))
                 raise FolderError(
                     f"{folder}: {names}: changed since hadoctor wrote it; nothing was written. --diff"
-                    f" {folder} shows the differences; remove it there, or choose another folder",
+                    f" {folder} shows the differences; remove it there, or choose another directory",
                     Exit.USAGE,
                 )
             # A file that was already secret keeps the mode that its owner has chosen since.

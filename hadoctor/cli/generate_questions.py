@@ -119,7 +119,7 @@ def ask_for_folder(write: Callable[[str], None]) -> None:
     """Asks for another folder until the files are written."""
     while True:
         try:
-            if folder := ask("Folder to write the files to", ""):
+            if folder := ask("Directory to write the files to", ""):
                 write(folder)
                 return
         except FolderError as error:

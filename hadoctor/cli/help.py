@@ -44,7 +44,7 @@ class HelpEntry(NamedTuple):
 
     @property
     def term(self) -> str:
-        """Returns the text for the left column of the page, such as `-o, --into FOLDER`."""
+        """Returns the text for the left column of the page, such as `-o, --into DIR`."""
         return f"{', '.join(self.names)} {self.value}".strip()
 
 

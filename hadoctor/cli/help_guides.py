@@ -24,7 +24,7 @@ class Guide(NamedTuple):
 
 EXIT_MEANINGS = {
     Exit.CLEAN: "No findings, or only below the severity of --fail-on.",
-    Exit.FINDINGS: "Findings, incidents, or a change that disturbs running resources.",
+    Exit.FINDINGS: "Findings, incidents, or a change that disrupts running resources.",
     Exit.USAGE: "A mistake in the command line or the settings.",
     Exit.INPUT: "An input or the state of a node could not be read or checked.",
     Exit.INTERNAL: "hadoctor itself failed.",
@@ -44,13 +44,13 @@ GUIDES = {
         },
         {
             "Check your files, even without a cluster": "hadoctor check corosync.conf cluster.crm",
-            "Stop mistakes at the commit: what the pre-commit hook runs": "hadoctor check --pre-commit",
-            "Find the cause of an outage, and repair it; as root on a node": "hadoctor diagnose --fix",
+            "Check a Git repository, as the pre-commit hook does": "hadoctor check --pre-commit",
+            "Find the cause of an outage and repair it (as root on a node)": "hadoctor diagnose --fix",
             "What is wrong with the cluster? This changes nothing": "hadoctor diagnose --all",
-            "Why does the resource web not run?": "hadoctor why web",
+            "Why is the resource web not running?": "hadoctor why web",
             "What happened last night?": "hadoctor history --since yesterday",
             "What will this change do?": "hadoctor plan new.crm",
-            "The options and examples of a command": "hadoctor diagnose --help",
+            "Show a command's options and examples": "hadoctor diagnose --help",
         },
     ),
     "check": Guide(
@@ -67,8 +67,8 @@ GUIDES = {
         },
         {
             "Check this node's corosync.conf": "hadoctor check",
-            "Check all configurations in a folder": "hadoctor check clusters/",
-            "Check a git repository, as the pre-commit hook does": "hadoctor check --pre-commit",
+            "Check all configurations in a directory": "hadoctor check clusters/",
+            "Check a Git repository, as the pre-commit hook does": "hadoctor check --pre-commit",
             "Check the resources of the running cluster": "cibadmin --query | hadoctor check -",
             "Preview the safe fixes": "hadoctor check --diff corosync.conf",
             "Find what blocks an upgrade": "hadoctor check --target debian13 corosync.conf cib.xml",
@@ -90,10 +90,10 @@ GUIDES = {
             "Also measure the network paths to the other nodes": "hadoctor diagnose --probe",
             "Diagnose status output or log lines that you paste": "hadoctor diagnose -",
             "Diagnose a support bundle": "hadoctor diagnose report.tar.bz2",
-            "List what has changed since a good day": "hadoctor diagnose --compare good.json",
+            "List what has changed since a known good state": "hadoctor diagnose --compare good.json",
             "Repair the cluster, after confirmation": "hadoctor diagnose --fix",
             "Only show the plan": "hadoctor diagnose --fix --dry-run",
-            "Apply a saved plan, without questions": "hadoctor diagnose --fix --approve repair.json",
+            "Apply a saved plan, without prompts": "hadoctor diagnose --fix --approve repair.json",
         },
     ),
     "plan": Guide(
@@ -104,7 +104,7 @@ GUIDES = {
             **_SETTINGS_GROUP,
         },
         {
-            "May I stop or reboot node2 now?": "hadoctor plan --stop node2 --all",
+            "Is it safe to stop or reboot node2 now?": "hadoctor plan --stop node2 --all",
             "What would this configuration do to the running cluster?": "hadoctor plan new.crm",
             "What would this command do?": "hadoctor plan 'pcs resource move web node2'",
             "The same question without a cluster": "hadoctor plan change.sh --against cib.xml",
@@ -133,20 +133,20 @@ GUIDES = {
         {
             COMMON: "--not-on --all --on",
             "Report": "--verbose --format --color",
-            "Releases": "--target",
+            "Versions": "--target",
         },
         {
             "Explain the state of the resource web": "hadoctor why web",
-            "Why does it not run on node2?": "hadoctor why web --not-on node2",
-            "Why does nothing run on node2?": "hadoctor why node2",
+            "Why is web not running on node2?": "hadoctor why web --not-on node2",
+            "Why is nothing running on node2?": "hadoctor why node2",
             "Ask about a saved CIB": "hadoctor why web cib.xml",
         },
     ),
     "undo": Guide(
-        {"Options": "--list --yes", "Repairs made over ssh": "--all --on --stop-cluster"},
+        {"Options": "--list --yes", "Repairs made over SSH": "--all --on --stop-cluster"},
         {
-            "List the repairs of this node": "hadoctor undo --list",
-            "Undo the latest one": "hadoctor undo",
+            "List the repairs made on this node": "hadoctor undo --list",
+            "Undo the latest repair": "hadoctor undo",
             "Undo the latest repair of the whole cluster": "hadoctor undo --all",
         },
     ),
@@ -159,7 +159,7 @@ GUIDES = {
         {
             "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
             "Move everything off node1, after confirmation": "hadoctor drill node1",
-            "Empty this node before you patch it": "hadoctor drill --keep-standby",
+            "Move all resources off this node before you patch it": "hadoctor drill --keep-standby",
             "The same from a workstation": "hadoctor drill n1 --keep-standby --on admin@n1,admin@n2",
         },
     ),
@@ -175,7 +175,7 @@ GUIDES = {
         {
             "Answer questions about a new cluster": "hadoctor generate",
             "Write the files for a description": "hadoctor generate web.toml -o web --authkey",
-            "Describe the cluster of this node": "hadoctor generate --from node --describe",
+            "Describe this node's cluster": "hadoctor generate --from node --describe",
             "Compare a description with this node": "hadoctor generate web.toml --diff /",
         },
     ),
@@ -187,7 +187,7 @@ GUIDES = {
         {
             "Save the state of this node, as root": "hadoctor show facts > good.json",
             "Save the state of all nodes": "hadoctor show facts --all -o facts",
-            "Show the settings that apply to a folder": "hadoctor show config clusters/",
+            "Show the settings that apply to a directory": "hadoctor show config clusters/",
         },
     ),
     "convert": Guide(
@@ -201,7 +201,7 @@ GUIDES = {
     "rule": Guide(
         {"Options": "--all --config"},
         {
-            "Explain the code of a finding": "hadoctor rule QUO001",
+            "Explain a finding's code": "hadoctor rule QUO001",
             "List all rules": "hadoctor rule --all",
             "Test your own rules": "hadoctor rule test ha-rules/",
         },

@@ -38,8 +38,8 @@ def history(
         typer.Argument(
             metavar="[INPUT]...",
             show_default=False,
-            help="Read these instead of this node's logs: log files (- for standard input), folders"
-            " with a subfolder for each node, support bundles or saved facts.",
+            help="Read these instead of this node's logs: log files (- for standard input),"
+            " directories with a subdirectory for each node, support bundles or saved facts.",
         ),
     ] = None,
     since: Annotated[
@@ -47,13 +47,14 @@ def history(
         typer.Option(
             "--since",
             metavar="TIME",
-            help="Only incidents from then on, such as '2026-12-25 03:00', 'yesterday' or '2h'"
-            " (default: 7 days on live nodes, everything in files). A time without an offset is"
-            " in the zone of the report.",
+            help="Only show incidents since this time, such as '2026-12-25 03:00', 'yesterday' or"
+            " '2h' (default: 7 days on live nodes, everything in files). A time without an"
+            " offset is in the report's time zone.",
         ),
     ] = None,
     until: Annotated[
-        str | None, typer.Option("--until", metavar="TIME", help="Only incidents up to then.")
+        str | None,
+        typer.Option("--until", metavar="TIME", help="Only show incidents until this time."),
     ] = None,
     all_: AllNodes = False,
     on: On = None,
@@ -63,7 +64,7 @@ def history(
             "--incident",
             metavar="N",
             min=1,
-            help="Show this incident of the list in full (default: the latest).",
+            help="Show the incident with this number in full (default: the latest).",
         ),
     ] = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
@@ -104,11 +105,13 @@ def run_history(
 
     inputs, verbose = options.paths, options.verbose
     if inputs and on is not None:
-        fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
+        fail("--all and --on check live nodes, and cannot be combined with files", Exit.USAGE)
     destinations = parse_outputs(options, FORMATS)
     period = parse_period(since, until, live=not inputs)
     if not (inputs or on is not None or any(map(os.path.exists, _CLUSTER_NODE_PATHS))):
-        fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
+        fail(
+            "this computer is not a cluster node, so specify log files or use --on NODE", Exit.INPUT
+        )
     logs = read_logs(inputs, on, period)
     history_report = _find_incidents(logs, period)._replace(chosen_number=incident)
     values = withheld_values((), logs.configurations)

@@ -66,15 +66,15 @@ Target = Annotated[
         "--target",
         metavar="PROGRAM=RELEASE",
         autocompletion=complete_targets,
-        help="The releases to check for: corosync=2.4|3.0|3.1|next, pacemaker=2.0|2.1|3.0,"
-        " crmsh=4.4|4.5|4.6|5, pcs=0.9|0.10|0.11|0.12, or an exact one (pacemaker=3.0.1);"
+        help="The versions to check against: corosync=2.4|3.0|3.1|next, pacemaker=2.0|2.1|3.0,"
+        " crmsh=4.4|4.5|4.6|5, pcs=0.9|0.10|0.11|0.12, or an exact version (pacemaker=3.0.1);"
         " repeatable. With a distribution (sles16, rhel10, debian13, ubuntu26.04, pve9, ...),"
-        " check and diagnose say what blocks an upgrade to it."
-        " Default: as in the input, or as installed.",
+        " check and diagnose report what blocks an upgrade to it. Default: the versions in"
+        " the input, or the installed ones.",
     ),
 ]
 FailOn = Annotated[
-    str, choice_option("--fail-on", FAIL_ON_CHOICES, "Lowest severity that makes the exit code 1.")
+    str, choice_option("--fail-on", FAIL_ON_CHOICES, "Lowest severity that causes exit code 1.")
 ]
 Color = Annotated[str, choice_option("--color", COLOR_CHOICES, "Use colours.")]
 Platform = Annotated[
@@ -98,11 +98,11 @@ ConfigFile = Annotated[
     typer.Option(
         "--config",
         metavar="FILE",
-        help="Settings file (default: the nearest hadoctor.toml from this folder upwards, else"
-        " from the input).",
+        help="Settings file (default: the nearest hadoctor.toml at or above this directory, or"
+        " else the one nearest to the input).",
     ),
 ]
-NoConfig = Annotated[bool, typer.Option("--no-config", help="Read no settings file.")]
+NoConfig = Annotated[bool, typer.Option("--no-config", help="Do not read any settings file.")]
 Verbose = Annotated[
     bool, typer.Option("-v", "--verbose", help="Also show info findings, and what was not checked.")
 ]
@@ -114,20 +114,20 @@ ProbeFencing = Annotated[
     bool,
     typer.Option(
         "--probe-fencing",
-        help="Also log in to the fence devices, and ask whether each node's plug is on. Switches"
-        " nothing. Don't run it on a schedule: wrong logins can lock an account.",
+        help="Also log in to the fence devices, and query each node's power status. Changes"
+        " nothing. Don't schedule it, because failed logins can lock an account.",
     ),
 ]
 AllNodes = Annotated[
-    bool, typer.Option("--all", help="Ask all nodes of this node's cluster, over ssh.")
+    bool, typer.Option("--all", help="Include all nodes of this node's cluster, over SSH.")
 ]
 On = Annotated[
     list[str] | None,
     typer.Option(
         "--on",
         metavar="[USER@]NODE,...",
-        help="Like --all, from any computer. Name the nodes as your ssh knows them:"
-        " --on admin@n1,admin@n2. Any others are sought by the nodelist.",
+        help="Like --all, from any computer. Use your SSH names: --on admin@n1,admin@n2. Any other"
+        " nodes are taken from the nodelist.",
     ),
 ]
 

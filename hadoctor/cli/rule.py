@@ -30,14 +30,16 @@ def rule(
         str | None,
         typer.Argument(
             metavar="[CODE]",
-            help="A code or a name, such as QUO002. Or 'test': test the site rules"
-            " against their pages; 'trust': allow them to run.",
+            help="A rule's code or name, such as QUO002. 'test' tests the site rules against their"
+            " pages, and 'trust' allows them to run.",
             autocompletion=complete_codes,
         ),
     ] = None,
     path: Annotated[
         str | None,
-        typer.Argument(metavar="[PATH]", help="With test: a folder. With trust: a settings file."),
+        typer.Argument(
+            metavar="[PATH]", help="With test: a directory. With trust: a settings file."
+        ),
     ] = None,
     config: ConfigFile = None,
     all_: Annotated[bool, typer.Option("--all", help="List all rules.")] = False,
@@ -191,7 +193,5 @@ def _load_config_with_rules(settings: str | None) -> Config:
     except ConfigError as error:
         fail(str(error), Exit.USAGE)
     if not (config.rules or config.services):
-        fail(
-            f'no site rules: add rules = ["FOLDER"] to {config.path or "hadoctor.toml"}', Exit.USAGE
-        )
+        fail(f'no site rules: add rules = ["DIR"] to {config.path or "hadoctor.toml"}', Exit.USAGE)
     return config

@@ -64,8 +64,8 @@ def show(
         typer.Option(
             "-o",
             "--output",
-            metavar="FOLDER",
-            help="With --all or --on: save a file per node there.",
+            metavar="DIR",
+            help="With --all or --on: save one file per node in this directory.",
         ),
     ] = None,
     config: ConfigFile = None,
@@ -102,7 +102,7 @@ def show(
         sys.stdout.write(schema_text())
     elif all_ or on:
         if not folder:
-            fail("--all and --on save a file per node: add -o FOLDER", Exit.USAGE)
+            fail("--all and --on save a file per node: add -o DIR", Exit.USAGE)
         _save_all_facts(on or [], folder, probe_fencing=probe_fencing)
     elif folder is not None:
         fail("-o needs --all or --on; for this node: hadoctor show facts > FILE", Exit.USAGE)
@@ -147,7 +147,7 @@ def _save_all_facts(on: list[str], folder: str, *, probe_fencing: bool) -> None:
     from hadoctor.collect.remote.survey import run_all_probes
 
     if os.path.exists(folder) and not os.path.isdir(folder):
-        fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
+        fail(f"-o takes a directory, and {folder} is a file", Exit.USAGE)
     survey = poll_all_nodes(
         on, poll=lambda world: with_recent_log(world, run_all_probes(world, thorough=True))
     )

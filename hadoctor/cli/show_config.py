@@ -59,7 +59,7 @@ def _target_lines(targets: Targets, configured: Targets) -> Iterator[str]:
             same = target == getattr(configured, program)
             yield f"{line}  # {'settings file' if same else 'command line'}"
         else:
-            yield f"# {line}  # {target.origin}, unless the input names its release"
+            yield f"# {line}  # {target.origin}, unless the input specifies its version"
 
 
 def _format_toml(value: object) -> str:

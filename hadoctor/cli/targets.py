@@ -21,7 +21,7 @@ def parse_targets(texts: Iterable[str], default: Targets = DEFAULT_TARGETS) -> T
             forms = "; ".join(f"{name}={'|'.join(known)}" for name, known in PROGRAMS.items())
             fail(
                 f"--target takes {'|'.join(DISTRIBUTIONS)}; {forms};"
-                f" or an exact release, not {text!r}",
+                f" or an exact version, not {text!r}",
                 Exit.USAGE,
             )
     return targets

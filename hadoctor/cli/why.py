@@ -77,7 +77,7 @@ def why(
         typer.Argument(
             metavar="[FILE]...",
             show_default=False,
-            help="Ask about these instead of the live cluster: a CIB, a scheduler input, a"
+            help="Use these instead of the live cluster: a CIB, a scheduler input, a"
             " configuration, saved facts, bundles, logs, a status, or - to paste them.",
         ),
     ] = None,
@@ -87,14 +87,14 @@ def why(
             "--not-on",
             metavar="NODE",
             autocompletion=complete_nodes,
-            help="Why the resource does not run, or is not promoted, on this node.",
+            help="Explain why the resource is not running, or is not promoted, on this node.",
         ),
     ] = "",
     all_: AllNodes = False,
     on: On = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     verbose: Annotated[
-        bool, typer.Option("-v", "--verbose", help="Also show the time line of the last incident.")
+        bool, typer.Option("-v", "--verbose", help="Also show the timeline of the last incident.")
     ] = False,
     target: Target = None,
     color: Color = DEFAULT_OPTIONS.color,

@@ -194,7 +194,7 @@ def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
         if len(unanswering) > 1:
             # One broken cable is likelier than several dead nodes.
             reported = reported._replace(on=(local_node,), affects=reported.on)
-    why = "ssh gets no answer either, so a host is down or cut off"
+    why = "SSH gets no answer either, so a host is down or cut off"
     finding = reported.finding._replace(notes=notes, why=why)
     return _with_fix(reported._replace(finding=finding), title)
 
@@ -223,7 +223,7 @@ def _with_console_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     )
     finding = reported.finding._replace(notes=(*reported.finding.notes, *ssh_notes))
     title = in_order(
-        f"ssh fails too, so run this on the console of {listed(reported.on)}",
+        f"SSH also fails, so run this on the console of {listed(reported.on)}",
         sh("hadoctor diagnose"),
     )
     return _with_fix(reported._replace(finding=finding), title)
@@ -321,8 +321,14 @@ def fencing_after_fix(cause: Cause) -> str:
     if not (lost and fix and (fix.edits or cause.finding.within(("FEN",)))):
         return ""
     if len(lost) > 1:
-        return f"the cluster then switches {listed(lost)} off, even if they are only cut off and still serve"
-    return f"the cluster then switches {lost[0]} off, even if it is only cut off and still serves"
+        return (
+            f"the cluster will then power off {listed(lost)}, even if they are only cut off and"
+            " are still serving clients"
+        )
+    return (
+        f"the cluster will then power off {lost[0]}, even if it is only cut off and is still"
+        " serving clients"
+    )
 
 
 def with_fencing_way_out(cause: Cause) -> Cause:

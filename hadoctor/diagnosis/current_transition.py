@@ -227,4 +227,4 @@ def _result_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
             for node in set(resource.nodes) & state.online_names - set(incident.absent):
                 by_node.setdefault(node, []).append(resource.id)
     for node, names in by_node.items():
-        yield f"{quoted(names)} now {'run' if names[1:] else 'runs'} on {node}"
+        yield f"{quoted(names)} {'are' if names[1:] else 'is'} now running on {node}"

@@ -46,7 +46,7 @@ def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, Exami
     snapshots = diagnosis.snapshots
     why = "the input does not show the host"
     if snapshots.live:
-        why = "that needs --all" if snapshots.is_local_only else "it was not examined"
+        why = "that needs --all" if snapshots.is_local_only else "it was not checked"
     reasons = {node.name: why for node in state.nodes}
     for host in snapshots.unreachable:
         reasons[matching_node(host.name, state) or host.name] = f"it cannot be reached ({host.why})"

@@ -19,9 +19,9 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.services import ServiceOverview
 
 ONLY_SOME_RULES = "only the selected rules ran"
-ONLY_AN_EXCERPT = "pasted text shows only a part of the cluster"
-PARTLY_CHECKED = "a part of the input was not checked"
-NO_NODE = "no node was examined"
+ONLY_AN_EXCERPT = "pasted text shows only part of the cluster"
+PARTLY_CHECKED = "part of the input was not checked"
+NO_NODE = "no node was checked"
 
 
 class HealthStatus(Enum):

@@ -57,7 +57,7 @@ _ASK_A_MEMBER = Cure(
     instruction(
         "run this on a member of its cluster",
         FIX_COMMAND,
-        condition="if this node was installed anew",
+        condition="if this node was reinstalled",
     )
 )
 _OUTPUTS_TO_PASTE = (
@@ -273,7 +273,7 @@ def _with_all_nodes_named(diagnosis: Diagnosis) -> NextCommand | None:
         or overview.is_stack_down
     ):
         return None
-    purpose = f"with your ssh name of {listed(host.name for host in missed)} as HOST"
+    purpose = f"with your SSH name for {listed(host.name for host in missed)} as HOST"
     return NextCommand(sh("hadoctor diagnose --on {}", missed[0].all_named), purpose=purpose)
 
 
@@ -370,7 +370,8 @@ def repair_without_sudo(diagnosis: Diagnosis) -> NextCommand:
     # The peer may be down. This node is up, and leads to all others.
     login = f"{diagnosis.sudo_user}@{diagnosis.snapshots.members[0].name}"
     return NextCommand(
-        sh("hadoctor diagnose --fix --on {}", login), purpose="without sudo, where your ssh key is"
+        sh("hadoctor diagnose --fix --on {}", login),
+        purpose="without sudo, so that your SSH key is used",
     )
 
 

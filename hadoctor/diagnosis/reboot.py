@@ -158,9 +158,9 @@ def _acts_alone(node: ExaminedNode, pacemaker: Pacemaker) -> bool:
 def _host_obstacles(node: ExaminedNode) -> Iterator[str]:
     boot, readiness = node.fact(NextBoot) or NextBoot(), node.fact(Readiness) or Readiness()
     if boot.joins_on_standby:
-        yield "it will rejoin on standby (PCMK_node_start_state=standby)"
+        yield "it will rejoin in standby (PCMK_node_start_state=standby)"
     for mount in boot.missing_devices:
-        yield f"the boot stops at {mount.directory} in /etc/fstab: {mount.device} does not exist"
+        yield f"the boot will stop at {mount.directory} in /etc/fstab: {mount.device} does not exist"
     for id_ in readiness.needs:
         needs = (obstacle.need for obstacle in start_obstacles(id_, readiness, None))
         if need := next((need for need in needs if need.problem), None):

@@ -61,10 +61,10 @@ def _failed_requests(
     if isinstance(pacemaker, Unknown):
         return
     asked = {result.resource for result in requests.results}
-    why = next((fact.why for fact in sent if isinstance(fact, Unknown)), "no node has made it")
+    why = next((fact.why for fact in sent if isinstance(fact, Unknown)), "no node has run it")
     for resource in pacemaker.services:
         if resource.id not in asked and site_request(resource):
-            text = f"the request for '{resource.id}' was not tried: {why}"
+            text = f"the health check for '{resource.id}' was not run: {why}"
             yield Unmet("requests", text, was_checked=False, resource=resource.id)
 
 

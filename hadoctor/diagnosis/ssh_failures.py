@@ -35,7 +35,8 @@ _SSH_WRONG_HOST_FAILURES = (
 )
 """How ssh fails if another host answers at the node's address."""
 _FROZEN_FOLDER = instruction(
-    "its /etc/pve may be frozen, where root's keys are; on its console", sh("hadoctor diagnose")
+    "its /etc/pve may be frozen, and root's SSH keys are stored there. On its console, run",
+    sh("hadoctor diagnose"),
 )
 
 
@@ -47,19 +48,19 @@ def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
         for cause in causes:
             stopped = {name for stop in cause.orderly_stops for name in stop.absent}
             if host.name in stopped and host.kind is ConnectionFailure.OFF:
-                why = "it was stopped in an orderly way, and is probably switched off"
+                why = "it was stopped in an orderly way, and is probably powered off"
                 return host._replace(why=why, hint="")
             if any(
                 _explains_ssh_failure(reported, host, snapshots.local_member_name)
                 for reported in cause.findings
             ):
                 why = (
-                    "ssh does not get through"
+                    "SSH does not get through"
                     if host.kind in (ConnectionFailure.OFF, ConnectionFailure.HANGS)
                     else host.why
                 )
                 # The screen may not show the cause, so its code would say nothing.
-                hint = f"first fix what may keep ssh out too: {cause.finding.finding.message}"
+                hint = f"first fix what may also be blocking SSH: {cause.finding.finding.message}"
                 return host._replace(why=why, hint=hint)
         if host.kind is ConnectionFailure.HANGS and has_proxmox([snapshots.members[0].facts]):
             return host._replace(hint=_FROZEN_FOLDER)

@@ -60,13 +60,13 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
 
 
 def unreachable_node(host: Unreachable) -> Unmet:
-    return Unmet("reachable", f"{host.name} cannot be examined: {host.why}", False, host.name)
+    return Unmet("reachable", f"{host.name} cannot be checked: {host.why}", False, host.name)
 
 
 def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     health, snapshots = diagnosis.report.health, diagnosis.snapshots
     if not (health and health.observations):
-        yield Unmet("members", "no node was examined", was_checked=False)
+        yield Unmet("members", "no node was checked", was_checked=False)
         return
     names = {member.subject.input.path: member.name for member in snapshots.members}
     observers: dict[Unmet, dict[str, None]] = {}
@@ -167,13 +167,13 @@ def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
     requests = combined_requests(member.facts.get(Requests) for member in snapshots.members)
     for result in requests.results:
         if result.outcome is Outcome.NOT_TRIED and result.node:
-            yield f"a request to '{result.resource}' on {result.node}: {result.text}"
+            yield f"the health check for '{result.resource}' on {result.node}: {result.text}"
     view = best_member_view(snapshots)
     if view is None:
         return
     if isinstance(pacemaker := view.facts.get(Pacemaker), Pacemaker):
         for name in unused_requests(pacemaker):
-            yield f"the request of [{name}]: it fits no resource of this cluster"
+            yield f"the health check [{name}]: it matches no resource in this cluster"
     for replication, answered_copies in _replications(view):
         if nodes := [
             copy.node for copy in replication.replicas if copy.node not in answered_copies

@@ -13,7 +13,7 @@ from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed, quoted
 
-NOT_TRIED = "configured, not tried (use --probe-fencing)"
+NOT_TRIED = "configured, but not tested (use --probe-fencing)"
 NOT_PROVEN = "whether plugs are swapped, and whether the login may switch them"
 _BROKEN = PlugState.OFF, PlugState.FAILED
 _BEST_FIRST = PlugState.ON, PlugState.NO_TEST, PlugState.SKIPPED, PlugState.FAILED

@@ -13,9 +13,9 @@ from hadoctor.report.command_rows import command_row
 from hadoctor.report.text import HANG, Piece, printable
 
 _NEW_BASELINE = "hadoctor-baseline.json"
-_OUTSIDE_COMMIT = "only files outside this commit stop it"
-_INHERITED = "a baseline can accept findings that were there before"
-_WITHOUT_COMMIT = "these findings would stop every commit"
+_OUTSIDE_COMMIT = "the commit is only blocked by files that it does not change"
+_INHERITED = "you can accept existing findings with a baseline"
+_WITHOUT_COMMIT = "these findings would block every commit"
 
 
 class HookCall(NamedTuple):
@@ -44,7 +44,7 @@ def baseline_steps(report: Report, stops_commit: Severity, call: HookCall) -> It
     command = sh("hadoctor check --write-baseline {} --pre-commit {}", path, arguments)
     situation = _OUTSIDE_COMMIT if are_old else _INHERITED
     yield [HANG, ("plain", _WITHOUT_COMMIT if is_first_run else situation)]
-    yield [HANG, ("plain", "to fix them later, run this in the repository's top folder:")]
+    yield [HANG, ("plain", "to fix them later, run this in the repository's top directory:")]
     yield command_row(command.rstrip(), has_condition=True)
     yield [HANG, ("plain", printable(_last_step(report, call)))]
 

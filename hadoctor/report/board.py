@@ -415,7 +415,7 @@ def _closing_lines(
     if board_info.is_local_only and not (
         report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
-        more.append("--all (no other node was examined)")
+        more.append("--all (no other node was checked)")
     yield from more_lines(more, None if counted else page)
     # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has
     # found that the node is a cluster node that has lost the file.

@@ -34,7 +34,7 @@ def describe_state(facts: Facts, *others: Facts) -> str:
             words.append(f"{stopped} stopped")
     requests = combined_requests(node.get(Requests) for node in (facts, *others))
     if count := len(requests.answering):
-        words.append(f"{plural(count, 'service')} answered a request from a node")
+        words.append(f"{plural(count, 'service')} passed a health check from a node")
     return ", ".join(words)
 
 

@@ -38,7 +38,7 @@ def _comparison_lines(comparisons: Sequence[Comparison], verbose: bool) -> Itera
         if comparison.not_compared:
             parts = listed(comparison.not_compared, len(comparison.not_compared) if verbose else 4)
             yield [
-                ("dim", "  not compared, as only one side has them: "),
+                ("dim", "  not compared, because only one side has them: "),
                 HANG,
                 ("dim", printable(parts)),
             ]

@@ -139,8 +139,8 @@ def _report_lines(
     )
     mistakes, advice, others = _by_effect_on_commit(shown, options.stops_commit)
     sections = {
-        "mistakes that stop the commit:": mistakes,
-        "advice that stops the commit:": advice,
+        "mistakes that block the commit:": mistakes,
+        "advice that blocks the commit:": advice,
         "other findings:" if mistakes or advice else "": others,
     }
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
@@ -156,7 +156,7 @@ def _report_lines(
         uncounted_in_full = 0
     else:
         uncounted_in_full = _count_full_entries(visible_uncounted, options.columns, ())
-    heading = "advice that does not stop the commit:" if advice else "advice:"
+    heading = "advice that does not block the commit:" if advice else "advice:"
     yield from _section_lines({heading: visible_uncounted}, uncounted_in_full, options.columns, ())
     if old_advice_line:
         yield [HANG, ("plain", old_advice_line)]

@@ -128,7 +128,7 @@ def _pasted_conclusion(
         yield from more_lines([] if verbose else ["-v (details)"], page)
     pasted = diagnosis.snapshots.pasted
     if pasted and not (causes or pasted.shows_state):
-        yield [HANG, ("dim", f"target: {describe_targets(report)}; for other releases: --target")]
+        yield [HANG, ("dim", f"target: {describe_targets(report)}; for other versions: --target")]
     style, verdict = describe_pasted_verdict(diagnosis)
     yield [(style, verdict + covered_note(causes))]
 
@@ -152,7 +152,7 @@ def describe_pasted_verdict(diagnosis: Diagnosis) -> Piece:
     if diagnosis.report.dropped:
         return describe_verdict(verdict)
     if _stopped_resources(diagnosis):
-        return "good", "no problems found, if that is on purpose"
+        return "good", "no problems found, if that is intentional"
     if (pasted := diagnosis.snapshots.pasted) and not pasted.shows_state:
         return "good", ONLY_CONFIGURATION
     if ONLY_AN_EXCERPT in verdict.limits:

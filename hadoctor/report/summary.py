@@ -146,7 +146,7 @@ def _uncounted_lines(
 ) -> Iterator[list[Piece]]:
     if shown and report.host.is_examined and not uncounted.inputs:
         advice = _pieces_of_advice(shown)
-        yield [HANG, ("plain", f"{advice} about this node, without effect on the exit code")]
+        yield [HANG, ("plain", f"{advice} about this node (advice does not affect the exit code)")]
     elif shown:
         files = plural(len({entry.file for entry in shown}), "file")
         yield [
@@ -155,16 +155,16 @@ def _uncounted_lines(
         ]
     elif paths := fixable_files(uncounted) - fixable_files(report):
         other = "other " if omits_old_advice else ""
-        files = plural(len(paths), "further file" if report.inputs else "file")
+        files = plural(len(paths), "other file" if report.inputs else "file")
         yield [HANG, ("plain", f"no {other}errors or warnings in {files}")]
 
 
 def commit_line(mistakes: int, advice: int) -> str:
     """Returns the last line of a hook that fails."""
     total = mistakes + advice
-    # Readers expect that advice stops nothing.
+    # Readers expect that advice blocks nothing.
     findings = plural(total, "finding" if advice else "mistake")
-    return f"{findings} {'stops' if total == 1 else 'stop'} the commit"
+    return f"{findings} {'blocks' if total == 1 else 'block'} the commit"
 
 
 def _pieces_of_advice(entries: Sequence[ShownFinding]) -> str:
@@ -186,7 +186,7 @@ def failed_actions(report: Report) -> Iterator[str]:
         command = sh("hadoctor diagnose {}", "-" if path == "<stdin>" else path)
         text = (
             f"{path}: its status shows {plural(len(named), 'failed resource')}:"
-            f" {', '.join(named[:_MAX_NAMES])}{more}; for the cause, run"
+            f" {', '.join(named[:_MAX_NAMES])}{more}. To find the cause, run"
         )
         yield printable(instruction(text, command))
 

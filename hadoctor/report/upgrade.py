@@ -12,7 +12,7 @@ from hadoctor.target import DISTRIBUTIONS
 
 _UPGRADE_HEADINGS = {
     True: "can be changed before the upgrade:",
-    False: "to change during the upgrade, as today's release may not run the result:",
+    False: "to change during the upgrade, because the current version may not accept the result:",
 }
 _FULL_STOP_NOTE = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the upgrade"
 
@@ -24,7 +24,7 @@ def upgrade_verdict(upgrade: Upgrade) -> str:
     elif upgrade.missing:
         answer = f"cannot tell, because {upgrade.missing[0]}"
     elif upgrade.other_errors:
-        answer = "nothing blocks it, but fix today's errors first"
+        answer = "nothing blocks it, but fix the current errors first"
     else:
         answer = "ready, as far as checked" if upgrade.unchecked else "ready"
     return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {answer}")

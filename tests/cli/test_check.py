@@ -40,7 +40,7 @@ def test_streams_that_take_nothing(streams: str, code: int) -> None:
     command = f"{sys.executable} -m hadoctor check {BAD} {streams}"
     done = subprocess.run(["sh", "-c", command], capture_output=True, timeout=60, check=False)
     assert done.returncode == code
-    assert b"fault of hadoctor" not in done.stderr
+    assert b"bug in hadoctor" not in done.stderr
     assert b"ignored" not in done.stderr
 
 

@@ -109,7 +109,7 @@ class TestWithoutGit:
         monkeypatch.setattr(check, "untouched_by_commit", lambda paths: None)
         write({"site/old.sh": MISTAKE})
         out = cli("check --pre-commit").out
-        assert "would stop every commit" in out
+        assert "would block every commit" in out
         assert "baseline" not in cli("check --pre-commit site").out
         cli(printed_command(out).removeprefix("hadoctor "))
         write({"hadoctor.toml": f"{SETTING}\n", "later.sh": MISTAKE.replace(" a ", " b ")})

@@ -379,24 +379,24 @@ def test_the_report_says_what_stops_the_commit(write):
     out = check(folder, "--pre-commit").stdout
     mistakes, _, advice = out.partition("advice:\n")
     assert ("error CON001" in mistakes, "OPS001" in advice) == (True, True), out
-    assert out.endswith("1 mistake stops the commit\n")
+    assert out.endswith("1 mistake blocks the commit\n")
 
 
 def test_the_report_has_one_total_and_heads_what_stops_the_commit(write):
     files = {"setup.sh": WHOLE + MISSPELT, "db/a.crm": NO_MONITOR, "README.md": guide(FENCING_OFF)}
     out = check(write(files), "--pre-commit").stdout
     parts = (
-        *("mistakes that stop the commit:", "CON001", "advice that stops the commit:", "OPS001"),
-        *("advice that does not stop the commit:", "FEN001", "corosync settings (1)"),
+        *("mistakes that block the commit:", "CON001", "advice that blocks the commit:", "OPS001"),
+        *("advice that does not block the commit:", "FEN001", "corosync settings (1)"),
     )
     assert sorted(parts, key=out.index) == list(parts)
-    assert out.endswith("2 findings stop the commit\n")
+    assert out.endswith("2 findings block the commit\n")
     assert "1 error" not in out
 
 
 def test_advice_that_stops_the_commit_is_counted_as_a_finding(write):
     out = check(write({"a.crm": NO_MONITOR}), "--pre-commit").stdout
-    assert out.endswith("1 finding stops the commit\n")
+    assert out.endswith("1 finding blocks the commit\n")
 
 
 def test_advice_with_one_reason_is_one_entry(write):

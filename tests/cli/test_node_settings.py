@@ -69,12 +69,12 @@ def test_the_settings_next_to_corosync_conf(cli, write, monkeypatch, line, is_lo
 @pytest.mark.parametrize(
     ("files", "is_trusted", "code", "reason"),
     [
-        ({"rules/services.toml": SERVICES}, True, 0, "may be stopped"),
+        ({"rules/services.toml": SERVICES}, True, 0, "yes: stopping"),
         ({"rules/services.toml": SERVICES.replace("ces", "ce")}, True, 3, "services not loaded"),
         ({"rules/services.toml": SERVICES}, False, 3, "requests not loaded"),
         ({}, True, 3, "no such folder"),
         ({"rules/acme001_broken.py": "("}, True, 0, "site rule not loaded"),
-        ({"hadoctor.toml": ENTRY}, True, 0, "may be stopped"),
+        ({"hadoctor.toml": ENTRY}, True, 0, "yes: stopping"),
         ({"hadoctor.toml": ENTRY}, False, 3, "services not loaded"),
     ],
     ids=[

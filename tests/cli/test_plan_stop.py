@@ -280,7 +280,10 @@ class TestSavedFacts:
 
     def test_a_doubt_about_the_reboot_is_in_the_first_line(self, saved, plan):
         saved(n1={"NextBoot": {"new_key": "/etc/corosync/authkey"}})
-        assert "n1 may need help" in plan("--stop n1", "facts", "human").out.splitlines()[0]
+        assert (
+            "n1 may need manual intervention"
+            in plan("--stop n1", "facts", "human").out.splitlines()[0]
+        )
 
     @pytest.mark.parametrize(("ignored", "answer"), [("RUN", "unknown"), ("CLU011", "moves")])
     def test_other_settings_on_the_target_need_the_users_word(self, saved, ignored, answer):

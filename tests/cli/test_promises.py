@@ -142,7 +142,7 @@ def test_any_other_diff_hides_the_rest_and_names_fix(cli, write, form):
     script, done = diff_of(cli, write, form)
     assert "Tq24z" not in done.out + done.err
     assert "setup.sh: patch cannot apply" in done.err
-    assert "--fix can" in done.err
+    assert "Use --fix instead" in done.err
     expected = script.read_text().replace("netmsk", "netmask")
     cli("check --fix --unsafe-fixes setup.sh")
     assert script.read_text() == expected

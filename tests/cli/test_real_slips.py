@@ -91,7 +91,7 @@ def test_one_misplaced_meta_is_one_mistake(cli, write):
     write({"a.sh": f"#!/bin/sh\npcs {command} promoted-max=1\n"})
     said = cli("check --pre-commit --target pcs=0.11 a.sh").out
     assert "the same for clone-max and promoted-max" in said
-    assert "1 mistake stops" in said
+    assert "1 mistake blocks" in said
 
 
 def test_also_does_not_repeat_its_finding(cli, write):

@@ -60,7 +60,9 @@ def with_both_sides_saved(join: Steps, member: PveNode, nodes: Sequence[PveNode]
     if why:
         where = names_of(filter(_is_readable, nodes))
         yield instruction(
-            f"{why}. A join keeps only one /etc/pve, so first save it", SAVE, node=where
+            f"{why}. Only one /etc/pve will be kept when the nodes rejoin, so first save it",
+            SAVE,
+            node=where,
         )
     yield from join
     if why:
@@ -103,7 +105,7 @@ def with_choice_of_database(
     With `needs_repair`, another fault still keeps them apart."""
     sides = [sharing_database(first, second, nodes), sharing_database(second, first, nodes)]
     yield from map(_describe, sides)
-    text = "A join keeps only one /etc/pve. First save the files"
+    text = "Only one /etc/pve will be kept when the nodes rejoin. First save the files"
     yield instruction(text, SAVE, _SAVE_COROSYNC, node=names_of(chain(*sides)))
     ways = []
     for kept, side in ((first, sides[1]), (second, sides[0])):
@@ -116,7 +118,7 @@ def with_choice_of_database(
         ways.append(in_order(f"keep the /etc/pve of {kept.name}.", *lines))
     yield one_of(*ways)
     if needs_repair:
-        yield "After either way, ssh keys fail on the emptied side until the join."
+        yield "After either way, SSH keys will not work on the emptied side until the join."
         yield _REPAIR_AGAIN
     yield "After the join, copy back from /root/pve of each node what is missing in /etc/pve."
 
@@ -155,7 +157,7 @@ def before_repair(side: Sequence[PveNode], member: PveNode) -> Steps:
 
 def _repair_again(where: str) -> Steps:
     # Root's authorized_keys is a link into /etc/pve.
-    yield f"Until the join, ssh keys fail on {where}."
+    yield f"Until the join, SSH keys will not work on {where}."
     yield _REPAIR_AGAIN
     yield f"After the join, copy back from /root/pve what was changed only on {where}."
 
@@ -166,7 +168,7 @@ def _is_readable(node: PveNode) -> bool:
 
 def _save(side: Sequence[PveNode], why: str, *, has_new_files: bool) -> Steps:
     where = names_of(side)
-    yield f"At a join, the /etc/pve of {where} could replace the cluster's, as {why}."
+    yield f"When the nodes rejoin, /etc/pve on {where} could replace the cluster's, because {why}."
     if _is_readable(side[0]):
         yield instruction("Save it in /root/pve.", SAVE, node=where)
     if has_new_files:

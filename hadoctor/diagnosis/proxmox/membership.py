@@ -42,13 +42,13 @@ def without_nodes(missing: Sequence[str], survivor: PveNode) -> Steps:
         instruction(
             "add it again.",
             _add(name, survivor),
-            condition=f"If {name} was installed anew",
+            condition=f"If {name} was reinstalled",
             node=name,
         )
         for name in missing
     )
     removal = _removal(
-        missing, survivor, "Only for a node that is gone for good or will be installed anew"
+        missing, survivor, "Only for a node that is permanently gone or will be reinstalled"
     )
     lead = instruction(f"continue without {names}.", condition=is_off)
     yield one_of(start, in_order(lead, *_guest_moves(missing, survivor), *removal, *additions))
@@ -147,7 +147,7 @@ def while_alive(living: Sequence[str], survivor: PveNode) -> Steps:
         )
     elif not has_majority:
         ways.append(
-            in_order(*_replacement(living[0], survivor, f"only if {living[0]} was installed anew"))
+            in_order(*_replacement(living[0], survivor, f"only if {living[0]} was reinstalled"))
         )
     yield one_of(*ways)
 
@@ -168,13 +168,13 @@ def add_anew(name: str, member: PveNode | None) -> Steps:
     yield instruction(text, SAVE, node=name)
     if member is None:
         text = "remove the old installation, which must never start again."
-        condition, where = f"If {name} was installed anew", "a node of the cluster that has quorum"
+        condition, where = f"If {name} was reinstalled", "a node of the cluster that has quorum"
         yield instruction(text, sh("pvecm delnode -- {}", name), condition=condition, node=where)
         yield instruction(f"Then add {name}.", _add(name, member), node=name)
     elif member.quorate:
-        yield from _replacement(name, member, f"If {name} was installed anew")
+        yield from _replacement(name, member, f"If {name} was reinstalled")
     else:
-        text = f"{member.name} needs quorum to remove it. So switch {name} off, and run this again."
+        text = f"{member.name} needs quorum to remove it. So power off {name}, and run this again."
         yield instruction(text, FIX_COMMAND, node=member.name)
 
 

@@ -292,7 +292,7 @@ def _rejoin(node: PveNode, member: PveNode, files: Sequence[str], nodes: Sequenc
 def _choice(
     node: PveNode, member: PveNode, nodes: Sequence[PveNode], *, needs_repair: bool
 ) -> _Way:
-    title = f"choose whether to keep the /etc/pve of {node.name} or that of {member.name}"
+    title = f"choose whether to keep {node.name}'s /etc/pve or {member.name}'s"
     return _Way(
         title, joins.with_choice_of_database(node, member, nodes, needs_repair=needs_repair)
     )
@@ -449,7 +449,7 @@ def _missing_nodes(outage: _Outage) -> _Way | None:
     missing = [] if isinstance(ring, Unknown) else [node.name for node in ring.absent]
     for host in outage.unreachable:
         if host.kind is ConnectionFailure.CHANGED_HOST_KEY and host.name in missing:
-            title = f"{host.name} has a new ssh host key; if it was installed anew, add it again"
+            title = f"{host.name} has a new SSH host key; if it was reinstalled, add it again"
             return _Way(title, membership.add_anew(host.name, survivor))
     if not missing:
         return None

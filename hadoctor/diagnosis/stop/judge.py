@@ -65,7 +65,9 @@ def judge_stop(
         plan = plan._replace(objections=tuple(why_unfit_for_test(cluster)))
     if Risk.NOT_READY in kind.risks:
         if unclean := [node.name for node in cluster.state.nodes if node.unclean]:
-            why = f"{listed(unclean)} is unclean: nothing is recovered until it has been fenced"
+            why = (
+                f"{listed(unclean)} is unclean: nothing will be recovered until it has been fenced"
+            )
             return plan._replace(objections=(*plan.objections, Objection(Risk.NOT_READY, "", why)))
         if reasons := tuple(why_unpredictable(cluster)):
             return plan._replace(unknown=reasons)
@@ -332,7 +334,7 @@ class _StopJudge:
         for id_ in self.handover.before:
             for name in self._promoted_among_leaving(id_):
                 if why := why_not_rejoining(self.pacemaker.resources[id_]):
-                    text = f"'{id_}' does not come back on {name} automatically: {why}"
+                    text = f"'{id_}' will not come back on {name} automatically: {why}"
                     yield Objection(Risk.REJOIN, id_, text)
 
     def _unmoved(self, changes: Sequence[ResourceChange]) -> Iterator[Objection]:
@@ -347,15 +349,15 @@ class _StopJudge:
         down = (change.resource for change in changes if change.action == "down")
         if locked := [id_ for id_ in down if id_ not in self.handover.stopped]:
             text = (
-                f"shutdown-lock keeps {quoted(locked)} down until the node is back;"
-                " put the node on standby first"
+                f"shutdown-lock will keep {quoted(locked)} down until the node is back, so put the"
+                " node in standby first"
             )
             yield Objection(Risk.LOCKED, "", text)
 
     def _fencing(self, lost: Sequence[Objection]) -> tuple[bool | None, str]:
         """Returns whether the remaining nodes could fence, with a sentence about it."""
         if self.pacemaker.is_fencing_enabled is False:
-            return False, "is switched off"
+            return False, "is disabled"
         if not (self.staying and self.keeps_running):
             return False, "is impossible without quorum"
         if why := lost[0].text if lost else next(fencing_faults(self.cluster, self.online), ""):
@@ -366,7 +368,7 @@ class _StopJudge:
 
     def _reboot(self, name: str) -> Reboot:
         waiting = (
-            f"'{id_}' does not start there again: {why}"
+            f"'{id_}' will not start there again: {why}"
             for id_, place in self.handover.before.items()
             if name in place.promoted and (why := why_not_rejoining(self.pacemaker.resources[id_]))
         )
@@ -378,19 +380,21 @@ class _StopJudge:
         for name in added_nodes(self.online, self.leaving):
             yield f"Pacemaker is already stopped on {name}"
         if self.votes and "WaitForAll" in self.votes.flags and len(self.staying) == 1:
-            yield f"do not restart {self.staying[0]} meanwhile: it would wait for all nodes"
+            yield f"do not restart {self.staying[0]} during the work, because it would wait for all nodes"
         for node in self.members:
             if node.name in self.leaving and node.standby:
                 command = self.cluster.end_of_standby(node.name)
-                yield instruction(f"{node.name} is already on standby; to end that", command)
+                yield instruction(
+                    f"{node.name} is already in standby. To take it out of standby, run", command
+                )
             elif node.online and (node.standby or node.maintenance):
-                state = "on standby" if node.standby else "in maintenance"
+                state = "in standby" if node.standby else "in maintenance"
                 yield f"{node.name} is {state}, and takes no resources"
         for change in changes:
             yield from change.notes
             replication = self.replications.get(change.resource)
             if replication and len({*replication.current} & {*self.staying}) == 1:
-                yield f"'{change.resource}' has no current replica meanwhile"
+                yield f"'{change.resource}' will have no current replica during the work"
             if self.takeover.agent_switches_mode(change.resource):
                 yield f"writes to '{change.resource}' may wait until its agent's next monitor"
 

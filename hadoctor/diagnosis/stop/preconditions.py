@@ -36,12 +36,12 @@ def why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
     ):
         yield "the cluster is still starting or stopping resources"
     elif not state.quorate and state.no_quorum_policy != "ignore":
-        yield "the cluster has no quorum, so what runs on the missing nodes is unknown"
+        yield "the cluster has no quorum, so it is not known what is running on the missing nodes"
     for name, node in cluster.nodes.items():
         # Files that do not say which host they are from have no name.
         is_outside = name != "" and name not in state.online_names
         if node.fact(ClusterState) and is_outside and not joining:
-            yield f"Pacemaker runs on {name}, but not together with the other nodes"
+            yield f"Pacemaker is running on {name}, but not together with the other nodes"
     history = cluster.facts.get(FenceHistory)
     if isinstance(history, FenceHistory):
         pending = (event.target for event in history.events if event.status == "pending")

@@ -66,7 +66,7 @@ class RequestJudge:
         for id_ in self._handover.after:
             for result in self._results(id_):
                 if result and result.outcome is Outcome.NOT_TRIED:
-                    yield f"the request for '{id_}' on {result.node}: {result.text}"
+                    yield f"the health check for '{id_}' on {result.node}: {result.text}"
                 elif result and result.outcome is Outcome.ANSWERED and not result.has_served:
                     yield f"whether this is normal: {result.description}"
 

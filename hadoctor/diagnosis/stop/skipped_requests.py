@@ -31,7 +31,7 @@ def skipped_requests(
     holders: dict[RequestEntry, list[str]] = {}
     for node, entries in sorted(on_nodes, key=lambda pair: pair[0]):
         if isinstance(entries, Unknown):
-            yield f"the settings on {node} may have a request: {entries.why}"
+            yield f"the settings on {node} may define a health check: {entries.why}"
             continue
         for entry in entries:
             holders.setdefault(entry, []).append(node)
@@ -41,8 +41,9 @@ def skipped_requests(
     for entry, nodes in holders.items():
         if entry.name not in site_request_names() and _may_apply(entry, snapshots):
             yield (
-                f"{entry.path} on {listed(nodes)} has the request '{entry.name}', which is not in use;"
-                " name settings on this computer that have it, with --config FILE"
+                f"{entry.path} on {listed(nodes)} defines the health check '{entry.name}', which"
+                " is not in use. Pass settings on this computer that define it, with --config"
+                " FILE"
             )
 
 

@@ -61,7 +61,7 @@ class RequestResult(NamedTuple):
         """Returns the result as a sentence without a full stop."""
         subject = f"'{self.resource}' on {self.node}" if self.node else f"'{self.resource}'"
         if self.outcome is Outcome.NOT_TRIED:
-            return f"the request for {subject} was not tried: {self.text}"
+            return f"the health check for {subject} was not run: {self.text}"
         request = f"GET {self.url}" if self.url else f"the site's request at {self.address}"
         verb = "answers" if self.outcome is Outcome.ANSWERED else "refuses"
         subject = f"the standby of {subject}" if self.is_standby else subject

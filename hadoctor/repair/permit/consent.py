@@ -58,7 +58,7 @@ class Consent(NamedTuple):
         if self.prints_json:
             return "a run that prints JSON shows no prompts (add --yes, or --approve with a saved plan)"
         if not operator.can_be_asked():
-            return "there is no terminal for the prompt (--yes applies repairs that are not disruptive)"
+            return "there is no terminal for the prompt (--yes applies repairs with no predicted disruption)"
         return ""
 
     def refusal(self, job: Job, *, ssh_may_help: bool = False) -> str:

@@ -145,34 +145,42 @@ def _headline(plan: StopPlan) -> str:
     if plan.answer is StopAnswer.UNSAFE:
         return f"no: do not stop {nodes} now"
     if plan.answer is StopAnswer.UNKNOWN:
-        return f"cannot tell whether {nodes} may be stopped"
-    moves = "with these moves" if plan.answer is StopAnswer.MOVES else "without any move"
-    if plan.is_proxmox:
-        moves = "once its HA guests have moved" if plan.changes else "and no HA guest has to move"
-    text = f"{nodes} may be stopped, {moves}"
-    text += "" if plan.live else ", as far as the input shows"
+        return f"cannot tell whether it is safe to stop {nodes}"
+    answer = _yes(plan) + ("" if plan.live else ", as far as the input shows")
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
     if unseen and not plan.is_proxmox:
-        text += f" ({listed(sorted(unseen))} not examined)"
-    text += f"; {_what_was_tried(plan)}"
-    if plan.down_now:
-        text += f"; down now: {quoted(plan.down_now, MAX_LISTED)}"
-    stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
-    if stuck:
-        return f"{text}; but {listed(stuck)} will need help after a reboot"
-    if doubtful := [reboot.node for reboot in plan.reboots if reboot.doubts]:
-        return f"{text}; but {listed(doubtful)} may need help after a reboot"
-    if plan.restarted_on_return:
-        return f"{text}; but resources will restart when you bring {nodes} back"
-    return text
+        answer += f" (not checked: {listed(sorted(unseen))})"
+    return " ".join((f"{answer}.", _health_checks(plan), *_warnings(plan)))
 
 
-def _what_was_tried(plan: StopPlan) -> str:
+def _yes(plan: StopPlan) -> str:
+    nodes = listed(plan.nodes)
+    if plan.is_proxmox and plan.changes:
+        return f"yes: you can stop {nodes} once the HA guests have moved"
+    if plan.is_proxmox:
+        return f"yes: stopping {nodes} will not move any HA guest"
+    if plan.answer is StopAnswer.MOVES:
+        return f"yes: stopping {nodes} will cause the moves below"
+    return f"yes: stopping {nodes} will not move any resource"
+
+
+def _health_checks(plan: StopPlan) -> str:
     if plan.is_tried:
-        return f"tried with {quoted(plan.tried, MAX_LISTED)}"
+        return f"The health check passed for {quoted(plan.tried, MAX_LISTED)}."
     if plan.tried:
-        return f"not tried with {quoted(plan.untried, MAX_LISTED)}"
-    return f"not tried: whether the services work without {listed(plan.nodes)}"
+        return f"No health check was run for {quoted(plan.untried, MAX_LISTED)}."
+    return f"No health check shows that the services will work without {listed(plan.nodes)}."
+
+
+def _warnings(plan: StopPlan) -> Iterator[str]:
+    if plan.down_now:
+        yield f"Already down: {quoted(plan.down_now, MAX_LISTED)}."
+    if stuck := [reboot.node for reboot in plan.reboots if reboot.comes_back is False]:
+        yield f"After a reboot, {listed(stuck)} will need manual intervention."
+    elif doubtful := [reboot.node for reboot in plan.reboots if reboot.doubts]:
+        yield f"After a reboot, {listed(doubtful)} may need manual intervention."
+    elif plan.restarted_on_return:
+        yield f"Resources will restart when you bring {listed(plan.nodes)} back."
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
@@ -191,7 +199,11 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
         quorate, votes = plan.quorum
         text = "holds" if quorate else "is lost"
         if not quorate and plan.answer <= StopAnswer.MOVES:
-            yield "quorum", _STYLES[None], f"is not needed, as no-quorum-policy is ignore: {votes}"
+            yield (
+                "quorum",
+                _STYLES[None],
+                f"is not needed, because no-quorum-policy is ignore: {votes}",
+            )
         else:
             yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
     most = len(plan.changes) if verbose else MAX_LISTED
@@ -242,7 +254,7 @@ def _resource_rows(changes: Sequence[ResourceChange], most: int) -> Iterator[Row
         )
         yield label, _STYLES[first.can_take_over], text + _evidence(first)
     if not changes:
-        yield "resources", "good", "nothing moves or stops"
+        yield "resources", "good", "nothing will move or stop"
 
 
 def _evidence(change: ResourceChange) -> str:
@@ -251,20 +263,24 @@ def _evidence(change: ResourceChange) -> str:
     if change.doubts:
         return ", where it may not work"
     if change.is_tried and not change.unknown:
-        return ", where it has answered a request"
+        return ", where it has passed a health check"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
     # What restarts in a guest is never checked.
     if change.unknown or (change.action == "restart" and change.unchecked):
         return " (not checked)"
-    return ", whose replica is current; not tried" if change.replica_current else "; not tried"
+    return (
+        ", whose replica is current (no health check was run)"
+        if change.replica_current
+        else " (no health check was run)"
+    )
 
 
 def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
     if reboot.comes_back:
-        text = "comes back automatically (units, firewall, addresses, mounts, files)"
+        text = "will come back automatically (units, firewall, addresses, mounts, files)"
     elif reboot.comes_back is False:
-        text = "does not come back as it is now"
+        text = "will not come back in its current state"
     else:
         text = "may not come back automatically" if reboot.doubts else "was not fully checked"
     yield "reboot", _STYLES[reboot.comes_back], f"{reboot.node} {text}"
