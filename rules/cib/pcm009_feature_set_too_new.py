@@ -1,6 +1,6 @@
 """# PCM009 feature-set-too-new
 
-A later release of Pacemaker than the target wrote this CIB.
+A later version of Pacemaker than the target wrote this CIB.
 
 ## Why
 
@@ -10,7 +10,7 @@ This happens if you restore a backup on older hosts, or downgrade nodes.
 
 ## When to ignore it
 
-If the target is not the release of the nodes. Without `--target`, a CIB is checked against the release that wrote it.
+If the target is not the version of the nodes. Without `--target`, a CIB is checked against the version that wrote it.
 
 ## Bad
 

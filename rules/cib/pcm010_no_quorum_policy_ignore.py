@@ -4,7 +4,8 @@ The cluster continues without quorum.
 
 ## Why
 
-A partition without quorum keeps its resources, starts those of the other partition, and fences it if it can.
+A partition without quorum keeps its resources, starts the other partition's resources, and fences it if it
+can.
 With fencing, a node that starts alone fences the healthy ones, as `wait_for_all` can only make it wait for
 quorum. Without fencing, everything runs twice. This setting is advice for two nodes from before corosync 2.
 With votequorum's `two_node: 1`, the survivor of a pair keeps its quorum without this setting.

@@ -5,7 +5,7 @@ The policy for a lost quorum or ticket requires fencing, but fencing is off.
 ## Why
 
 `no-quorum-policy=suicide` (also called `fence` since Pacemaker 2.1.9) and `loss-policy=fence` of a ticket
-fence nodes. If fencing is off, Pacemaker uses `stop` instead. Releases before 2.1.9 do not know
+fence nodes. If fencing is off, Pacemaker uses `stop` instead. Versions before 2.1.9 do not know
 `no-quorum-policy=fence`, and also use `stop`.
 
 ## When to ignore it

@@ -5,7 +5,8 @@ A rule in the configuration is always true, never true, or ignored.
 ## Why
 
 Pacemaker reads rules leniently. You notice an error in a rule only when the cluster does not do what it
-should. `hours=22-6` is never true, as a range cannot cross midnight. Pacemaker 2.1 ignores a field that it
+should. `hours=22-6` is never true, because a range cannot cross midnight. Pacemaker 2.1 ignores a field that
+it
 cannot read, such as `hours=9-17,20`, so the rule is true at any time; with Pacemaker 3 it is never true. The
 crm shell writes `yearsdays`, which is not a valid field. Nothing sets the attributes `#UNAME` and `uname`.
 `#uname ne a or #uname ne b` is true for every node.

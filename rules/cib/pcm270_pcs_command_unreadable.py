@@ -13,9 +13,9 @@ comment.
 A script is run as it is. A blank after a backslash ends the command, and pcs gets typographic dashes and
 quotes, no-break spaces and the CR of CRLF as parts of its arguments. One finding names each such cause.
 
-Without a target, a command is an error only if no known release accepts it. Early releases of pcs 0.9 ignore
+Without a target, a command is an error only if no known version accepts it. Early versions of pcs 0.9 ignore
 stray words such as `params`, so these are warnings, unless they are misspelt keywords or a second `then`, or the
-`cluster setup` is for a later release. A command with a variable is only an error if no value can make it valid.
+`cluster setup` is for a later version. A command with a variable is only an error if no value can make it valid.
 Commands that hadoctor does not understand are listed as not checked; `-v` says why.
 
 ## When to ignore it

@@ -1,6 +1,6 @@
 """# PCM271 pcs-old-form
 
-The command has a form that newer releases of pcs no longer accept.
+The command has a form that newer versions of pcs no longer accept.
 
 ## Why
 
@@ -9,12 +9,12 @@ Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource m
 `Master` and `Slave`, `defaults` without `update`, `constraint rule`, and commas between fence devices.
 
 Each form that the installed pcs or `--target pcs=SERIES` rejects is an error. So is a form of pcs 0.9 in a text
-whose other commands need a newer release. Otherwise one finding says which release the text was written for, and
-the text is read as that release would. A text that fits an older release is only fixed with a target.
+whose other commands need a newer version. Otherwise one finding says which release the text was written for, and
+the text is read as that version would. A text that fits an older version is only fixed with a target.
 
 ## When to ignore it
 
-If the cluster runs the old release. Set `target` in the settings instead, so that the other checks use it too.
+If the cluster runs the old version. Set `target` in the settings instead, so that the other checks use it too.
 
 ## Bad
 

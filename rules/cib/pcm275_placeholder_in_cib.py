@@ -13,8 +13,8 @@ A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in 
 
 ## When to ignore it
 
-If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called
-`templates`.
+If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a directory
+called `templates`.
 
 ## Bad
 

@@ -4,7 +4,7 @@ Git has a configuration with a password, or would add it.
 
 ## Why
 
-With the password of a fence device anyone can switch off the nodes. Every copy of the repository contains it,
+Anyone with a fence device's password can power off the nodes. Every copy of the repository contains it,
 and a commit that removes it leaves it in the history. So change a password that was published. In Pacemaker
 you can keep it elsewhere: `cibsecret` stores it in files on the nodes that only root can read, and many fence
 agents accept `password_script`, a program that prints it.
@@ -14,7 +14,7 @@ information. A row of asterisks is not reported.
 
 ## When to ignore it
 
-In a repository that never leaves the host and that only root can read, such as that of etckeeper.
+In a repository that never leaves the host and that only root can read, such as etckeeper's.
 
 ## Bad
 

@@ -11,7 +11,7 @@ SAPHanaController is promotable. RES026 checks the clone of DRBD.
 
 ## When to ignore it
 
-If your release of the agent can be promoted.
+If your version of the agent can be promoted.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# CLD003 netmask-wrong-for-platform
 
-A floating address on Google Cloud has a netmask other than 32.
+A virtual IP on Google Cloud has a netmask other than 32.
 
 ## Why
 

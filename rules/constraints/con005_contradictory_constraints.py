@@ -14,7 +14,7 @@ of this.
 ## When to ignore it
 
 Perhaps you use a loop of colocations for "both or none". It does not work: only one side waits for the other.
-A loop of colocations among the members of one group is for information, as the group keeps them together anyway.
+A loop of colocations among the members of one group is for information, because the group keeps them together anyway.
 
 ## Bad
 

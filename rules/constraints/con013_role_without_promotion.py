@@ -8,7 +8,7 @@ Only a promotable clone (`ms`, `clone ... meta promotable=true`) has promoted in
 for the promotion of any other resource waits forever. An order that promotes it, and a colocation or location
 with that role, have no effect at all. (For a plain clone that others are colocated with, Pacemaker ignores
 only the role.) The most common case is an order of the form `disks:promote fs`. The action of the second
-resource then defaults to that of the first one, **promote**, so `fs` starts at any time.
+resource then defaults to the first one's, **promote**, so `fs` starts at any time.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# CON165 pings-own-address
 
-A ping resource pings one of the cluster's own floating addresses.
+A ping resource pings one of the cluster's own virtual IPs.
 
 ## Why
 

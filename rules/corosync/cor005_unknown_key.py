@@ -5,7 +5,7 @@ Corosync does not know this key in this section.
 ## Why
 
 Corosync stores any key, and does not warn about those that it never reads. A misspelt `two_nodes: 1`, a
-`token` in the wrong section or an option of another release has no effect, and the default applies.
+`token` in the wrong section or an option of another version has no effect, and the default applies.
 
 In `node` and `logger_subsys`, other programs may keep keys of their own. There this rule reports only keys
 that resemble a known one.

@@ -6,7 +6,7 @@ An option has a value that corosync does not know.
 
 Options such as `transport`, `crypto_cipher`, `link_mode` and `syslog_priority` accept one word of a short
 list, in lower case (priorities in any case). For most options corosync rejects the file if the word is wrong;
-for `system.priority` it does not start. The lists change between releases: corosync 2 removed `3des`, 3.0
+for `system.priority` it does not start. The lists change between versions: corosync 2 removed `3des`, 3.0
 added the pairs of `ip_version`, and before 3.1 an unknown transport silently meant the default.
 
 ## When to ignore it

@@ -1,6 +1,6 @@
 """# COR025 obsolete-key
 
-An obsolete key or section: this release accepts it, but ignores it.
+An obsolete key or section: this version accepts it, but ignores it.
 
 ## Why
 
@@ -8,7 +8,7 @@ It looks like a setting, but has no effect. Configure its replacement, if there 
 
 ## When to ignore it
 
-If you also use the file with a release that reads the key.
+If you also use the file with a version that reads the key.
 
 ## Bad
 

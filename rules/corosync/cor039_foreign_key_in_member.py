@@ -6,7 +6,7 @@ A `member` section contains something other than `memberaddr`.
 
 `interface { member { memberaddr: ... } }` was the list of nodes for udpu before the nodelist existed.
 Corosync no longer needs it, but still reads it, and rejects the file for any other key in it
-(`Only memberaddr is allowed in member section`). Newer releases also reject a section in it.
+(`Only memberaddr is allowed in member section`). Newer versions also reject a section in it.
 
 ## When to ignore it
 

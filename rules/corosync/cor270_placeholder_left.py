@@ -15,8 +15,8 @@ of an address, such as `server_A_private_IP_address`, unless the file `hosts` ne
 
 ## When to ignore it
 
-If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called
-`templates`. Ignore the warning if your ansible.cfg makes `ansible_managed` a comment.
+If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a directory
+called `templates`. Ignore the warning if your ansible.cfg makes `ansible_managed` a comment.
 
 ## Bad
 

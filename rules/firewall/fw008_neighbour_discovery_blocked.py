@@ -9,7 +9,7 @@ the cluster's ports, the link fails as soon as the kernel forgets the addresses:
 
 ## When to ignore it
 
-If the hardware addresses of all nodes are set by hand (`ip -6 neigh`).
+If the hardware addresses of all nodes are set manually (`ip -6 neigh`).
 
 ## Bad
 

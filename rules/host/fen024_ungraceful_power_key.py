@@ -1,6 +1,6 @@
 """# FEN024 ungraceful-power-key
 
-This host shuts down cleanly if it is fenced, instead of switching off at once.
+This host shuts down cleanly if it is fenced, instead of powering off at once.
 
 ## Why
 

@@ -1,6 +1,6 @@
 """# NET024 fixed-neighbour
 
-The hardware address of another node is set by hand, and the node can't be reached.
+The hardware address of another node is set manually, and the node can't be reached.
 
 ## Why
 

@@ -5,7 +5,7 @@ Another node cannot be reached, and ARP does not work on the interface that lead
 ## Why
 
 The interface is up and has its address and route, but the nodes do not learn each other's hardware addresses. Either
-ARP is switched off or filtered, often by settings meant for the virtual address of a load balancer, or the interface
+ARP is disabled or filtered, often by settings meant for the virtual address of a load balancer, or the interface
 became a port of a bridge or bond, which now gets the replies.
 
 ## When to ignore it

@@ -5,13 +5,13 @@ A second host answers for an address of the nodelist.
 ## Why
 
 The other nodes send their packets to whichever host answered last, so the link fails and returns without a pattern,
-and ssh may reach the wrong host. Often it is a copy of a virtual machine, or a device that got the address by DHCP.
+and SSH may reach the wrong host. Often it is a copy of a virtual machine, or a device that got the address by DHCP.
 
 `--probe`, `--all` and `--on` send ARP probes for the IPv4 addresses in this node's networks. A router that answers for
 all addresses is not reported, nor is any answer in a cloud. Two answers for another node may come from two of its
 interfaces, so they are only an info finding while its link works.
 
-At most 31 floating addresses are probed on each node. A host that takes the address of a dead node looks like that
+At most 31 virtual IPs are probed on each node. A host that takes the address of a dead node looks like that
 node.
 
 ## When to ignore it

@@ -5,7 +5,7 @@ Other users than root can read or replace the cluster's key.
 ## Why
 
 Anyone with the key can impersonate a cluster node: change the membership and the configuration, and so run programs as
-root on every node. The key often becomes readable when it is copied with scp or over a shared folder. corosync doesn't
+root on every node. The key often becomes readable when it is copied with scp or over a shared directory. corosync doesn't
 check the owner and mode of the file. On Proxmox VE, `pvecm add` writes it with the mode 0644 on each node that joins.
 
 `check` also reports a key next to a corosync.conf that every user can read, and a command or task that gives the key

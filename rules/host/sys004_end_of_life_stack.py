@@ -1,6 +1,6 @@
 """# SYS004 end-of-life-stack
 
-The release of corosync, Pacemaker or the operating system is no longer maintained.
+The version of corosync, Pacemaker or the operating system is no longer maintained.
 
 ## Why
 

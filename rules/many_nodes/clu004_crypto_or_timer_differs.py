@@ -4,9 +4,9 @@ The nodes have the same corosync.conf, but corosync runs with different settings
 
 ## Why
 
-If the file does not set an option, the release decides: corosync 2 uses `udp` with encryption, 3.0 uses
+If the file does not set an option, the version decides: corosync 2 uses `udp` with encryption, 3.0 uses
 `knet` without it; the default of `token` was 1000 ms and is now 3000 ms. So one file gives different settings
-on nodes with different releases. A daemon also keeps the settings that it has read: after a change that one
+on nodes with different versions. A daemon also keeps the settings that it has read: after a change that one
 node has not loaded, the files are equal but the daemons are not.
 
 With another transport or cipher the nodes cannot communicate. With another `token` one node declares others

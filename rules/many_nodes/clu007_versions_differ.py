@@ -1,14 +1,14 @@
 """# CLU007 versions-differ
 
-The nodes have different releases of the cluster software.
+The nodes have different versions of the cluster software.
 
 ## Why
 
-corosync 2 and corosync 3 cannot communicate. Nodes with different releases of Pacemaker work together during
-a rolling upgrade. But the oldest release limits the features of the whole cluster, and once the CIB is
-written for the new release, an old node may not be able to join again.
+corosync 2 and corosync 3 cannot communicate. Nodes with different versions of Pacemaker work together during
+a rolling upgrade. But the oldest version limits the features of the whole cluster, and once the CIB is
+written for the new version, an old node may not be able to join again.
 
-Resource agents of different releases have different parameters and defaults, so a resource can behave
+Resource agents of different versions have different parameters and defaults, so a resource can behave
 differently after a failover.
 
 ## When to ignore it

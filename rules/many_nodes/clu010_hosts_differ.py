@@ -8,7 +8,7 @@ If the nodelist contains names, each node resolves them with its own hosts file 
 differ, a node sends to an address that its peer does not listen on, and rejects packets from the correct one:
 some nodes see it as a member, others as lost.
 
-Names that are not ring addresses are used by ssh, pcs and crmsh, which then connect to the wrong host.
+Names that are not ring addresses are used by SSH, pcs and crmsh, which then connect to the wrong host.
 
 ## When to ignore it
 

@@ -5,14 +5,14 @@ The clocks of the nodes are more than half a second apart.
 ## Why
 
 Logs of different nodes can no longer be put in order, and time-based rules and failure timeouts depend on which
-node evaluates them. Each time service may still report success, for example if they follow different sources.
+node evaluates them. Each NTP service may still report success, for example if they follow different sources.
 
-`--all` and `--on` read each clock over ssh. A reading is uncertain by half a round trip, and only a difference
+`--all` and `--on` read each clock over SSH. A reading is uncertain by half a round trip, and only a difference
 beyond that is reported. More than five seconds is an error.
 
 ## When to ignore it
 
-Shortly after a boot, while the time service is still correcting the clock.
+Shortly after a boot, while the NTP service is still correcting the clock.
 
 ## Bad
 

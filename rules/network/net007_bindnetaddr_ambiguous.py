@@ -4,7 +4,7 @@ Several addresses of the host are in the network of `bindnetaddr`.
 
 ## Why
 
-Corosync 2 uses the first of them in the order of the interfaces. That can be a floating address, which later
+Corosync 2 uses the first of them in the order of the interfaces. That can be a virtual IP, which later
 moves away with its resource and breaks the membership, or a bridge, and another address after a reboot.
 
 ## When to ignore it

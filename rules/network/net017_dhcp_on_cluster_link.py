@@ -4,7 +4,7 @@ This host got the address of a link from DHCP.
 
 ## Why
 
-When the lease ends, or the server assigns another address, the node is cut off, as its address in
+When the lease ends, or the server assigns another address, the node is cut off, because its address in
 corosync.conf is fixed. At boot the address may also arrive after corosync has started.
 
 ## When to ignore it

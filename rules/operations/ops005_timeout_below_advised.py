@@ -9,7 +9,7 @@ failed start bans the node. If neither the operation nor `op_defaults` sets a ti
 
 ## When to ignore it
 
-If you know that the action is always fast, or if your release of the agent advises less. OPS002 checks the
+If you know that the action is always fast, or if your version of the agent advises less. OPS002 checks the
 stop timeout.
 
 ## Bad

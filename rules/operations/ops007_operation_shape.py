@@ -14,7 +14,7 @@ affect fencing. The crm shell accepts it, so it is an info finding.
 
 ## When to ignore it
 
-Never, except for an action that only your release of the agent has.
+Never, except for an action that only your version of the agent has.
 
 ## Bad
 

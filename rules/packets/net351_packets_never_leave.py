@@ -5,7 +5,7 @@ Corosync sends packets to another node, but they do not leave this node, or leav
 ## Why
 
 Something on this node drops or redirects them: a firewall rule, a tc filter, a queue or a BPF program. If NAT gives them
-another source address, the other node rejects them, as that address is not in its nodelist.
+another source address, the other node rejects them, because that address is not in its nodelist.
 
 ## When to ignore it
 

@@ -5,7 +5,7 @@ Another host answers corosync's packets with an ICMP error.
 ## Why
 
 The error names the host that stops the packets. "Prohibited" comes from a firewall. So does "port unreachable" from a node
-whose own packets arrive, as its corosync evidently runs. "Time exceeded" means that routers pass the packets in a circle.
+whose own packets arrive, because its corosync evidently runs. "Time exceeded" means that routers pass the packets in a circle.
 
 "Port unreachable" from a silent node usually means that corosync is down there: RUN029 reports that.
 

@@ -7,7 +7,7 @@ Corosync takes too long to exclude a failed node for the watchdog of Proxmox VE.
 After a node fails, the others need the token and consensus timeouts to form a new membership. Until then they
 cannot renew their HA locks. The watchdog resets them 60 seconds after its last update, which can be 10 seconds old
 when the node fails. So from 50 seconds on, one failure can reboot every node with HA guests. This rule warns from
-45 seconds on, as the nodes also need time to synchronize.
+45 seconds on, because the nodes also need time to synchronize.
 
 The token timeout grows with each node, by `token_coefficient`. Its default of 650 ms is too much for about 30 nodes;
 Proxmox VE now creates clusters with 125 ms.

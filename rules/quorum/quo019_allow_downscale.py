@@ -6,7 +6,7 @@
 
 The manual of votequorum calls `allow_downscale` incomplete and unsupported. Both options store the highest
 number of expected votes in a file (`ev_tracking`) and never lower it. Corosync uses that number instead of
-`expected_votes`, or that of the nodelist if there is no file yet. After you permanently remove nodes, the
+`expected_votes`, or the nodelist's votes if there is no file yet. After you permanently remove nodes, the
 cluster may wait for votes that no longer exist.
 
 ## When to ignore it

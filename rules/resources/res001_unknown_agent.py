@@ -1,11 +1,11 @@
 """# RES001 unknown-agent
 
-The agent does not exist, although its name resembles that of an existing one. Or the id and the agent are
+The agent does not exist, although its name resembles an existing one. Or the id and the agent are
 swapped. Or, on a node, the agent is not installed.
 
 ## Why
 
-Names of agents are file names: they are case-sensitive, and the provider is a folder. A node that does not
+Names of agents are file names: they are case-sensitive, and the provider is a directory. A node that does not
 find the agent reports "not installed" and may not run the resource. If no node finds it, the resource does
 not run at all.
 

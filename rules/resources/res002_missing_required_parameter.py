@@ -10,7 +10,7 @@ only if it has any parameter of its agent.
 
 ## When to ignore it
 
-If your release of the agent does not require the parameter.
+If your version of the agent does not require the parameter.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# RES005 vip-invalid
 
-IPaddr2 rejects this floating address, or no host can reach it.
+IPaddr2 rejects this virtual IP, or no host can reach it.
 
 ## Why
 

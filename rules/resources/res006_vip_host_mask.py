@@ -1,6 +1,6 @@
 """# RES006 vip-host-mask
 
-A floating address has the prefix of a single host, and no interface is set.
+A virtual IP has the prefix of a single host, and no interface is set.
 
 ## Why
 

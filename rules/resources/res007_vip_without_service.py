@@ -1,6 +1,6 @@
 """# RES007 vip-without-service
 
-A floating address is not tied to any service.
+A virtual IP is not tied to any service.
 
 ## Why
 

@@ -5,7 +5,7 @@ A service that the cluster manages also starts at boot.
 ## Why
 
 After a boot it runs on this node although the cluster runs it elsewhere. Pacemaker finds it active on two
-nodes and, by default, stops all copies and starts one again: each reboot causes an outage. If the service
+nodes and, by default, stops all instances and starts one again: each reboot causes an outage. If the service
 writes to shared data, two copies did so for a while.
 
 A socket, timer or path unit of the same name can also start the unit.

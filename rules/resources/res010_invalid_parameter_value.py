@@ -10,7 +10,7 @@ of a value is a part of it. Fence agents accept their choices in upper or lower 
 
 ## When to ignore it
 
-If your release of the agent accepts the value.
+If your version of the agent accepts the value.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# RES015 vip-in-cloud
 
-A floating address in a cloud, but nothing tells the cloud which node has it.
+A virtual IP in a cloud, but nothing tells the cloud which node has it.
 
 ## Why
 

@@ -11,7 +11,7 @@ succeeded. Scripts of class `heartbeat` date from before 2008.
 
 ## When to ignore it
 
-If you tested the scripts by hand: start, start, status, stop, stop, status, each with its exit code.
+If you tested the scripts manually: start, start, status, stop, stop, status, each with its exit code.
 
 ## Bad
 

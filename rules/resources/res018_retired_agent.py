@@ -1,6 +1,6 @@
 """# RES018 retired-agent
 
-This agent is deprecated, or current releases no longer include it.
+This agent is deprecated, or current versions no longer include it.
 
 ## Why
 
@@ -12,7 +12,7 @@ IPaddr2, if that understands all its parameters.
 
 ## When to ignore it
 
-As long as the nodes stay at their release.
+As long as the nodes stay at their version.
 
 ## Bad
 

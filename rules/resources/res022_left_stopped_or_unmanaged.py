@@ -7,7 +7,7 @@ A resource is disabled, unmanaged or in maintenance.
 These switches are meant for an hour of work, and easy to forget. A disabled resource does not run anywhere.
 The cluster does not recover a resource that is unmanaged or in maintenance, and stopping its node fails or
 hangs. That also applies to an unmanaged group or clone whose members are managed: Pacemaker plans their start,
-but cannot carry it out. A member's own `target-role`, however, overrides that of its group.
+but cannot carry it out. A member's own `target-role`, however, overrides its group's.
 
 ## When to ignore it
 

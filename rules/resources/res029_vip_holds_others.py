@@ -6,7 +6,7 @@ When an address of the cluster leaves this node, the kernel removes other addres
 
 If an interface has several IPv4 addresses in the same network, the first one is the primary. When it is
 removed, the kernel removes the others as well, unless `promote_secondaries` is set. If the cluster's address
-came first, its failover also removes the address of the host, or that of another resource, whose monitor then
+came first, its failover also removes the host's address, or another resource's, whose monitor then
 fails. systemd sets `promote_secondaries`; a file of an administrator can unset it, and a host without systemd
 does not set it.
 

@@ -11,7 +11,7 @@ this finding comes first, and says how to go on without them.
 
 ## When to ignore it
 
-Never. But do not lower the expected votes and do not end the wait by hand before you are certain that the missing
+Never. But do not lower the expected votes and do not end the wait manually before you are certain that the missing
 nodes are off: both sides could then run the same resources. If a missing node was a database's primary, going on without it
 can lose its last writes.
 

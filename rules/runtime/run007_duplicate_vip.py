@@ -5,7 +5,7 @@ This node has an IP address that the cluster runs on another node, or on none.
 ## Why
 
 Two hosts answer for the same address, so connections break at random. The usual causes are a stop that did not remove
-the address, somebody who has added it by hand, and a network configuration that sets it at boot. Without
+the address, somebody who has added it manually, and a network configuration that sets it at boot. Without
 fencing, a crash of corosync or Pacemaker leaves it behind too; hadoctor sees that if it examines both nodes.
 
 ## When to ignore it

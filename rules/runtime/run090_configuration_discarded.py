@@ -4,7 +4,7 @@ Pacemaker discarded its configuration at a start and continues with an empty one
 
 ## Why
 
-Pacemaker keeps a checksum of its configuration. If somebody edits `cib.xml` by hand, or a full disk cuts it off, the
+Pacemaker keeps a checksum of its configuration. If somebody edits `cib.xml` manually, or a full disk cuts it off, the
 checksum no longer matches. Pacemaker then renames the file to `cib.auto.` and six characters, and tries its backups.
 If there are none and no other node has the configuration, it starts with an empty one.
 

@@ -1,6 +1,6 @@
 """# RUN130 pmxcfs-down
 
-The cluster file system of Proxmox VE is not running, does not answer, or is not that of the cluster.
+The cluster file system of Proxmox VE is not running, does not answer, or is not shared with the cluster.
 
 ## Why
 
@@ -13,7 +13,7 @@ it, so `pvecm status` on the other nodes shows nothing.
   files still look writable. Only `corosync-cpgtool` shows that the node has left the group `pve_dcdb_v1`.
 * After `pmxcfs -l`, the node has an /etc/pve of its own. When it joins again, the newer of the two databases replaces
   the other. So a change on either side can be lost.
-* While it is frozen, each program that reads /etc/pve hangs. That includes the login with an ssh key.
+* While it is frozen, each program that reads /etc/pve hangs. That includes the login with an SSH key.
 
 ## When to ignore it
 

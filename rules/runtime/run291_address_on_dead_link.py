@@ -1,6 +1,6 @@
 """# RUN291 address-on-dead-link
 
-A floating address is on an interface that has no carrier.
+A virtual IP is on an interface that has no carrier.
 
 ## Why
 

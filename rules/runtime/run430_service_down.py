@@ -12,7 +12,7 @@ RUN431, RUN432 and RUN434, which report a service that runs but is of no use to 
 
 ## When to ignore it
 
-If the next monitor is only seconds away. To work on a service by hand, put its resource into maintenance first.
+If the next monitor is only seconds away. To work on a service manually, put its resource into maintenance first.
 
 ## Bad
 

@@ -5,14 +5,14 @@ A service runs, but does not listen where its clients connect.
 ## Why
 
 Most monitors look at the process, or ask on localhost. They succeed although the service has no socket, or is bound to
-the node's own address instead of the floating IP.
+the node's own address instead of the virtual IP.
 
-A service is not reported if a web server, proxy or application of the cluster serves the same floating IP. One that
+A service is not reported if a web server, proxy or application of the cluster serves the same virtual IP. One that
 listens only on loopback is reported as info if another program may be its proxy, judging by its port.
 
 ## When to ignore it
 
-If a program outside the cluster, or a NAT rule, forwards from the floating IP to the service.
+If a program outside the cluster, or a NAT rule, forwards from the virtual IP to the service.
 
 ## Bad
 

@@ -7,7 +7,7 @@ The firewall lets no client reach a service of the cluster.
 Monitors ask on the node itself, where the firewall does not apply. So the cluster looks healthy, while nobody can
 connect.
 
-A port that is open to any source is not reported, and neither is a database behind a web server on the same floating IP.
+A port that is open to any source is not reported, and neither is a database behind a web server on the same virtual IP.
 
 ## When to ignore it
 

@@ -8,7 +8,7 @@ Most monitors only check that the process exists, or log in as an administrator.
 server left, a database has no free connection, or Redis accepts no writes. The cluster then does nothing.
 
 It is an error if Redis says so on its socket, or if the service has also refused a request (RUN435). It is a warning if only
-its log says so, as that may concern only some clients.
+its log says so, because that may concern only some clients.
 
 hadoctor sees the refusals of HAProxy, nginx and PostgreSQL only if the service has logged them recently. Only a request
 shows a refused login, a read-only database, or a Redis at `maxmemory`.

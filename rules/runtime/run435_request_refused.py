@@ -14,9 +14,9 @@ without a default backend.
 It is a warning if a replica or another instance without clients refuses: they will be refused after a failover. Such an
 instance is asked at the address of its node. Its answer to a GET must be as good as the one that clients get now.
 
-On a replica, a command counts as not tried if the replica says that it is read-only, or does not listen at that address.
+On a replica, the health check is reported as not checked if the replica says that it is read-only, or does not listen at that address.
 The same holds if the command fails without a message. Any other error is a refusal, and makes `diagnose --wait` fail.
-A request that was not tried on a replica does not.
+A health check that could not run on a replica does not.
 
 ## When to ignore it
 

@@ -4,7 +4,7 @@ Nothing is promoted, and the only current copy of the data is on a node where th
 
 ## Why
 
-The primary has failed while its replicas were not following it. Their agent refuses to promote them, as they lack
+The primary has failed while its replicas were not following it. Their agent refuses to promote them, because they lack
 the latest writes. Those writes are lost if you force a promotion, or rebuild the former primary from a replica.
 
 The agent pgsql also keeps a former primary from starting, with the file PGSQL.lock. That protects a new primary.

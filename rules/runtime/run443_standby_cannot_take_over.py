@@ -11,7 +11,7 @@ name. It also runs the service's own test, such as `nginx -t`, in a sandbox. Not
 
 The running processes show what else the service needs: its libraries, groups and servers. hadoctor checks these too,
 and the commands that its scripts call, and whether its certificates have expired. This works for any unit, and for your
-own agents. To keep these checks in saved facts, use `show facts --all -o FOLDER`. CLU011 compares the settings of the
+own agents. To keep these checks in saved facts, use `show facts --all -o DIRECTORY`. CLU011 compares the settings of the
 services between the nodes.
 
 **A standby that passes can still fail.** Only a drill starts the service. These are the limits of the check:

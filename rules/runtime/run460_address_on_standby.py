@@ -1,11 +1,11 @@
 """# RUN460 address-on-standby
 
-A pasted status shows every floating address on a node with an unpromoted instance, and none with the primary.
+A pasted status shows every virtual IP on a node with an unpromoted instance, and none with the primary.
 
 ## Why
 
 Clients that write must reach the promoted instance. Without a colocation with that role, Pacemaker spreads the resources
-over the nodes, and so tends to put the address on the standby. With the whole configuration, CON160 and CON181 report
+over the nodes, and so tends to put the address on the passive node. With the whole configuration, CON160 and CON181 report
 the missing colocation.
 
 ## When to ignore it

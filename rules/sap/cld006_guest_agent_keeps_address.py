@@ -1,6 +1,6 @@
 """# CLD006 guest-agent-keeps-address
 
-On Google Cloud, the guest agent treats the floating addresses of ASCS and ERS as local on every node.
+On Google Cloud, the guest agent treats the virtual IPs of ASCS and ERS as local on every node.
 
 ## Why
 

@@ -7,7 +7,7 @@ The traffic between the nodes is neither encrypted nor authenticated.
 Anyone who can reach the port can take part: add members, break the membership, and change the configuration
 of Pacemaker, which runs programs as root. Corosync 2 encrypts unless the file has `secauth: off`. 3.0 to
 3.1.10 encrypt only with exactly `secauth: on`, or with `crypto_cipher` and `crypto_hash`. So upgrading from
-2.x silently disables encryption. In 3.x, udp and udpu cannot encrypt. Newer releases always encrypt.
+2.x silently disables encryption. In 3.x, udp and udpu cannot encrypt. Newer versions always encrypt.
 
 If you change only one node, it can no longer communicate with the others. Stop the cluster for the change.
 With knet, 3.1 can also change it while running: first copy the key and the file to all nodes, then run

@@ -11,7 +11,7 @@ in .gitignore. If Git cannot be asked, or has a filter for the file, the key is 
 
 ## When to ignore it
 
-In a repository that never leaves the host and that only root can read, such as that of etckeeper.
+In a repository that never leaves the host and that only root can read, such as etckeeper's.
 
 ## Bad
 

@@ -4,7 +4,7 @@
 
 ## Why
 
-Corosync compares the value with a single word, which depends on the release. For 2.x everything except
+Corosync compares the value with a single word, which depends on the version. For 2.x everything except
 exactly `off` means on; for 3.x everything except exactly `on` means off. So `secauth: yes` encrypts with 2.x
 but not with 3.x, and `secauth: no` does not disable encryption with 2.x. An upgrade silently changes the
 meaning, and during the upgrade old and new nodes cannot communicate.

@@ -6,7 +6,7 @@ Encryption is on, but without a hash for authentication.
 
 Corosync rejects this (`crypto_cipher requires crypto_hash with value other than none`). In 3.0 to 3.1.10 both
 are off by default, so `crypto_cipher` alone causes the error. 2.x has defaults for both, so there the cause
-is `crypto_hash: none`. Newer releases always encrypt and hash (SEC013).
+is `crypto_hash: none`. Newer versions always encrypt and hash (SEC013).
 
 ## When to ignore it
 

@@ -1,10 +1,10 @@
 """# SEC013 crypto-none-next-release
 
-Encryption is off, and releases after 3.1.10 reject that.
+Encryption is off, and versions after 3.1.10 reject that.
 
 ## Why
 
-These releases require a cipher and a hash, unless the packager decides otherwise. They do not know the word
+These versions require a cipher and a hash, unless the packager decides otherwise. They do not know the word
 `none`, and reject `secauth` with any value other than `on`:
 `corosync is compiled to require enabled encryption`. Such a file works today, but stops the node after an
 upgrade.

@@ -7,7 +7,7 @@ The watchdog timeout of SBD is not longer than the time that corosync waits for 
 If a node joins or leaves, corosync waits up to `quorum.device.sync_timeout` (30 s by default) for the vote of the quorum
 device. Until then quorum is uncertain. If that can take longer than the watchdog timeout, SBD since 1.4.2 ignores
 quorum. Without disks it then doesn't start, and neither does Pacemaker; with disks, a node resets itself if it loses
-its disks. Older releases of SBD reset healthy nodes while corosync is waiting.
+its disks. Older versions of SBD reset healthy nodes while corosync is waiting.
 
 With disks, the watchdog timeout is in their headers; otherwise it is SBD_WATCHDOG_TIMEOUT. The node, or
 `have-watchdog` in the CIB, tells whether SBD runs without disks.

@@ -4,7 +4,7 @@ START in /etc/default/corosync has no effect.
 
 ## Why
 
-Only the init script of old Debian releases read `START=yes`. With systemd, `systemctl enable corosync` decides whether
+Only the init script of old Debian versions read `START=yes`. With systemd, `systemctl enable corosync` decides whether
 corosync starts at boot.
 
 ## When to ignore it

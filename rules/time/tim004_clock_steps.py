@@ -6,7 +6,7 @@ The clock of this node may jump while the cluster is running.
 
 `makestep 1 -1` lets chronyd set the clock at any time, not only after its start, and a cron job with ntpdate sets it
 every night. Corosync's timers are not affected, but the times of failures, timeouts of agents and scripts, tickets
-and certificates are. Without such settings a time service corrects the clock slowly.
+and certificates are. Without such settings an NTP service corrects the clock slowly.
 
 ## When to ignore it
 

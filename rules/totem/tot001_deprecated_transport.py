@@ -5,7 +5,7 @@ The transport is udp or udpu.
 ## Why
 
 These transports cannot encrypt traffic, use only one link, and often notice a pulled cable too late. knet has
-none of these limits. Releases after 3.1.10 are built without udp and udpu unless the distribution enables
+none of these limits. Versions after 3.1.10 are built without udp and udpu unless the distribution enables
 them, and then reject the file.
 
 ## When to ignore it

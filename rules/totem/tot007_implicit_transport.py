@@ -6,11 +6,11 @@ No transport is set, and the default differs between corosync 2 and 3.
 
 Without `transport` corosync 2 uses udp with multicast. Corosync 3 uses knet, which sends to the addresses in
 the nodelist. Both silently accept a file with multicast keys but without `transport`. So an upgrade of the
-operating system changes how the nodes communicate, and nodes with different releases do not find each other.
+operating system changes how the nodes communicate, and nodes with different versions do not find each other.
 
 ## When to ignore it
 
-If all nodes run the same release, and its default is what you want.
+If all nodes run the same version, and its default is what you want.
 
 ## Bad
 

@@ -4,7 +4,7 @@
 
 ## Why
 
-Up to 3.0 corosync rejects the file: `No multicast port specified`. Later releases use the default port
+Up to 3.0 corosync rejects the file: `No multicast port specified`. Later versions use the default port
 instead, but `corosync-cmapctl` shows 0.
 
 ## When to ignore it

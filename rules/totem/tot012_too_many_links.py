@@ -1,6 +1,6 @@
 """# TOT012 too-many-links
 
-There are more links, or higher link numbers, than the release or transport supports.
+There are more links, or higher link numbers, than the version or transport supports.
 
 ## Why
 

@@ -6,8 +6,8 @@ Some nodes have no address on a link that others use.
 
 With several links corosync rejects the file if one link has more nodes than another:
 `Not all nodes have the same number of links`. It also rejects a link on which its own node has no address:
-`No multicast port specified for interface 1`. If there is an `interface` section for that link, releases up
-to 3.1.7 continue, but the link never works; later releases fail at the start.
+`No multicast port specified for interface 1`. If there is an `interface` section for that link, versions up
+to 3.1.7 continue, but the link never works; later versions fail at the start.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# TOT018 hand-tuned-totem
 
-Internal values of the membership protocol are set by hand.
+Internal values of the membership protocol are set manually.
 
 ## Why
 

@@ -14,7 +14,7 @@ Both times default to a fraction of the token timeout (token/4 and token/2, with
 set only one of them, it does not match the other: set both or none.
 
 knet's timers tick every 200 ms. A shorter interval has no effect, a shorter timeout makes the link unstable, and
-newer releases of knet reject that timeout. pcs refuses both since 0.12.2.
+newer versions of knet reject that timeout. pcs refuses both since 0.12.2.
 
 ## When to ignore it
 

@@ -10,7 +10,7 @@ corosync does not start.
 
 ## When to ignore it
 
-As long as your release supports it.
+As long as your version supports it.
 
 ## Bad
 

@@ -5,7 +5,7 @@
 ## Why
 
 knet uses the number modulo 256, and rejects the result if it is 0. Up to 3.1.7 corosync logs that and
-continues; later releases do not start. `corosync -t` does not notice it.
+continues; later versions do not start. `corosync -t` does not notice it.
 
 ## When to ignore it
 

@@ -10,7 +10,7 @@ After a reboot the host has other firewall rules, or none.
 
 If something else starts the service, such as a configuration management tool.
 
-The stored rules may differ from those in effect, and shut out clients or ssh. So a repair enables the service
+The stored rules may differ from those in effect, and shut out clients or SSH. So a repair enables the service
 only if you select or confirm that repair.
 
 ## Bad

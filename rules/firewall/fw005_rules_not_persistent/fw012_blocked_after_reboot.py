@@ -4,7 +4,7 @@ The file with the firewall rules blocks the cluster, but the active rules don't.
 
 ## Why
 
-Someone has added a rule by hand, but not to the file that is loaded at boot. The cluster works until the next reboot.
+Someone has added a rule manually, but not to the file that is loaded at boot. The cluster works until the next reboot.
 
 ## When to ignore it
 

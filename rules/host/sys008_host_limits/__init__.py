@@ -1,6 +1,6 @@
 """# SYS008 host-limits
 
-The cluster's daemons lack something on this host: free space, memory, a folder, an account or access.
+The cluster's daemons lack something on this host: free space, memory, a directory, an account or access.
 """
 
 from hadoctor.command import in_order, sh

@@ -1,10 +1,10 @@
 """# SYS015 folder-missing
 
-A folder that the cluster writes to is missing, or is not a folder.
+A directory that the cluster writes to is missing, or is not a directory.
 
 ## Why
 
-corosync doesn't start without /var/lib/corosync or the folder of its log file. Without the folder in which agents store
+corosync doesn't start without /var/lib/corosync or the directory of its log file. Without the directory in which agents store
 their state, a failover fails.
 
 ## When to ignore it

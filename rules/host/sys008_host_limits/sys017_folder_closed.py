@@ -1,6 +1,6 @@
 """# SYS017 folder-closed
 
-A folder of Pacemaker has the wrong owner or mode.
+A directory of Pacemaker has the wrong owner or mode.
 
 ## Why
 

@@ -4,7 +4,7 @@ The cluster does not check what already runs on a node when it starts.
 
 ## Why
 
-With `enable-startup-probes=false` the cluster does not see a resource that somebody started by hand, and
+With `enable-startup-probes=false` the cluster does not see a resource that somebody started manually, and
 starts it a second time on another node.
 
 ## When to ignore it

@@ -4,7 +4,7 @@ Corosync runs, but systemd does not know it.
 
 ## Why
 
-It was started by hand. systemd neither stops it at a shutdown nor starts Pacemaker with it, and a start by
+It was started manually. systemd neither stops it at a shutdown nor starts Pacemaker with it, and a start by
 systemd would make a second one.
 
 ## When to ignore it

@@ -4,7 +4,7 @@ Corosync cannot form a ring with the other nodes.
 
 ## Why
 
-Packets get lost: those of the other nodes, or this node's own. A firewall, an interface that is down, or
+Packets from the other nodes, or this node's own packets, get lost. A firewall, an interface that is down, or
 another cluster with the same multicast address can cause this.
 
 ## When to ignore it

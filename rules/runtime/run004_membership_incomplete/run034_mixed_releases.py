@@ -1,10 +1,10 @@
 """# RUN034 mixed-releases
 
-The nodes run different releases of Pacemaker.
+The nodes run different versions of Pacemaker.
 
 ## Why
 
-That works for the time of a rolling upgrade. Afterwards a node with the older release may not be able to
+That works during a rolling upgrade. Afterwards a node with the older version may not be able to
 join again once it has left.
 
 ## When to ignore it

@@ -4,7 +4,7 @@ Pacemaker shows a node as offline, and corosync's view of it is not known.
 
 ## Why
 
-The node runs no resources. It may be switched off, its cluster services may be stopped, or it may be cut off from the
+The node runs no resources. It may be powered off, its cluster services may be stopped, or it may be cut off from the
 others. Only the node itself can tell which. Where corosync's members are known, RUN029 and RUN032 say more.
 
 If two pasted lists of members have no node in common, both sides run, but cannot hear each other. The lists may come

@@ -1,6 +1,6 @@
 """# RUN042 resource-blocked
 
-The cluster does not touch a resource any more, as its stop has failed.
+The cluster no longer touches a resource, because its stop has failed.
 
 ## Why
 

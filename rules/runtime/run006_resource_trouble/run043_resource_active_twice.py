@@ -5,7 +5,7 @@ A resource is active on several nodes, but may run only once.
 ## Why
 
 Two copies of a database or two mounts of the same file system damage the data. It happens when somebody starts a
-service by hand or systemd starts it at boot. By default the cluster stops all copies and starts one of them again.
+service manually or systemd starts it at boot. By default the cluster stops all instances and starts one of them again.
 
 ## When to ignore it
 

@@ -9,20 +9,20 @@ parameters are wrong on every node, 7 that the service had stopped by itself. Ag
 an error of the service itself outranks them. On the node where the action failed, hadoctor reads the output of the agent,
 the journal and the log of the service, and quotes the first error. It can miss an error that has neither a level nor a
 word such as "failed". It does not read logs on network file systems, because that may hang. A file without timestamps
-is only named, and never quoted, as a parameter can point to any file.
+is only named, and never quoted, because a parameter can point to any file.
 
 As root, hadoctor also looks up what the logs leave open. It does so only on a node where an action has failed or hangs,
 and for at most 10 s. It neither runs nor traces an agent.
 
 * If a unit does not start, the finding names a required unit that has failed, an unmet condition, or a missing program,
-  folder or account. Or it names the setting that systemd's message is about, such as `ExecStartPre`.
+  directory or account. Or it names the setting that systemd's message is about, such as `ExecStartPre`.
 * If an action hangs, it names the command that the action waits for, or a log that the service cannot write. The timeout
   ends that command. Afterwards only `--fix` or `--watch` can name it, if they ran meanwhile.
 * If a start has failed, it names the processes that are left, a missing program, or a log that cannot be written.
 * If the error has a port, it names the process that listens there, or says that the port is free now.
 * If the error has a path, it says whether the path exists now, or names its owner and mode.
 * If the error has a line of a configuration, it says whether the service's own test passes now. That test needs `--probe`
-  or ssh. Without it, the finding says whether the file has changed since.
+  or SSH. Without it, the finding says whether the file has changed since.
 * If something in the resource's group, or something that it needs, failed just before, it names that failure.
 * If a file system cannot be unmounted, it names the processes that use it, and the mounts inside it.
 * If no error was logged, it quotes the agent's last line. Otherwise it names the agent's file, and the parameter that

@@ -7,7 +7,7 @@ Resources stay down, as their node is lost but not fenced yet.
 The node may still be running them. So the cluster does not start them elsewhere before a fence device has confirmed
 that the node is off. `crm_mon` still shows them as started, on a node that is UNCLEAN.
 
-If fencing does not work, make sure by hand that the node is off, for example at its power supply. Then tell the
+If fencing does not work, check manually that the node is off, for example at its power supply. Then tell the
 cluster: `stonith_admin --confirm NODE`. If the node is still running, that damages your data.
 
 ## When to ignore it

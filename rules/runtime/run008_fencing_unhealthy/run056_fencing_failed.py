@@ -7,7 +7,7 @@ The last attempt to fence a node failed.
 If the node is lost, its resources stay down: the cluster waits until it is certain that the node is off. If the node
 is back, the next attempt will probably fail for the same reason. The history is kept until the daemons stop.
 
-While a lost node is not fenced, no resource is started or moved. If you cannot repair the device now, switch the node off by hand
+While a lost node is not fenced, no resource is started or moved. If you cannot repair the device now, power the node off manually
 and make sure of it. Only then run `stonith_admin --confirm NODE`: if the node still runs, that can destroy shared data.
 
 If the fencer has no device for that node, the finding says so. It then stays until there is one, even after a confirmation.

@@ -1,6 +1,6 @@
 """# RUN069 sbd-waits-for-clear
 
-sbd does not start, as an old fencing request for this node is still on a disk.
+sbd does not start, because an old fencing request for this node is still on a disk.
 
 ## Why
 

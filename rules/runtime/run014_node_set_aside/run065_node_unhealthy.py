@@ -1,6 +1,6 @@
 """# RUN065 node-unhealthy
 
-The cluster runs no resources on a node, as its health attributes are red or yellow.
+The cluster runs no resources on a node, because its health attributes are red or yellow.
 
 ## Why
 

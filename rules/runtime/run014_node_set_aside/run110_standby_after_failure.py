@@ -1,6 +1,6 @@
 """# RUN110 standby-after-failure
 
-The cluster has put a node on standby, because an operation with `on-fail=standby` has failed there.
+The cluster has put a node in standby, because an operation with `on-fail=standby` has failed there.
 
 ## Why
 

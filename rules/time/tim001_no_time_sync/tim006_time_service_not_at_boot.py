@@ -1,6 +1,6 @@
 """# TIM006 time-service-not-at-boot
 
-The time service is running, but does not start at boot.
+The NTP service is running, but does not start at boot.
 
 ## Why
 

@@ -1,4 +1,4 @@
 """# TIM003 clock-skew
 
-The clock of this node is wrong, or drifts because its time service has no source.
+The clock of this node is wrong, or drifts because its NTP service has no source.
 """

@@ -1,10 +1,10 @@
 """# TIM007 clock-unsynchronised
 
-A time service is running, but does not synchronise the clock.
+An NTP service is running, but does not synchronise the clock.
 
 ## Why
 
-Without a source that answers, the clock drifts away from those of the other nodes. Pacemaker compares times from
+Without a source that answers, the clock drifts away from the other nodes' clocks. Pacemaker compares times from
 different nodes, such as when a failure happened or when a node was fenced.
 
 The finding gives the daemon's reason: sources that do not answer or resolve, are offline, disagree, or are not
