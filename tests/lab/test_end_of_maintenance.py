@@ -236,6 +236,24 @@ def test_swapped_roles_are_refused(lab: Lab) -> None:
 
 
 @pytest.mark.exhaustive
+def test_a_primary_that_has_crashed_keeps_its_writes(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:
+        primary, replica = REDIS.active(cluster), REDIS.standby(cluster)
+        sh(primary, BEGIN)
+        REDIS.ask(cluster, "SADD writes unsaved", primary)
+        assert until(lambda: "unsaved" in REDIS.ask(cluster, "SMEMBERS writes", replica).out, bool)
+        sh(primary, "kill -9 $(cat /var/run/redis/redis-server.pid)")
+        session = in_person(replica, *FIX, policy=no_to("lose writes"))
+        print(session.screen)
+        (ban,) = (command for command in commands_in(session.screen) if "--ban" in command)
+        sh(replica, ban)
+        print(in_person(replica, *FIX, policy=no_to("cli-ban")).screen)
+        assert until(lambda: "unsaved" in REDIS.read(cluster), bool, LIMIT)
+        assert REDIS.active(cluster) is replica
+
+
+@pytest.mark.exhaustive
 def test_a_manual_switchover_keeps_its_writes_if_the_old_primary_is_stopped(lab: Lab) -> None:
     """The old primary still has the highest promotion score. At first, systemd has started it again."""
     with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:

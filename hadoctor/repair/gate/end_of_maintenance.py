@@ -12,13 +12,16 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.replicas import runs_as_primary
 from hadoctor.collect.probe.world import running_programs
-from hadoctor.command import Command, instruction, sh
+from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.node.replication import replication_kind
+from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import FIX_COMMAND, either, listed
-from hadoctor.repair.gate.prediction import Concern, Unchecked
+from hadoctor.repair.gate.prediction import Concern, Risk, Unchecked
 from hadoctor.repair.gate.second_copies import Copy, copies_among, keep_running, objections_to
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import Instance, active_instances
@@ -70,6 +73,12 @@ class EndOfMaintenance:
         self._places = _released_places(state.cluster, after)
         self._not_to_probe: set[str] = set()
         self._recorded = active_instances(state.cluster)
+        self._promoted = {
+            place
+            for place, instance in active_instances(after).items()
+            if is_promoted(instance.role)
+        }
+        """The places of the primaries in the predicted state."""
         online = state.cluster.online_names
         self._hosts = {
             status.uname(name): name for name in status.nodes if status.uname(name) in online
@@ -252,6 +261,23 @@ class EndOfMaintenance:
             }
             stopped = {node for id_, node in self._empty if id_ == service.id}
             yield from self._judge_roles(service.id, expected, real, stopped)
+            lost = [node for node in stopped if expected.get(node) and real.get(node) is None]
+            if lost and False in real.values() and True not in real.values():
+                yield from self._restart_of_primary(service, lost[0])
+
+    def _restart_of_primary(self, service: Resource, node: str) -> Iterator[Risk]:
+        """Pacemaker restarts a stopped primary in place. Redis then only has what it last saved, and its
+        replicas discard their newer data."""
+        if replication_kind(service) != "redis" or (service.id, node) not in self._promoted:
+            return
+        ban = Shell.NONE.ban(service.outermost.id, node)
+        yield Risk(
+            f"{service.id} has stopped on its primary {node}. Pacemaker will promote it there again, so the"
+            " replicas will lose the writes that it had not saved to disk",
+            harm=Harm.WRITES,
+            subjects=(service.id,),
+            way_out=in_order(f"keep {service.id} off {node} until a replica has taken over", ban),
+        )
 
     def _judge_roles(
         self,

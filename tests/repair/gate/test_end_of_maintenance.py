@@ -169,6 +169,28 @@ def test_swapped_roles(primaries, asked, steps, named, judge, monkeypatch):
     assert (commands(prediction), harms(prediction)) == (steps, named)
 
 
+@table("agent, running_on, promoted, is_at_risk", {
+    "the primary has stopped": ("redis", "2", "1", True),
+    "it is running": ("redis", "12", "1", False),
+    "the replica has stopped too": ("redis", "", "1", False),
+    "a ban lets the replica take over": ("redis", "2", "2", False),
+    "the database recovers from its log": ("pgsql", "2", "1", False),
+})  # fmt: skip
+def test_a_primary_that_restarts_without_its_last_writes(
+    agent, running_on, promoted, is_at_risk, judge, monkeypatch
+):
+    def runs_as_primary(_, node):
+        return node.nodeid == 1 if str(node.nodeid) in running_on else None
+
+    monkeypatch.setattr(end_of_maintenance, "runs_as_primary", runs_as_primary)
+    database = REPLICAS._replace(agent=f"ocf:heartbeat:{agent}")
+    program = "redis-server" if agent == "redis" else "postgres"
+    cluster = pair(database).on(running_on, also=program)
+    prediction = judge(cluster, database._replace(promoted=promoted))
+    bans = [command for risk in prediction.all_risks for command in commands_in(risk.way_out)]
+    assert bans == (["crm_resource --ban --resource db-clone --node n1"] if is_at_risk else [])
+
+
 @table("resources, ending, name", {
     "a copy": ((OWN_AGENT,), "run a service twice. A?", "app"),
     "roles": ((REPLICAS,), "reverse a manual switchover. A?", "db"),
