@@ -52,6 +52,7 @@ _NEEDS = {
     Need.JOIN: "hadoctor needs to check the other nodes before this one rejoins.",
     Need.START: "A service may already be running on another node.",
     Need.MAINTENANCE: "A service may have been moved manually.",
+    Need.SERVICES: "A service on another node has not been checked.",
 }
 
 

@@ -16,6 +16,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import NextSteps, choose_next_steps
 from hadoctor.repair.outcome import Reason, RepairOutcome
+from hadoctor.repair.permit.needs import has_unchecked_services
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
@@ -199,7 +200,10 @@ def _state(
         sentences = state_sentences(diagnosis, before, unconfirmed=unconfirmed) if is_down else []
         return [*sentences, is_changed]
     problem = _intended_standby(outcome, diagnosis)
-    return state_sentences(diagnosis, before, problem, unconfirmed=unconfirmed, lasts=lasts)
+    is_partial = not outcome.results and has_unchecked_services(diagnosis.report)
+    return state_sentences(
+        diagnosis, before, problem, unconfirmed=unconfirmed, lasts=lasts, is_partial=is_partial
+    )
 
 
 def _how_to_enable(to_enable: Mapping[str, tuple[str, ...]]) -> Iterator[str]:

@@ -25,6 +25,7 @@ from hadoctor.repair.permit.needs import (
     Need,
     codes_of_outage,
     codes_repaired_with_others,
+    has_unchecked_services,
     need_for_other_nodes,
     need_to_look,
     other_nodes,
@@ -155,8 +156,12 @@ class RepairCourse:
     def _need_before_repairs(self, plan: RepairPlan) -> Need | None:
         if need := self._need(plan):
             return need
-        is_asked = self._consent.dialogue_with(self._operator) is not None
-        return need_to_look(plan, self.planner.diagnosis) if is_asked else None
+        if self._consent.dialogue_with(self._operator) is None:
+            return None
+        diagnosis = self.planner.diagnosis
+        if plan.jobs or self._consent.select or has_problem(diagnosis):
+            return need_to_look(plan, diagnosis)
+        return Need.SERVICES if has_unchecked_services(diagnosis.report) else None
 
     def _need(self, plan: RepairPlan) -> Need | None:
         """Returns why the other nodes are needed; None if they are not."""

@@ -114,12 +114,14 @@ def state_sentences(
     *,
     unconfirmed: Collection[str] = (),
     lasts: bool = True,
+    is_partial: bool = False,
 ) -> list[Piece]:
     """Returns how the services stand at the end of a run, each sentence with its style. `before` is the
     diagnosis before its first change. `problem` replaces the general sentence that something is wrong.
 
     The `unconfirmed` services have started, but have not passed a monitor since. `lasts` is false if the
-    outage will return at the next boot."""
+    outage will return at the next boot. `is_partial` says that the run has found nothing to repair, but has
+    not checked the nodes of all services."""
     overview = service_overview(diagnosis.snapshots)
     earlier = service_overview(before.snapshots) if before else overview
     was_down = {service.name for service in earlier.services if service.state.is_outage}
@@ -155,6 +157,11 @@ def state_sentences(
     )
     if others.services and (not back or len(others.services) + len(back) > len(running)):
         sentences.append(("plain", f"{describe_services(others)}."))
+    if operation is Operation.WORKS and is_partial:
+        return [
+            *sentences,
+            ("warning", "hadoctor found no outage, but has only checked this node."),
+        ]
     if operation is Operation.WORKS:
         works = (
             ("good", "The cluster works.") if lasts else ("warning", "The cluster works for now.")

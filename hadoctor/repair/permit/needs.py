@@ -47,6 +47,8 @@ class Need(Enum):
     """A resource that must run only once is about to start, and may be running there."""
     MAINTENANCE = auto()
     """Maintenance is about to end, and somebody may have started or stopped a service there."""
+    SERVICES = auto()
+    """This node shows nothing to repair, but the user may have come for a service that is running there."""
 
 
 def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
@@ -81,6 +83,12 @@ def need_to_look(plan: RepairPlan, diagnosis: Diagnosis) -> Need | None:
             ends_maintenance = ClusterEvent.END_OF_MAINTENANCE in job.events
             return Need.MAINTENANCE if ends_maintenance else Need.START
     return None
+
+
+def has_unchecked_services(report: Report) -> bool:
+    """Returns whether a service is running on a node that only SSH would show."""
+    nodes = report.coverage.unexamined if report.coverage else ()
+    return any(node.needs_all and node.services for node in nodes)
 
 
 def may_join(plan: RepairPlan, report: Report) -> bool:

@@ -219,3 +219,18 @@ def test_advice_alone_can_wait(monkeypatch):
 def test_the_serious_findings_beyond_the_first_three_are_counted(monkeypatch):
     ending = ending_with(monkeypatch, PERSON, *SERIOUS_CAUSES.values())
     assert "RUN442 is wrong also wrong: 1 more problem to see what to do about that:" in ending
+
+
+@table("node, user, is_offered, works", {
+    "the service is on this node": ("n1", ("--fix", "n"), False, True),
+    "it is on another, and SSH is allowed": ("n2", ("--fix", "y"), True, True),
+    "SSH is declined": ("n2", ("--fix", "n"), True, False),
+    "a script cannot be asked": ("n2", ("--fix --yes", None), False, False),
+})  # fmt: skip
+def test_a_service_that_was_not_checked_is_not_said_to_work(
+    monkeypatch, node, user, is_offered, works
+):
+    shown = output(monkeypatch, Site(Stage(state(on=node))), user)
+    assert ("Connect to n2 with SSH" in shown) is is_offered
+    assert ("The cluster works" in shown) is works
+    assert ("has only checked this node" in shown) is not works
