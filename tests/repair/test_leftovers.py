@@ -212,4 +212,4 @@ def test_the_question_about_ignored_quorum_names_the_wait_after_a_lone_boot(quor
     )
     (procedure,) = [p for p in made.procedures if any(c.code == "PCM010" for c in p.cures)]
     assert ("no-quorum-policy=ignore" in procedure.repair.name) is waits
-    assert ("after a power cut" in procedure.repair.later_sentence) is waits
+    assert ("After a power cut" in procedure.repair.later_sentence) is waits
