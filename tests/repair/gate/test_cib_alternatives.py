@@ -40,7 +40,7 @@ def test_the_cib_of_another_cluster(text, is_restart, is_refused):
 def test_a_wrong_cib_is_the_only_concern():
     cluster = stopped([cib(8, "app a")], [cib(8), cib(10, "app b", option="x", quorum=0)])
     (refusal,) = concerns(cluster)
-    assert "only the CIB of n1 has a" in refusal.why
+    assert "only the CIB on n1 has a" in refusal.why
 
 
 @table("other, is_asked", {
