@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 
 import pytest
@@ -21,7 +22,7 @@ from tests.collect.probe.worlds import ADDRESSES, world
 from tests.collect.probe.worlds import CONF as CONF_TEXT
 
 from .planned import planned as of_facts
-from .planning import CONF, planned
+from .planning import CONF, FOLDER, planned
 from .test_stack import TEST
 
 SOUND = {TEST: ""}
@@ -250,6 +251,18 @@ def test_a_mistake_is_not_brought_into_force() -> None:
     made = planned(conf=lambda text: text.replace("to_logfile: yes", off), commands=SOUND)
     assert repairs(made) == []
     assert any("First see COR043." in one.lines for one in procedures(made))
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("is_old", [True, False])
+def test_only_a_new_mistake_keeps_the_file_from_being_activated(is_old: bool) -> None:
+    _, keys, _ = json.loads((FOLDER / "cluster-sound.json").read_text())["run"]["corosync-cmapctl"]
+    running = {"corosync-cmapctl": f"{keys}totem.tokn (str) = 5\n" if is_old else keys}
+    made = planned(
+        conf=lambda text: text.replace("5000", "6000\ntokn: 5"), commands=SOUND | running
+    )
+    is_doubted = any("First see COR005." in procedure.lines for procedure in procedures(made))
+    assert is_doubted is not is_old
 
 
 @pytest.mark.real

@@ -14,9 +14,11 @@ from hadoctor.command import Command, instruction, sh
 from hadoctor.defect import Drift, RefusedReload
 from hadoctor.engine.sed import sed
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.config_drift import Difference
+from hadoctor.facts.node.config_drift import Difference, running_configuration
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
+from hadoctor.facts.node.udp_sockets import Sockets
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.outline import outline
@@ -109,7 +111,7 @@ def reload_conf(
     ):
         return
     warning, wanted = (
-        _warning_about_drift(context, corosync, drift),
+        _warning_about_drift(context, host, corosync, drift),
         _everywhere(cluster, corosync, text),
     )
     if warning or not all(may_differ(item) and item.key != TWO_NODE for item in drift):
@@ -563,14 +565,27 @@ def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
 
 
 def _warning_about_drift(
-    context: Context, corosync: Corosync, diff: tuple[Difference, ...]
+    context: Context, host: LiveHost, corosync: Corosync, diff: tuple[Difference, ...]
 ) -> Reported | None:
-    """Returns a warning about a section that the reload would change."""
+    """Returns a warning about a section that the reload would change. One that also applies to the
+    running configuration does not speak against the change."""
     sections = {difference.key.partition(".")[0] for difference in diff}
+    in_use = running_configuration(
+        corosync, host.running, host.facts.get(Sockets), host.facts.get(QuorumState)
+    )
+    known = {
+        (old.code, old.finding.at.text) for old in check_conf(in_use.source.data, host.release)
+    }
     for item in context.related:
         at = item.finding.at
         relevant = item.severity >= Severity.WARNING and item.code.startswith(("COR", "TOT", "QUO"))
-        if relevant and at.source is corosync.source and sections & {*_section(corosync, at)}:
+        is_new = (item.code, at.text) not in known
+        if (
+            relevant
+            and is_new
+            and at.source is corosync.source
+            and sections & {*_section(corosync, at)}
+        ):
             return item
     return None
 
