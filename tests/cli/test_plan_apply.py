@@ -14,14 +14,18 @@ from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
+from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler import simulate
-from hadoctor.scheduler.plan import apply
+from hadoctor.scheduler.plan import CurrentConfiguration, apply
 from hadoctor.scheduler.plan.apply import Terminal
+from hadoctor.scheduler.plan.apply.corosync import copy_steps
 from hadoctor.scheduler.plan.apply.pacemaker import load_steps
+from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction
 from hadoctor.scheduler.plan.pacemaker.predict import PredictionResult
 from hadoctor.scheduler.plan.pacemaker.proposed_change import configuration_text
 from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.xml_output import render
 from hadoctor.target import DEFAULT_TARGETS
 from tests.required import require_crm
@@ -276,6 +280,19 @@ def test_only_the_file_of_a_node_that_differs_is_replaced(cli, facts, line):
     path.write_text(path.read_text().replace("token: 3000", line))
     (step,) = plan(cli, "corosync.conf --against facts --fail-on change")["apply"]["steps"]
     assert ["n2" in command.split() for command in step["commands"]] == [True, True]
+
+
+def test_a_new_node_gets_the_account_of_the_others(here, write):
+    write({"new.conf": CONF})
+    new, old = (
+        Corosync(parse(source, DEFAULT_TARGETS.corosync), DEFAULT_TARGETS.corosync)
+        for source in (Source("new.conf", CONF.encode()), Source("old", b"totem {\n}\n"))
+    )
+    current = CurrentConfiguration("", ())
+    change = CorosyncPlan(before=old, after=new)
+    copy, activation = copy_steps(change, current, ["me@n8,me@n9"], lambda *_: "").steps
+    assert "numbered steps" in activation.text
+    assert {command.split()[1] for command in copy.commands[::2]} == {"me@n1", "me@n2"}
 
 
 def test_a_removed_node_is_stopped_first(cli, write):

@@ -42,7 +42,9 @@ def copy_steps(
     leaving = [node.label for node in old.nodes if node not in staying]
     if why := _why_not_copied(new, [*names, *leaving], terminals):
         return no_commands("corosync.conf", why)
-    account = on[0].rpartition("@")[0] if on else getattr(sudo_account(), "pw_name", "")
+    account = (
+        on[0].split(",")[0].rpartition("@")[0] if on else getattr(sudo_account(), "pw_name", "")
+    )
     for name in (*names, *leaving):
         # With a password, the command gets a terminal on which sudo can ask for it.
         terminals.setdefault(name, Terminal(SshRoute(name, account=account, password="")))
@@ -58,19 +60,24 @@ def copy_steps(
         copies += *uploads, terminals[name].as_root(save, take)
         restores.append(terminals[name].as_root(sh("cp -p {} {}", backup, COROSYNC_CONF)))
     fix = sh("hadoctor diagnose --fix {}", _node_options([terminals[name].route for name in names]))
-    activation = (as_typed(fix),) if plan.required_action else ()
+    # The rollout of a repair only reloads while all nodes of the file are members.
+    adds_node = len(staying) < len(names)
+    activation = (as_typed(fix),) if plan.required_action and not adds_node else ()
     stops = tuple(terminals[name].as_root(Shell.NONE.stop_here) for name in leaving)
-    steps = (
+    steps = [
         Instruction(
             "Stop the cluster on each removed node, and keep it from starting again", stops
         ),
         Instruction("Back up corosync.conf on each node, and replace it", tuple(copies)),
         Instruction("Activate corosync.conf. hadoctor asks before it changes anything", activation),
-    )
+    ]
+    steps = [step for step in steps if step.commands]
+    if adds_node:
+        steps.append(
+            Instruction("For a new node, activate the file with the numbered steps above.")
+        )
     way_back = Instruction("Restore corosync.conf", (*restores, *activation))
-    return ApplySteps(
-        tuple(step for step in steps if step.commands), (way_back,) if restores else ()
-    )
+    return ApplySteps(tuple(steps), (way_back,) if restores else ())
 
 
 def _node_options(routes: Sequence[SshRoute | None]) -> list[str]:
