@@ -19,6 +19,7 @@ PAGES = ("README.md", TOUR, *sorted(f"docs/{one.name}" for one in (ROOT / "docs"
 MARK = "<!-- needs a cluster -->"
 RECIPE_PAGES = (
     "docs/automation.md",
+    "docs/git.md",
     "docs/maintenance.md",
     "docs/monitoring.md",
     "docs/nodes.md",

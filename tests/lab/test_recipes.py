@@ -109,6 +109,11 @@ class Recipe:
         return phrase in " ".join(printed.split())
 
 
+def commands_below(title: str, report: str) -> list[str]:
+    """Returns the commands of the paragraph with this title in a plan."""
+    return re.findall(r"(?m)^  (\S.*)", report[report.index(title) :].split("\n\n")[0])
+
+
 def install_package(node: Node) -> None:
     install(node)
     node.run("mv", "/usr/local/bin/hadoctor", "/usr/bin/hadoctor", check=True)
@@ -242,10 +247,12 @@ def add(cluster: Cluster, shell: str) -> None:
     conf = first.read(CONF).replace("    two_node: 1\n", "")
     conf = conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum")
     cluster.desk.write("/root/new.conf", conf)
-    assert by_hand.shows("A reload applies the change.", by_hand.type(1))
-    for name in ("n1", "n2"):
-        cluster[name].write(CONF, conf)
+    report = by_hand.type(1)
+    assert by_hand.shows("A reload applies the change.", report)
+    copies = commands_below("To apply the change", report)
+    assert [type_in(cluster, command).code for command in copies] == [0] * 6
     first.run("corosync-cfgtool", "-R", timeout=LIMIT, check=True)
+    assert "n3" in first.run("corosync-cmapctl", "nodelist.node.2.name").out
     by_hand.type(2, 3)
     wait_for("Online: [ n1 n2 n3 ]", first)
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))

@@ -106,8 +106,19 @@ def tutorial_site(lab: Lab) -> Iterator[Cluster]:
 
 def shared_web_site(lab: Lab) -> Cluster:
     """Returns the site at work, with nginx. Its hosts have other names than its nodes."""
-    plan = site_plan(OTHER_HOSTS)._replace(unames=tuple(HOSTS), services=(NGINX.name,))
-    return lab.shared(_set_up_web_site, **_options(plan))
+    return lab.shared(_set_up_web_site, **_web_site_options())
+
+
+@contextmanager
+def web_site(lab: Lab) -> Iterator[Cluster]:
+    """Yields the same site, for a test that does not leave it as it was."""
+    with lab.cluster(wait=False, **_web_site_options()) as cluster:
+        _set_up_web_site(cluster)
+        yield cluster
+
+
+def _web_site_options() -> dict[str, Any]:
+    return _options(site_plan(OTHER_HOSTS)._replace(unames=tuple(HOSTS), services=(NGINX.name,)))
 
 
 def _set_up_web_site(cluster: Cluster) -> None:
