@@ -12,7 +12,6 @@ from hadoctor.collect.inputs.counting import COUNTED_BY_CHECK
 from hadoctor.collect.inputs.git_index import committed_lines, untouched_by_commit
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.dropped_input import notable_gaps
-from hadoctor.engine.failed_actions import failed_actions
 from hadoctor.engine.hook import divided, is_mistake
 from hadoctor.engine.host_inputs import host_check, host_subjects
 from hadoctor.engine.inputs import Inputs
@@ -169,6 +168,10 @@ def _paths_in(report: Report) -> Iterator[str]:
 
 def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) -> Report:
     """Returns the report with what is known about the inputs without any rule."""
+    if any(subject.input.kind == "cib" for subject in subjects):
+        from hadoctor.engine.failed_actions import failed_actions
+
+        report = report._replace(failed_actions=tuple(failed_actions(subjects)))
     return report._replace(
         subjects=subjects,
         unread=inputs.unread,
@@ -178,5 +181,4 @@ def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) 
             for item in inputs.items
             if isinstance(item, Subject) and item.optional_notations
         ),
-        failed_actions=tuple(failed_actions(subjects)),
     )

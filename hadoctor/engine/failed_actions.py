@@ -15,8 +15,6 @@ if TYPE_CHECKING:
 def failed_actions(subjects: Sequence[Subject]) -> Iterator[tuple[str, Failure]]:
     """Yields each failed action with the path of its CIB. A CIB in the saved facts of a node is skipped, as
     rules report its failures."""
-    if not any(subject.input.kind == "cib" for subject in subjects):
-        return
     for subject in subjects:
         # This quick test saves parsing the CIB again: Pacemaker records each failure in an operation whose
         # ID contains `_last_failure_`.

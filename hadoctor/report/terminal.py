@@ -9,7 +9,6 @@ from typing import TextIO
 
 from hadoctor.command import commands_in
 from hadoctor.report.color import write_color
-from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.text import Piece, width
 from hadoctor.report.wrap import wrap_text, wrapped
 
@@ -29,6 +28,8 @@ def write_terminal(
 ) -> None:
     """Writes the lines. `pipe_width` is the width to use for a file or pipe; with 0, their lines stay whole
     and can be searched."""
+    from hadoctor.report.command_rows import with_command_rows  # --help does not need it
+
     rows = with_command_rows(lines)
     shown = rows if supports_unicode(stream) else map(in_ascii, rows)
     if columns := columns_of(stream) or pipe_width:
