@@ -245,12 +245,12 @@ def test_a_primary_that_has_crashed_keeps_its_writes(lab: Lab) -> None:
         assert until(lambda: "unsaved" in REDIS.ask(cluster, "SMEMBERS writes", replica).out, bool)
         sh(primary, "kill -9 $(cat /var/run/redis/redis-server.pid)")
         session = in_person(replica, *FIX, policy=no_to("lose writes"))
-        print(session.screen)
-        (ban,) = (command for command in commands_in(session.screen) if "--ban" in command)
-        sh(replica, ban)
-        print(in_person(replica, *FIX, policy=no_to("cli-ban")).screen)
+        sh(replica, *commands_in(session.screen[session.screen.index("next, manually") :]))
         assert until(lambda: "unsaved" in REDIS.read(cluster), bool, LIMIT)
         assert REDIS.active(cluster) is replica
+        settle(cluster)
+        in_person(replica, *FIX)
+        assert until(lambda: "unsaved" in REDIS.read(cluster, primary), bool, LIMIT)
 
 
 @pytest.mark.exhaustive

@@ -270,13 +270,20 @@ class EndOfMaintenance:
         replicas discard their newer data."""
         if replication_kind(service) != "redis" or (service.id, node) not in self._promoted:
             return
-        ban = Shell.NONE.ban(service.outermost.id, node)
+        # A second run would refuse this takeover, because the replica has lost its link to the primary.
+        way_out = in_order(
+            "to keep the writes that a replica has received, let that replica take over",
+            Shell.NONE.ban(service.outermost.id, node),
+            Shell.NONE.delete_property("maintenance-mode")
+            if self._state.cluster.maintenance
+            else f"then let the cluster manage {service.id} again",
+        )
         yield Risk(
             f"{service.id} has stopped on its primary {node}. Pacemaker will promote it there again, so the"
             " replicas will lose the writes that it had not saved to disk",
             harm=Harm.WRITES,
             subjects=(service.id,),
-            way_out=in_order(f"keep {service.id} off {node} until a replica has taken over", ban),
+            way_out=way_out,
         )
 
     def _judge_roles(
