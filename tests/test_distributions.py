@@ -51,7 +51,12 @@ def told(*node, **changes):
         ),
         (
             "sles",
-            ["zypper install chrony", "--now chronyd", "zypper addlock", "crm node standby n1"],
+            [
+                "zypper install chrony",
+                "--now chronyd",
+                "zypper addlock",
+                "crm_standby --node n1 --update on",
+            ],
             "apt-get|dnf|pcs node|/etc/default",
         ),
         (

@@ -42,7 +42,6 @@ from hadoctor.engine.withholding import (
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
-from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
@@ -136,7 +135,7 @@ class Predictor:
             stop = sh("hadoctor plan {}", [f"--stop={node}" for node in answer.nodes])
             say(f"this is only about the standby; a stop may not be safe, see '{stop}'")
             # The command may have named its node through ssh, or not at all.
-            data = "".join(f"{Shell.CRM.standby(node)}\n" for node in answer.nodes).encode()
+            data = "".join(sh("crm node standby {}", node) + "\n" for node in answer.nodes).encode()
             inputs = list(subjects_in_text(COMMAND_NAME, data, self.targets))
         for entry in self.rules.unloadable_site_rules:
             say(f"{entry.path}: {entry.error}")

@@ -30,7 +30,7 @@ def _scheduler():
         ("fence {}", 0, "'fence' runs on alpha"),
         ("fence {} --not-on alpha", 0, "'fence' runs on alpha"),
         ("fence {} --not-on BETA.example.com", 1, "beta is in standby"),
-        ("beta {}", 1, "$ crm node online beta"),
+        ("beta {}", 1, "$ crm_standby --node beta --delete"),
         ("wbe {}", 2, "unknown resource or node 'wbe'; did you mean 'web'?"),
         ("web {} --not-on alfa", 2, "unknown node 'alfa'"),
         ("beta {} --not-on alpha", 2, "unknown resource 'beta'"),
@@ -53,7 +53,9 @@ def test_json(cli):
     )
     ((ban, standby),) = (one["facts"] for one in found["topics"][0]["reasons"])
     assert (ban["at"], standby["node"]) == ({"path": str(CIB), "line": 39}, "beta")
-    assert found["topics"][0]["remedies"][1]["steps"][0]["commands"] == ["crm node online beta"]
+    assert found["topics"][0]["remedies"][1]["steps"][0]["commands"] == [
+        "crm_standby --node beta --delete"
+    ]
 
 
 def test_a_configuration_without_a_status(cli, tmp_path):

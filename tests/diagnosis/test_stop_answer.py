@@ -602,7 +602,7 @@ def test_a_node_on_standby_is_the_way_back_for_what_is_down(ask, row):
     plan = ask(state, "n1", crm=WEB + DATABASE + NODES)
     assert (plan.answer, document(plan)["down_now"]) == (answer, tuple(down.split()))
     assert (f"  down now     '{down}'" in printed(plan)) is bool(down)
-    assert ("crm node online n1" in str(plan.next_command)) is (answer is NO)
+    assert ("crm_standby --node n1 --delete" in str(plan.next_command)) is (answer is NO)
 
 
 @table(

@@ -44,9 +44,12 @@ def test_the_way_back_ends_either_standby_and_empties_the_other_node(ask):
     said = document(ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES))
     transient, lasting, *_, move, end = commands(said["if_refused"])
     assert transient == "crm_attribute --node n1 --name standby --lifetime reboot --delete"
-    assert lasting == "crm node online n1"
-    assert move == "hadoctor plan --stop=n2 --all --fail-on unsafe && crm node standby n2"
-    assert end == "crm_resource --wait --timeout=600s; crm node online n2"
+    assert lasting == "crm_standby --node n1 --delete"
+    assert (
+        move
+        == "hadoctor plan --stop=n2 --all --fail-on unsafe && crm_standby --node n2 --update on"
+    )
+    assert end == "crm_resource --wait --timeout=600s; crm_standby --node n2 --delete"
 
 
 def test_an_idle_node_is_only_stopped(ask):

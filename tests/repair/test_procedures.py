@@ -276,7 +276,7 @@ def test_crmsh_does_not_end_the_standby_after_a_restart(all_are_members: bool) -
     """During a join, `crm node online` can write back an old status."""
     cluster = PAIR._replace(shell=Shell.CRM, all_are_members=all_are_members)
     line = script(cluster, drain_restart(cluster, "n1")).steps[-1]
-    assert "crm node standby n1" in line
+    assert "crm_standby --node n1 --update on" in line
     assert "crm_standby --node n1 --delete" in line
     assert "crm node online" not in line
 

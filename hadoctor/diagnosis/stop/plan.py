@@ -88,7 +88,7 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
     # The standby of a drill ends with the stop. A peer ends any other, as a node that has only just started
     # may not have the current CIB yet.
     ends = (
-        StopCommand(shell.online_after_start(node.name), peer)
+        StopCommand(shell.online(node.name), peer)
         for node in state.nodes
         if node.name in plan.nodes and node.standby and not cluster.has_transient_standby(node.name)
     )

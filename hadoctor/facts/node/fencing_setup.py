@@ -89,14 +89,13 @@ class FencingSetup(NamedTuple):
         is_remote = node in self.remote_nodes
         position = 0 if is_remote else self._nodes.index(node)
         tester = self.members[position - 1] if self.members[1:] else "another node"
-        # `crm node standby` succeeds without doing anything if it cannot ping the node's name.
-        standby = (Shell.NONE if self.shell is Shell.CRM else self.shell).standby(node)
+        standby = self.shell.standby(node)
         fence = sh("{} && crm_resource --wait && stonith_admin --reboot {}", standby, node)
         return in_order(
             instruction(f"Reboot {node}", fence, node=tester),
             instruction(
                 "end its standby",
-                self.shell.online_after_start(node),
+                self.shell.online(node),
                 condition=f"When {node} has rejoined, or if the test has failed",
                 node=tester if is_remote else node,
             ),

@@ -235,10 +235,10 @@ class Shell(Enum):
         )
 
     def standby(self, node: str) -> Command:
-        """Moves all resources away from a node."""
+        """Moves all resources away from a node. `crm node standby` and `crm node online` are not used,
+        because they succeed without doing anything if they cannot ping the node's name."""
         return self._command(
             node,
-            crm="crm node standby {}",
             pcs="pcs node standby {}",
             tools="crm_standby --node {} --update on",
         )
@@ -247,15 +247,9 @@ class Shell(Enum):
         """Ends `standby`."""
         return self._command(
             node,
-            crm="crm node online {}",
             pcs="pcs node unstandby {}",
             tools="crm_standby --node {} --delete",
         )
-
-    def online_after_start(self, node: str) -> Command:
-        """Ends `standby` while the node may still be joining. `crm node online` reads the CIB twice and
-        writes back the difference, so it would revert a status that has changed in between."""
-        return (Shell.NONE if self is Shell.CRM else self).online(node)
 
     def end_transient(self, node: str, state: str) -> Command:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`

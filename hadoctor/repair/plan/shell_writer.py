@@ -216,7 +216,7 @@ class ShellWriter(NamedTuple):
         shell = self.cluster.shell
         if isinstance(action, OnStandby):
             name = self.cluster.uname(action.node) or "NODE"
-            begin, end = shell.standby(name), [shell.online_after_start(name)]
+            begin, end = shell.standby(name), [shell.online(name)]
             if self.cluster.primaries:
                 yield from self._wait_for_replica(name)
         else:

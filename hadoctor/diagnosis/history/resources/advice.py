@@ -208,6 +208,4 @@ class Adviser:
     def _online_command(self, node: str) -> Command:
         if self.shell == "pcs":
             return sh("pcs node unstandby {}", node)
-        if self.shell == "crm":
-            return sh("crm node online {}", node)
         return sh("crm_standby --delete --node={}", node)
