@@ -135,7 +135,7 @@ def test_a_language_is_known_by_its_text(tmp_path: Path) -> None:
     assert done.returncode == 3
     inputs = json.loads(done.stdout)["inputs"]
     assert [i["kind"] for i in inputs] == ["crm", "cib", "unknown"]
-    assert "not a CIB" in inputs[2]["error"]
+    assert "a web page (<html>), not a configuration" in inputs[2]["error"]
 
 
 @pytest.mark.real

@@ -35,7 +35,10 @@ def test_a_node_on_standby_keeps_its_vote(cli, capsys, command, code, text):
     with pytest.raises(SystemExit) as end:
         main(["plan", command, f"--against={FIXTURES}/services/one-of-four-offline.xml"])
     out = capsys.readouterr().out
-    assert (end.value.code, text in out, "quorum" in out) == (code, True, "stop" in command), out
+    # The lines about the later loss of a node follow from the node that is already offline.
+    answer = out.partition("the cluster does not survive the loss of n1 (as before)")[0]
+    assert (end.value.code, text in answer) == (code, True), out
+    assert ("quorum" in answer) is ("stop" in command), out
 
 
 @pytest.mark.parametrize(

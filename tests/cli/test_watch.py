@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import os
 import select
 import subprocess
@@ -15,7 +16,8 @@ import hadoctor
 from hadoctor.cli.diagnose_watch import run_watch
 from hadoctor.cli.options import Options
 from hadoctor.cli.prompts import show_prompt
-from hadoctor.report.wrap import wrap_text
+from hadoctor.command import instruction, sh
+from hadoctor.report.terminal import write_terminal
 from tests.cli.test_check import BAD, GOOD
 
 
@@ -138,9 +140,12 @@ def test_an_error_is_wrapped_between_words_only_on_a_terminal():
 
 
 @pytest.mark.real
-def test_a_wrapped_command_can_still_be_pasted():
-    text = wrap_text("to undo it: hadoctor undo --on first-node,second-node --stop-cluster lab", 40)
-    assert text.count("\n") > 0
+def test_a_command_that_is_wider_than_the_terminal_can_be_pasted():
+    undo = sh("hadoctor undo --on first-node,second-node --stop-cluster lab")
+    stream = io.StringIO()
+    write_terminal([[("plain", instruction("to undo it", undo))]], stream, pipe_width=40)
+    text = stream.getvalue()
+    assert text.startswith("to undo it:\n")
     command = text.partition("hadoctor")[2]
     printed = subprocess.check_output(["sh", "-c", f"echo {command}"], text=True)
     assert printed == "undo --on first-node,second-node --stop-cluster lab\n"

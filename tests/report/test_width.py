@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
-from hadoctor.command import instruction, sh
+from hadoctor.command import commands_in, instruction, sh
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
@@ -116,5 +116,8 @@ def test_the_finding_of_each_rule(tmp_path):
                 stream,
                 pipe_width=PAGE_WIDTH,
             )
-        wrong += too_long(stream.getvalue())
+        # A command is never wrapped, so that it can be pasted.
+        fixes = (reported.finding.fix for reported in report.findings)
+        commands = {command for fix in fixes if fix for command in commands_in(fix.title)}
+        wrong += (line for line in too_long(stream.getvalue()) if line.strip() not in commands)
     assert wrong == []
