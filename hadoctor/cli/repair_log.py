@@ -20,7 +20,7 @@ from hadoctor.report.job_result import failure_state
 from hadoctor.rule import When
 
 _WHY_LEFT_OUT = {
-    Reason.NEEDS_REVIEW: "it needs a terminal or an approved plan",
+    Reason.NEEDS_REVIEW: "it needs a terminal without --yes, or an approved plan",
     Reason.OUT_OF_SCOPE: "it needs --fix-cluster",
     Reason.POSTPONED: "it can wait until the service is restored",
     Reason.LEFT_ALONE: "the service is running without it",

@@ -84,7 +84,7 @@ def service_port_blocked(
             fix=guided(
                 "remove that rule, or accept the clients before it"
                 if closed.rule_names_port
-                else f"accept tcp/{closed.port} from the clients, on every node"
+                else f"accept tcp/{closed.port} from the clients, and do the same on the other nodes"
             ),
             severity=Severity.WARNING if closed.open_to_peers else None,
             about=(*resources(service.resource), port("tcp", closed.port)),

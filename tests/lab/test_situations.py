@@ -149,7 +149,7 @@ FAULTS = (
         break_start(f"mv {LOGS} /root/logs"),
         f"test ! -d {LOGS}",
         f"mv /root/logs {LOGS}",
-        rf"(?:provide|check that the folder) {LOGS}\b",
+        rf"(?:provide|check that the directory) {LOGS}\b",
     ),
     Fault(
         "port-in-use",

@@ -42,6 +42,9 @@ _SETTINGS = (
     rf"(?P<path>{_PATH})(?::|\"? line )(?P<line>\d{{1,6}})\b",
     rf"line (?P<line>\d{{1,6}}) of (?P<path>{_PATH})",
 )
+_UNKNOWN_SETTING = re.compile(
+    r"(?i)\b(?:unknown|unrecognized) (?:variable|directive|configuration parameter) ['\"]([\w.-]{1,100})"
+)
 _NETWORK_REMEDIES = {
     # A Unix socket has no port.
     r"(?i)^(?!.*(?:unix|\.sock\b)).*address (?:already|is) in use": (
@@ -91,7 +94,7 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
     `ending` is STOPPED or CRASHED if it is known how the service ended. `usual` is the advice that the
     catalogue of log messages has for this same line."""
     if ending == STOPPED:
-        return "put a resource into maintenance before you stop or restart its service by hand"
+        return "put a resource into maintenance before you stop or restart its service manually"
     if denial := parse_denial(line):
         return advice_for_denial(denial)
     place = f"on {node}, " if node else ""
@@ -107,6 +110,8 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
         if any(re.search(rf"[\"']{re.escape(path)}", line) for path in _paths(line)):
             return f"{place}check the file that {where} refers to, or correct that line"
         return f"{place}correct {where}"
+    if unknown := _UNKNOWN_SETTING.search(line):
+        return f"{place}correct or remove '{unknown[1]}' in the service's configuration"
     if ending == CRASHED:
         return in_order(
             f"it is not known why the service died; to see more, {place}run",
@@ -153,10 +158,10 @@ def _remedy_on_host(line: str) -> str:
             return f"check why {path} is missing"
         if f"{path}/".startswith(("/run/", "/var/run/")):
             return (
-                f"check that the folder {path} exists;"
+                f"check that the directory {path} exists;"
                 " /run is emptied at boot, so let tmpfiles.d create it"
             )
-        return f"check that the folder {path} exists"
+        return f"check that the directory {path} exists"
     if _DENIED.search(line):
         listing = sh("namei -l {}", path) if (path := denied_path(line)) else ""
         return in_order(

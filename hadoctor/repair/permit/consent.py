@@ -67,9 +67,11 @@ class Consent(NamedTuple):
         if not job.needs_person:
             missing = " and ".join(self._missing_options(job))
         elif ssh_may_help and job.needs_other_nodes:
-            missing = "SSH to all nodes (--fix-cluster), a terminal or an approved plan"
+            missing = (
+                "SSH to all nodes (--fix-cluster), a terminal without --yes, or an approved plan"
+            )
         else:
-            missing = "a terminal or an approved plan"
+            missing = "a terminal without --yes, or an approved plan"
         return f"not applied: needs {missing}{intent_clause(job)}" if missing else ""
 
     def _missing_options(self, job: Job) -> list[str]:

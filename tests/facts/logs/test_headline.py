@@ -46,7 +46,7 @@ def test_the_state_of_a_unit_is_not_a_headline():
         (
             "Binding [/etc/haproxy/haproxy.cfg:10] for frontend GLOBAL: cannot bind UNIX socket"
             " (No such file or directory) [/run/haproxy/admin.sock]",
-            "the folder /run/haproxy exists",
+            "the directory /run/haproxy exists",
         ),
         (
             "Binding [/etc/haproxy/haproxy.cfg:31] for frontend shop: cannot bind socket"
@@ -59,6 +59,7 @@ def test_the_state_of_a_unit_is_not_a_headline():
         ('could not read block 0 in file "base/1/2": Input/output error', "dmesg"),
         ("Metadata query for ocf:site:logs failed: Input/output error", ""),
         ("Error performing operation: Input/output error", ""),
+        ("mariadbd: unknown variable 'innodb_sise=64M'", "correct or remove 'innodb_sise' in"),
         (EXPIRED, ""),
     ],
 )

@@ -226,7 +226,11 @@ def test_yes_names_what_it_leaves_out(diagnose, options, path):
     done = diagnose(FakeCluster([A, PROPOSED]), f"{options} --yes --output json-summary={path}")
     assert re.search(r"(?m)^skipped, .*: b(, on n1)?$", done.stdout)
     assert json.loads(path.read_bytes())["left_out"] == [
-        {"title": "b", "node": "n1", "why": "it needs a terminal or an approved plan"}
+        {
+            "title": "b",
+            "node": "n1",
+            "why": "it needs a terminal without --yes, or an approved plan",
+        }
     ]
 
 

@@ -82,7 +82,7 @@ def test_the_command_that_would_work(diagnose, job, options, silent, expected):
 def test_ssh_is_not_suggested_after_a_node_has_not_answered(diagnose):
     cluster = FakeCluster([repair(prediction=UNREAD)], silent=("n2",))
     said = diagnose(cluster, "--fix-cluster --yes").stdout
-    assert "not applied: needs a terminal or an approved plan" in said
+    assert "not applied: needs a terminal without --yes, or an approved plan" in said
     assert "SSH to all nodes" not in said
 
 
@@ -91,7 +91,10 @@ def test_a_script_gets_no_guessed_file(diagnose, options):
     cluster = FakeCluster([transfer()._replace(is_proposed=True)])
     said = diagnose(cluster, f"{options} --yes --allow failover").stdout
     assert cluster.orders == []
-    assert "skipped, because it needs a terminal or an approved plan: copy corosync.conf" in said
+    assert (
+        "skipped, because it needs a terminal without --yes, or an approved plan: copy corosync.conf"
+        in said
+    )
 
 
 def with_risk(text, harm, *subjects):

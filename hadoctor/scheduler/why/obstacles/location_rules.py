@@ -182,7 +182,8 @@ def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | No
                 )
             hosts = writer.param("host_list")
             return Instruction(
-                f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'}"
+                f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'},"
+                f" which '{writer.id}' pings, or correct its host_list"
             )
         if any(cluster.has_transient(host, name) for host in cluster.hosts):
             return Instruction(
