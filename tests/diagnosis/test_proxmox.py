@@ -8,6 +8,7 @@ import re
 import pytest
 
 from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
+from hadoctor.diagnosis.proxmox.joins import rejoin
 from hadoctor.diagnosis.proxmox.membership import add_anew, while_alive
 from hadoctor.diagnosis.proxmox.nodes import PveNode
 from hadoctor.diagnosis.run import explain_report
@@ -763,6 +764,27 @@ def test_a_join_has_all_links_and_asks_the_address_of_the_host_name(name, comman
     ]
     facts = diagnosed(tmp_path, "sound", n1=both(*rings)).snapshots.members[0].facts
     assert printed(add_anew(name, PveNode("n1", facts))).endswith(command)
+
+
+@table("flags, address", {
+    "the management link works": (["UP", "LOWER_UP"], "10.20.0.2"),
+    "it is down": ([], "10.10.0.2"),
+    "its cable is out": (["UP", "NO-CARRIER"], "10.10.0.2"),
+})  # fmt: skip
+def test_a_copy_avoids_a_management_link_that_is_down(flags, address, tmp_path):
+    def member(node):
+        second_network(node)
+        node["texts"]["hosts"]["text"] = "10.20.0.2 n2\n"
+
+    def outsider(node):
+        second_network(node)
+        text = node["texts"]["ip-addr.json"]
+        *others, link = json.loads(text["text"].replace("10.20.0.2", "10.20.0.3"))
+        text["text"] = json.dumps([*others, link | {"flags": flags}])
+
+    members = diagnosed(tmp_path, "old-version", n2=member, n3=outsider).snapshots.members
+    nodes = [PveNode(node.name, node.facts) for node in members]
+    assert f"scp root@{address}:{LOCAL}" in printed(rejoin(nodes[2], nodes[1], nodes))
 
 
 @table("is_broken", {"it has a syntax error": True, "it can be parsed": False})

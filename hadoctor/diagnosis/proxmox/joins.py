@@ -216,14 +216,13 @@ def _copy_back(side: Sequence[PveNode]) -> Steps:
 def _copies(outsider: PveNode, member: PveNode) -> Steps:
     yield from _copy_of_key(outsider, member)
     if outsider.has_other_conf(member):
-        yield sh("scp {} {}", _remote(member, LOCAL_CONF), LOCAL_CONF)
+        yield sh("scp {} {}", _remote(member.address_from(outsider), LOCAL_CONF), LOCAL_CONF)
 
 
 def _copy_of_key(outsider: PveNode, member: PveNode) -> Steps:
     if outsider.has_other_key(member):
-        yield sh("scp -p {} {}", _remote(member, AUTHKEY), AUTHKEY)
+        yield sh("scp -p {} {}", _remote(member.address_from(outsider), AUTHKEY), AUTHKEY)
 
 
-def _remote(node: PveNode, path: str) -> str:
-    address = f"[{node.address}]" if ":" in node.address else node.address
-    return f"root@{address}:{path}"
+def _remote(address: str, path: str) -> str:
+    return f"root@[{address}]:{path}" if ":" in address else f"root@{address}:{path}"

@@ -101,9 +101,23 @@ class PveNode(NamedTuple):
             for line in hosts.mappings(self.name):
                 if interfaces.find_address(line.literal):
                     return str(line.literal)
+        return self._ring_address
+
+    @property
+    def _ring_address(self) -> str:
         own = self.nodelist.get(self.name)
         texts = [entry.text for entry in own.addresses.values()] if own else []
         return next((text for text in texts if isinstance(parse(text), IpLiteral)), self.name)
+
+    def address_from(self, other: PveNode) -> str:
+        """Returns corosync's address instead, if the link of another node to the usual one is down."""
+        interfaces, literal = other.facts.get(Interfaces), parse(self.address)
+        if isinstance(interfaces, Interfaces) and isinstance(literal, IpLiteral):
+            names = {own.interface for own in interfaces.in_network_of(literal)}
+            links = [link for link in interfaces.interfaces if link.name in names]
+            if links and all(not link.up or "NO-CARRIER" in link.flags for link in links):
+                return self._ring_address
+        return self.address
 
     def is_with(self, other: PveNode) -> bool:
         """Returns whether both are in one partition."""
