@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.configuration import CONF_PATH, SAMPLE_NODE, read_corosync_conf
+from hadoctor.collect.probe.files.proxmox import management_addresses
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import World
 from hadoctor.command import is_host
@@ -28,6 +29,8 @@ class NodelistEntry(NamedTuple):
 
     name: str
     addresses: tuple[str, ...]
+    management: tuple[str, ...] = ()
+    """Where Proxmox VE itself logs in. Corosync may have its own network, which is down or blocks ssh."""
 
 
 class ReachedHost(NamedTuple):
@@ -78,10 +81,12 @@ def read_nodelist(world: World) -> list[NodelistEntry]:
     if written == [SAMPLE_NODE]:
         return []
     by_name: dict[str, NodelistEntry] = {}
+    management = management_addresses(world)
     for entry in world.each(partial(_resolve_entry, world), written):
         # If two nodes have the same name, the second one is listed under its first address.
         name = entry.addresses[0] if entry.name in by_name and entry.addresses else entry.name
-        by_name.setdefault(name, entry._replace(name=name))
+        found = tuple(resolve_addresses(world, management[name])) if name in management else ()
+        by_name.setdefault(name, entry._replace(name=name, management=found))
     return list(by_name.values())
 
 

@@ -463,9 +463,10 @@ def _routes_to(entry: NodelistEntry, first: SshRoute) -> list[SshRoute]:
     """Returns the routes to a node: by name, by each address, and through the first node. All use the same
     user."""
     destination = first.destination.removesuffix(first.host) + entry.name
+    addresses = dict.fromkeys((*entry.addresses, *entry.management))
     routes = [
         SshRoute(destination),
-        *(SshRoute(destination, address) for address in entry.addresses if address != entry.name),
+        *(SshRoute(destination, address) for address in addresses if address != entry.name),
     ]
     if first.destination:
         jump = (

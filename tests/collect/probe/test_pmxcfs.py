@@ -9,6 +9,9 @@ from hadoctor.collect.probe.declarations import is_declared_command
 from hadoctor.collect.probe.files.permissions import cluster_files
 from hadoctor.collect.probe.files.proxmox import DATABASE_QUERY, JOURNAL, ha_status, pmxcfs
 from hadoctor.collect.probe.world import CommandResult, ProcessInfo
+from hadoctor.collect.remote.nodelist import read_nodelist
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.survey import _routes_to
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
 from hadoctor.facts.node.proxmox_ve import DATABASE, LOCAL_CONF, MEMBERS, PMXCFS, PROXMOX_CONF
@@ -162,3 +165,12 @@ def test_the_query_counts_the_files_of_guests():
         connection.executemany("INSERT INTO tree VALUES (?, 7, ?)", enumerate(names, 1))
         connection.execute("INSERT INTO tree VALUES (0, 93, '__version__')")
         assert connection.execute(DATABASE_QUERY[-1]).fetchall() == [(93, 2)]
+
+
+def test_ssh_also_tries_the_management_address_of_a_node_that_has_left():
+    text = members(online=0).replace('"online": 0', '"online": 0, "ip": "10.10.0.2"')
+    conf = "nodelist {\n  node {\n    name: n2\n    nodeid: 2\n    ring0_addr: 10.10.1.2\n  }\n}\n"
+    (entry,) = read_nodelist(world({PMXCFS: "", LOCAL_CONF: conf}, {f"cat {MEMBERS}": text}))
+    assert entry.addresses == ("10.10.1.2",)
+    routes = _routes_to(entry, SshRoute())
+    assert [route.address for route in routes] == ["", "10.10.1.2", "10.10.0.2"]

@@ -156,5 +156,5 @@ NAMES = {"n1": ("10.0.0.1",), "n2": ("10.0.0.2",)}
 def test_the_second_host_is_n2_and_looks_for_n1_at_the_other_address(name, text, names):
     second = host(name, "10.0.0.2 10.5.0.2", text, names=names)
     assert second.host.find_entry(second.nodelist).name == "n2"
-    assert second.nodelist == [("n1", ("10.0.0.1",)), ("n2", ("10.0.0.2",))]
+    assert second.nodelist == [("n1", ("10.0.0.1",), ()), ("n2", ("10.0.0.2",), ())]
     assert describe_wrong_host(host("n1", "10.0.0.1", OURS), second.nodelist[0], second) == ""

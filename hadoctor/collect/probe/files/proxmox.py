@@ -31,6 +31,7 @@ _FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|di
 """The state of fencing, in its own line or at the end of the master's."""
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
 _NODE = re.compile(r'"(\w[\w.-]{0,63})": \{ "id": (\d{1,10}), "online": ([01])')
+_ADDRESS = re.compile(r'"(\w[\w.-]{0,63})": \{ [^{}\n]{1,60}"ip": "([\da-f.:]{1,45})"')
 _DATABASE_GROUP = re.compile(r"(?m)^pve_dcdb_v1\b.*((?:\n\t.*)*)")
 """The rows of that group in the output of corosync-cpgtool. Each has a process ID and a node ID."""
 _GUEST_FILE = re.compile(r"\d{1,10}\.conf")
@@ -102,6 +103,11 @@ def database(world: World) -> PmxcfsDatabase | None:
     result = ignoring_failures(world).run(*DATABASE_QUERY, limit=_READ_TIMEOUT)
     row = None if isinstance(result, Unknown) else _ROW.fullmatch(result.out.strip())
     return PmxcfsDatabase(int(row[1]), int(row[2])) if row else None
+
+
+def management_addresses(world: World) -> dict[str, str]:
+    """Returns the address of each node's host name. pmxcfs remembers it for a node that has left."""
+    return dict(_ADDRESS.findall(_read_members(world) or "")) if is_installed(world) else {}
 
 
 def _read_members(world: World) -> str | None:
