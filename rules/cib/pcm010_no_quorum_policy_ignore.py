@@ -100,7 +100,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         notes=(Note(entry.span, "here"),) if entry else (),
         why="a node without quorum, such as one that starts alone, fences the healthy ones"
         if pacemaker.is_fencing_enabled and pacemaker.fence_devices
-        else "after a network split, both halves keep running and take over each other's resources",
+        else "after a network split, both halves will keep running and take over each other's resources",
         severity=severity,
         kind=FindingKind.ADVICE,
         data=data,

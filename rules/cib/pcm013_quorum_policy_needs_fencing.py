@@ -55,7 +55,7 @@ def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"no-quorum-policy '{value}' requires Pacemaker 2.1.9",
                 policy.at,
-                why="older releases use 'stop' instead; they call this policy 'suicide'",
+                why="older versions use 'stop' instead; they call this policy 'suicide'",
                 fix=fix("set no-quorum-policy=suicide", set_value(policy.pair, "value", "suicide")),
             )
         elif fencing_off_notes:

@@ -51,6 +51,6 @@ def startup_fencing_off(pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"startup-fencing is '{setting.value}': nodes not seen yet are assumed to be down",
             setting.at,
-            why="resources that such a node still runs are started a second time",
+            why="resources that are still running on such a node will be started a second time",
             fix=fix(use_default("startup-fencing"), remove_pair(setting)),
         )

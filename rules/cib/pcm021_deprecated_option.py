@@ -107,11 +107,11 @@ def _check_new_names(
     if only_new:
         setting, row = only_new[0]
         yield Finding(
-            f"'{setting.name}' requires Pacemaker {row.renamed_in}; older releases call it"
+            f"'{setting.name}' requires Pacemaker {row.renamed_in}; older versions call it"
             f" '{row.old_names[0]}'",
             setting.name_at,
             notes=repetition_notes([setting.name_at for setting, _ in only_new], "this one, too"),
-            why="older releases silently ignore it and use the default",
+            why="older versions silently ignore it and use the default",
             severity=Severity.ERROR,
             fix=fix(
                 "use the old names",
@@ -134,7 +134,7 @@ def _deprecation_finding(setting: Setting, definition: PacemakerOption) -> Findi
         f"'{setting.name}' is deprecated since Pacemaker {definition.deprecated_since}"
         f" and set to '{setting.value or ''}'",
         setting.span,
-        why="a later release will always behave as if it were true"
+        why="a later version will always behave as if it were true"
         if boolean(setting.value or "") is False
         else "it no longer has any effect",
         fix=fix(f"remove {setting.name}", remove_pair(setting)),
@@ -169,7 +169,7 @@ def _check_old_names(
             f"'{setting.name}' is called '{row.name}' since Pacemaker {row.renamed_in}{more}",
             setting.name_at,
             notes=repetition_notes([setting.name_at for setting, _ in only_old], "this one, too"),
-            why="a later release will drop the old names",
+            why="a later version will drop the old names",
             fix=_rename_fix(only_old),
         )
 

@@ -101,6 +101,6 @@ def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findin
                 f" '{node.label}'",
                 setting.at,
                 notes=(Note(entry.span, "the node's address"),),
-                why="after a failover the node has lost its cluster address",
+                why="after a failover, the node will lose its cluster address",
                 fix=guided("give the resource another address"),
             )

@@ -65,6 +65,6 @@ def token_too_low_for_platform(corosync: Corosync, platform: Platform) -> Findin
         yield Finding(
             f"the token timeout is {token} ms, but {platform.title} needs {platform.token} ms",
             entry.span if entry else corosync.place("totem"),
-            why="a node that pauses during maintenance of its host is fenced",
+            why="a node that pauses during maintenance of its host will be fenced",
             fix=guided(f"set token: {platform.token}{consensus} on all nodes"),
         )

@@ -66,7 +66,7 @@ def discovery_limited(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"{subject} can run on '{location.node}', but resource-discovery is 'never' there",
                 at,
-                why="the cluster does not see a copy that already runs there, and starts a second one",
+                why="the cluster will miss an instance that is already running there, and start a second one",
                 fix=fix(
                     "remove resource-discovery",
                     remove_attribute(location.element, "resource-discovery"),

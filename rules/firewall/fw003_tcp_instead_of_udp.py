@@ -93,7 +93,7 @@ def tcp_instead_of_udp(corosync: Corosync, firewall: FirewallContext) -> Finding
             yield Finding(
                 f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
                 evidence(miss.rule.place, miss.rule.text),
-                why="no rule accepts the packets of the other nodes",
+                why="no rule accepts packets from the other nodes",
                 severity=None if miss.passage is Passage.BLOCKED else Severity.WARNING,
                 about=near_miss_things(miss, corosync),
                 data=miss,

@@ -107,7 +107,7 @@ def port_range_mismatch(corosync: Corosync, firewall: FirewallContext) -> Findin
             yield Finding(
                 f"a rule accepts {miss.accepted_port}, but the cluster {uses}",
                 evidence(miss.rule.place, miss.rule.text),
-                why="no rule accepts the packets of the other nodes",
+                why="no rule accepts packets from the other nodes",
                 severity=None if miss.passage is Passage.BLOCKED else Severity.WARNING,
                 about=near_miss_things(miss, corosync),
                 data=miss,

@@ -69,7 +69,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._packets import affected_things, obstacle_evidence
 
 NTP_PORT = single_port(123)
-WHY = "the clock drifts away from those of the other nodes"
+WHY = "this node's clock will drift away from the other nodes' clocks"
 
 
 @rule(

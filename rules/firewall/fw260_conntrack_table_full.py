@@ -45,7 +45,8 @@ def conntrack_table_full(table: Conntrack) -> Findings:
             f"the connection tracking table is {100 * table.entries // table.limit} % full:"
             f" {table.entries} of {table.limit} entries",
             at=evidence("/proc/sys/net/netfilter/nf_conntrack_count", str(table.entries)),
-            why="when it is full, the kernel drops new connections, also those of monitors and fence agents",
+            why="when the table is full, the kernel drops new connections, even from monitors and fence"
+            " agents",
             fix=guided(
                 "raise the limit",
                 sh("sysctl -w net.netfilter.nf_conntrack_max={}", 2 * table.limit),

@@ -71,6 +71,6 @@ def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker
             at=evidence(
                 key.origin or "/etc/systemd/logind.conf", key.line or "#HandlePowerKey=poweroff"
             ),
-            why="the node shuts down instead of switching off, which can take minutes or hang",
+            why="the node will shut down instead of powering off, which can take minutes or hang",
         )
         return

@@ -62,13 +62,13 @@ def fixed_neighbour(
         if "PERMANENT" in route.neighbour_state:
             hop = route.gateway or route.peer
             yield Finding(
-                f"{name} cannot be reached, and the hardware address of {hop} is set by hand to"
+                f"{name} cannot be reached, and the hardware address of {hop} is set manually to"
                 f" {route.mac} on {route.interface}",
                 at=evidence(
                     sh("ip neigh show {}", hop),
                     f"dev {route.interface} lladdr {route.mac} PERMANENT",
                 ),
-                why="the kernel never updates such an entry: if it is wrong, no packet arrives",
+                why="the kernel never updates a static entry, so no packet will arrive if it is wrong",
                 fix=guided(sh("ip neigh del {} dev {}", hop, route.interface)),
                 about=links(route.link),
                 data=route,

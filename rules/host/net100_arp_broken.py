@@ -110,8 +110,8 @@ def _find_interface_defect(
     if "BROADCAST" not in interface.flags:
         return None  # Tunnels need no ARP.
     if "NOARP" in interface.flags:
-        return f"ARP is switched off on {name}", in_order(
-            "switch it on", sh("ip link set {} arp on", name)
+        return f"ARP is disabled on {name}", in_order(
+            "enable it", sh("ip link set {} arp on", name)
         )
     # ARP is for IPv4 only. With arp_ignore=8 the kernel answers no request.
     if ":" not in route.source and sysctls.effective(name, "arp_ignore") == "8":

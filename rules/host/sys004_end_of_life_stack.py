@@ -51,7 +51,7 @@ END_OF_SUPPORT = {
 listed."""
 
 
-@rule("SYS004", severity=Severity.WARNING, advice="plan an upgrade to a maintained release")
+@rule("SYS004", severity=Severity.WARNING, advice="plan an upgrade to a maintained version")
 def end_of_life_stack(identity: Identity) -> Findings:
     version = identity.os_version.partition(".")[0]
     # These are the pairs of a major release of the system and a program that its vendor still maintains.

@@ -79,6 +79,6 @@ def config_version_differs(fleet: Fleet) -> Findings:
                     f"config_version is {number}, but {highest} in '{name}' of the same cluster",
                     at=entry.span,
                     notes=(Note(newest.span, "the newest one"),),
-                    why="a node with the lower version stops when it joins a node with the higher one",
+                    why="a node with the lower version will exit when it joins a node with the higher one",
                     fix=guided("copy the newest file to all nodes"),
                 )

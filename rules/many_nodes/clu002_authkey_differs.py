@@ -82,7 +82,9 @@ from ._sides import (
     node_things,
 )
 
-FIX = guided("copy the key of the nodes that work to the others, while those are stopped")
+FIX = guided(
+    "stop corosync on the nodes with the wrong authkey, and copy the authkey from a working node to them"
+)
 
 
 @rule(

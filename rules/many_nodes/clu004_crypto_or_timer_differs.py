@@ -57,7 +57,7 @@ from ._sides import format_groups, group_by_value, group_locations, minority_nod
 
 SPLITTING_SETTINGS = ("transport", "crypto_cipher", "crypto_hash")
 """Nodes that differ in one of these settings cannot communicate."""
-WHY_SPLIT = "the nodes do not hear each other"
+WHY_SPLIT = "the nodes cannot communicate"
 
 
 @rule(
@@ -98,7 +98,8 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
             }
             at, notes = group_locations(groups, spans.__getitem__)
             yield Finding(
-                f"{name} differs between the nodes, although their files agree on it: {format_groups(groups)}",
+                f"{name} differs between the nodes, although their files agree on it:"
+                f" {format_groups(groups)}",
                 at,
                 notes,
                 why=WHY_SPLIT

@@ -71,7 +71,7 @@ def nodeid_conflict(peers: Peers) -> Findings:
                     Note(first_at, hosts[0][0].name),
                     *(Note(at, peer.name) for peer, at in others[:-1]),
                 ),
-                why="both send with this ID, and the ring breaks again and again",
+                why="both send with this ID, so the ring keeps breaking",
                 fix=FIX,
                 about=node_things(peer for peer, _ in hosts),
             )

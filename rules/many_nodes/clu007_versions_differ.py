@@ -78,7 +78,7 @@ def versions_differ(peers: Peers) -> Findings:
         }
         at, notes = group_locations(groups, spans.__getitem__)
         yield Finding(
-            f"the nodes have different releases of {name}: {format_groups(groups)}",
+            f"the nodes have different versions of {name}: {format_groups(groups)}",
             at,
             notes,
             why="they cannot communicate, and form separate clusters"

@@ -78,7 +78,7 @@ from hadoctor.thing import resources
 from ._sides import ValueGroup, cib_names, group_by_value, group_locations, minority_nodes
 
 FIX = guided("copy the correct file to all nodes that can run the service")
-WHY = "after a failover the service runs with other settings, or not at all"
+WHY = "after a failover, the service will run with different settings, or not at all"
 LINES_MAX = 6
 
 

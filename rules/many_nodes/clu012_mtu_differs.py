@@ -53,7 +53,7 @@ from ._sides import (
     node_things,
 )
 
-FIX = guided("give the interfaces and the switch between them one MTU")
+FIX = guided("set the same MTU on the interfaces and on the switch between them")
 
 
 @rule("CLU012", severity=Severity.WARNING, layer="network", causes=Condition.LARGE_PACKETS_LOST)

@@ -77,6 +77,6 @@ def cib_diverged(peers: Peers) -> Findings:
                 f" but have the same version {'.'.join(numbers[:2])}",
                 last_peer.place(last_cib.place("epoch")),
                 (Note(first_peer.place(cib.place("epoch")), first_peer.name),),
-                why="they were changed separately; when the nodes meet, one set of changes is lost",
+                why="they were changed separately, so one set of changes will be lost when the nodes rejoin",
                 fix=FIX,
             )

@@ -48,7 +48,7 @@ from ._sides import node_things
 
 TOLERATED_SECONDS = 0.5
 ERROR_SECONDS = 5.0
-FIX = guided("let all nodes follow the same time sources")
+FIX = guided("use the same time sources on all nodes")
 
 
 @rule(

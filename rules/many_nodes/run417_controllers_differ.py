@@ -62,5 +62,5 @@ def controllers_differ(peers: Peers) -> Findings:
         yield Finding(
             conflict,
             peers.members[0].evidence("crm_mon -1", "Current DC"),
-            why="each controller starts and stops resources without regard to the other",
+            why="each controller starts and stops resources without knowing about the other",
         )

@@ -121,7 +121,7 @@ def service_needs_node(peers: Peers) -> Findings:
                     why=f"the cluster does not move that server, so requests fail without {server.name}",
                     fix=guided(
                         "run that server on several nodes and name them all, or let the cluster move it"
-                        " with a floating address"
+                        " with a virtual IP"
                     ),
                     about=resources(resource.id),
                     data=NeedsNode(resource.id, server.names, cib_names(uses)),

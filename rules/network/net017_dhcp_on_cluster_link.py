@@ -72,7 +72,7 @@ def dhcp_on_cluster_link(
                 yield Finding(
                     f"{entry.pair.key} '{entry.text}' was assigned by DHCP on {local.interface}",
                     at=entry.span,
-                    why="the node is cut off if it gets another address",
+                    why="the node will be cut off if it gets another address",
                     severity=Severity.INFO if reserved else Severity.WARNING,
                     data=local,
                 )

@@ -69,10 +69,11 @@ def no_monitor(pacemaker: PacemakerResources, understood: Understood) -> Finding
             for service, times in advice
         ]
         yield Finding(
-            f"{quoted([service.id for service in unmonitored])} {'have' if others else 'has'} no recurring monitor",
+            f"{quoted([service.id for service in unmonitored])} {'have' if others else 'has'} no"
+            " recurring monitor",
             first.id_at,
             tuple(Note(service.id_at, f"'{service.id}'") for service in others),
-            why="the cluster does not notice failures",
+            why="the cluster will not notice failures",
             fix=fix("add the monitors that the agents recommend", *edits),
             about=(*resources(*(service.id for service in unmonitored)), option("op.monitor")),
         )

@@ -130,7 +130,7 @@ def _checksum_finding(group: AffectedPaths, paths: PacketPaths) -> Finding:
         group.capture_evidence(f"{path.arrived} from {path.route.peer} arrived, none was accepted"),
         why="the kernel drops them; the usual cause is checksum offloading in a virtual network",
         severity=group.severity,
-        fix=guided(f"switch off checksum offloading {where}, and check the devices on the way"),
+        fix=guided(f"disable checksum offloading {where}, and check the devices on the way"),
         about=group.about,
         data=path,
     )

@@ -46,7 +46,7 @@ from hadoctor.model.key_edits import set_key
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
-_WHY = "quorum needs both votes: if one node fails, the other loses quorum too"
+_WHY = "quorum needs both votes: if one node fails, the other will lose quorum too"
 
 
 @rule(

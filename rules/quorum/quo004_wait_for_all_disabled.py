@@ -59,6 +59,6 @@ def wait_for_all_disabled(corosync: Corosync) -> Findings:
             f"two_node is on, but wait_for_all is '{wait_for_all.text}'",
             at=wait_for_all.span,
             notes=(Note(two_node.span, "turns wait_for_all on by default"),),
-            why="a node that boots alone is quorate at once, and fences the other one",
+            why="a node that boots alone will get quorum at once, and fence the other node",
             fix=Fix("remove wait_for_all", edits, Applicability.UNSAFE),
         )

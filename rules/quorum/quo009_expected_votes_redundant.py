@@ -61,7 +61,7 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
         yield Finding(
             "expected_votes is redundant: corosync counts the nodelist",
             at=entry.span,
-            why="it becomes wrong when a node is added or removed",
+            why="it will be wrong when a node is added or removed",
             fix=Fix(
                 "remove expected_votes",
                 remove_keys(corosync, "quorum.expected_votes"),

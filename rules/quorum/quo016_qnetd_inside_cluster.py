@@ -79,6 +79,6 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
             f"the server of the quorum device is cluster node '{node.label}'",
             at=host.span,
             notes=(Note(entry.span, "the same host"),),
-            why="if that node fails, its vote and that of the quorum device are lost together",
+            why="if that node fails, the cluster will lose both its vote and the quorum device's",
             fix=MOVE_SERVER_FIX,
         )

@@ -92,7 +92,7 @@ def _judge_unusual_name(
         return Finding(
             f"'{resource.id}': unknown agent '{agent.name}'; the id and the agent are swapped",
             at,
-            why="the nodes report it as not installed: the resource cannot run",
+            why="the nodes will report it as not installed, so the resource cannot run",
             fix=fix(f"write '{agent.type} {resource.id}': the id comes first"),
             about=resources(resource.id),
         )
@@ -108,7 +108,7 @@ def _judge_unusual_name(
     return Finding(
         f"'{resource.id}': unknown agent '{agent.name}'{did_you_mean(meant)}",
         at,
-        why="the nodes report it as not installed: the resource cannot run",
+        why="the nodes will report it as not installed, so the resource cannot run",
         fix=fix(f"use {meant}", edit),
         about=resources(resource.id),
     )

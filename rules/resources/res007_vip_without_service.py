@@ -85,7 +85,7 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         else f"the cluster manages only the virtual IP {names}, not the service behind it",
         lone_vips[0].id_at,
         tuple(Occurrence(vip.id_at, "this one, too") for vip in lone_vips[1:]),
-        why="the address does not move when the service fails",
+        why="the address will not move when the service fails",
         fix=fix(
             "put the address and its service in one group"
             if has_services

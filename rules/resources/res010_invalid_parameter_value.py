@@ -114,7 +114,7 @@ def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str)
             return Finding(
                 f"'{resource.id}': {must_be(name, either(choices), value)}",
                 setting.at,
-                why="the fence agent exits with an error: the device cannot fence",
+                why="the fence agent will exit with an error, so the device cannot fence",
             )
     elif (
         parameter.type == "boolean"

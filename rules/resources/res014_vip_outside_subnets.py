@@ -139,7 +139,7 @@ def _advice(vip: FloatingAddress, interfaces: Interfaces) -> Fix:
     neighbours = interfaces.in_network_of(vip.literal) if vip.nic and vip.literal else []
     if not neighbours or (vip.length is not None and vip.length < neighbours[0].prefix_length):
         return FIX
-    advice = f"remove nic, so that the agent takes {neighbours[0].interface} by its network"
+    advice = f"remove nic, so that the agent chooses {neighbours[0].interface} by its network"
     if not is_plain(vip.resource.id):
         return guided(advice)  # XML changes the white space in such an ID.
     remove = sh("crm_resource --resource={} --delete-parameter=nic", vip.resource.id)

@@ -87,7 +87,7 @@ def vip_in_cloud(
             yield Finding(
                 f"'{service.id}': no resource tells {PLATFORMS[cloud].title} which node has the address",
                 at=service.agent_at,
-                why="after a failover, traffic still goes to the old node",
+                why="after a failover, traffic will still go to the old node",
                 fix=guided(REMEDY[cloud]),
             )
 

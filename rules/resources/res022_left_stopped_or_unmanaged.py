@@ -142,7 +142,7 @@ def left_stopped_or_unmanaged(
         yield Finding(
             f"'{resource.id}': the monitor with interval '{operation.interval}' is disabled",
             operation.place("enabled"),
-            why="the cluster does not notice failures",
+            why="the cluster will not notice failures",
             fix=fix("enable it", set_value(operation.element, "enabled", "true")),
         )
 

@@ -83,7 +83,7 @@ def not_quorate(
 ) -> Findings:
     if quorate.value:
         return
-    why = "the cluster starts no resources, and by default stops those that run"
+    why = "the cluster will not start resources, and by default it stops the running ones"
     if isinstance(quorum, Unknown):
         at = evidence(quorate.origin, quorate.line)
         # If both nodes run apart, two_node would give quorum to both.

@@ -119,7 +119,7 @@ def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemake
             f"this node has the address {local.literal}, but the cluster runs '{instances.id}' {where}",
             at=evidence("ip -j addr", str(local)),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
-            why="two hosts answer for the same address: connections break"
+            why="two hosts answer for the same address, so connections will break"
             if instances.nodes
             else "the address was left behind: it collides when the resource starts elsewhere",
             severity=Severity.ERROR if instances.nodes else Severity.WARNING,

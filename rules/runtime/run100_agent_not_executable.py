@@ -62,7 +62,7 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
         yield Finding(
             f"agent {broken.agent} cannot be executed: {broken.path} {reason}",
             at=evidence(broken.path),
-            why="each of its actions fails on this node",
+            why="all of its actions will fail on this node",
             fix=guided(remedy),
             about=(file(broken.path), *resources(*users)),
             data=broken,

@@ -114,7 +114,8 @@ def _unfenced_loss(
         yield Finding(
             f"possible split brain: fencing is off, so {listed(absent)} may run the resources too",
             at=evidence(lost.origin, lost.line),
-            why="two nodes with the same address or file system break connections and corrupt data",
+            why="if two nodes use the same address or file system, connections will break and data will"
+            " be corrupted",
             fix=guided(_KEEP_WRITES if _has_replicas(cluster) else advice),
             about=(*map(node, absent), *links(*running.links)),
         )

@@ -98,7 +98,8 @@ def pmxcfs_down(
         yield Finding(
             f"pmxcfs no longer shares /etc/pve{f', because {full_disk.reason}' if full_disk else ''}",
             evidence(sh("corosync-cpgtool"), "pve_dcdb_v1 lacks this node"),
-            why="after a failed write to its database, it serves old files and blocks writes until its restart",
+            why="after a failed write to its database, it serves old files and blocks writes until its"
+            " restart",
             about=_ABOUT,
             fix=guided(full_disk.steps, prefixed("then ", _RESTART))
             if full_disk
@@ -118,7 +119,7 @@ def pmxcfs_down(
         yield Finding(
             "pmxcfs runs in local mode, so this node has an /etc/pve of its own",
             at,
-            why="when it joins again, the changes of one side are lost",
+            why="when it rejoins, one side's changes will be lost",
             about=_ABOUT,
             fix=guided("save its /etc/pve; only then let it join again"),
         )
@@ -129,7 +130,8 @@ def pmxcfs_down(
             if len(state.silent_peers) == 1
             else f"{peers} vote in corosync, but do not share /etc/pve",
             at,
-            why="pmxcfs is down or in local mode there, or its database has failed; the login with an ssh key may fail too",
+            why="pmxcfs is down or in local mode there, or its database has failed; the login with an"
+            " SSH key may fail too",
             about=tuple(map(node, state.silent_peers)),
             fix=guided(instruction("at the console", sh("hadoctor diagnose"), node=peers)),
             data=state,
@@ -146,7 +148,9 @@ def _not_running(state: Pmxcfs, obstacles: list[_Obstacle]) -> Finding:
         (kind for kind, _ in match_line(state.last_error, "cause") if kind.next_step), None
     )
     if obstacles:
-        message = f"pmxcfs cannot start, as {listed(obstacle.reason for obstacle in obstacles)}"
+        message = (
+            f"pmxcfs cannot start, because {listed(obstacle.reason for obstacle in obstacles)}"
+        )
         fix = guided(*(obstacle.steps for obstacle in obstacles), "then", _START)
     elif known:
         message, fix = known.explanation, guided(fill_steps(known.next_step, {}))

@@ -47,5 +47,5 @@ from hadoctor.rule import Condition, Findings, When, rule
 )
 def link_not_up(health: Health) -> Findings:
     yield from health.findings(
-        Invariant.LINKS, "the cluster does not survive the loss of its other links"
+        Invariant.LINKS, "the cluster will not survive the loss of its other links"
     )

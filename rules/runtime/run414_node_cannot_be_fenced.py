@@ -66,7 +66,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="give the node a fence device that another node can use, and test it",
 )
 def node_cannot_be_fenced(health: Health) -> Findings:
-    why = "if such a node is lost, its resources are not started elsewhere"
+    why = "if such a node is lost, its resources will not start elsewhere"
     for finding in health.findings(Invariant.FENCING, why):
         if isinstance(finding.data, Breach) and finding.data.command == FENCE_TEST:
             yield finding._replace(

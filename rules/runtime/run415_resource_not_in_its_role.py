@@ -61,9 +61,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_STOPPED,
-    advice=in_order(
-        "see what the scheduler makes of it", sh("crm_simulate --live-check --show-scores")
-    ),
+    advice=in_order("read the scheduler's scores", sh("crm_simulate --live-check --show-scores")),
 )
 def resource_not_in_its_role(health: Health) -> Findings:
     yield from health.findings(

@@ -84,7 +84,7 @@ def service_down(
             notes=(last_lines,) if service.logged else (),
             why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
             if is_unwatched
-            else "clients get no answer until the next monitor notices it",
+            else "clients will get no answer until the next monitor notices the failure",
             fix=guided(_advice(service, readiness)),
             about=resources(name),
         )

@@ -150,12 +150,10 @@ def _bound_elsewhere(
     if places:
         yield Finding(
             f"'{service.resource}' listens only on {listed(places, 3)},"
-            f" not on its floating IP {listed(service.addresses, 3)}",
+            f" not on its virtual IP {listed(service.addresses, 3)}",
             at=evidence("ss -lntp", ", ".join(places)),
-            why="clients that connect to the floating IP are refused, although the monitor succeeds",
-            fix=guided(
-                "in the configuration of the service, bind the floating IP or all addresses"
-            ),
+            why="clients that connect to the virtual IP are refused, although the monitor succeeds",
+            fix=guided("in the configuration of the service, bind the virtual IP or all addresses"),
             severity=None if is_refusing_here(requests, service.resource) else severity,
             about=resources(service.resource),
         )

@@ -70,7 +70,7 @@ def service_refuses_clients(
                 at=evidence(service.log, " | ".join(service.logged))
                 if service.logged
                 else evidence("its unix socket", service.refusal),
-                why="its monitor does not notice this, so the cluster does nothing",
+                why="its monitor does not notice this, so the cluster will not recover it",
                 fix=guided("correct what the service reports; a restart or failover may not help"),
                 severity=Severity.ERROR if is_seen else Severity.WARNING,
                 about=resources(service.resource),

@@ -81,7 +81,7 @@ def _finding(result: RequestResult) -> Finding:
     if result.is_standby:
         why, severity = f"clients will be refused when it moves to {result.node}", Severity.WARNING
     else:
-        why, severity = "its monitor does not notice this, so the cluster does nothing", None
+        why, severity = "its monitor does not notice this, so the cluster will not recover it", None
     return Finding(
         result.description,
         at=evidence(f"GET {result.url}" if result.url else "the site's request", result.text),

@@ -41,6 +41,6 @@ def proxmox_ha_disarmed(status: HaStatus) -> Findings:
         yield Finding(
             f"the HA manager of Proxmox VE is {status.fencing}",
             at=evidence("ha-manager status", f"fencing {status.fencing}"),
-            why="a failed node is not fenced, and no guest fails over",
+            why="a failed node will not be fenced, and no guest will fail over",
             fix=guided("when the maintenance is over", sh("ha-manager crm-command arm-ha")),
         )

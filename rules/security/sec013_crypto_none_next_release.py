@@ -64,7 +64,7 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
                 + " none",
                 at=set_to_none[0].span,
                 notes=tuple(Occurrence(entry.span, "") for entry in set_to_none[1:]),
-                why="releases after 3.1.10 reject it unless they are built to allow it",
+                why="versions after 3.1.10 reject it unless they are built to allow it",
             )
         return
     entry = set_to_none[0] if set_to_none else secauth
@@ -81,7 +81,7 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
     yield Finding(
         f"{off_key} is '{entry.text}', so the cipher is {crypto.cipher} and the hash {crypto.hash}",
         at=entry.span if entry.text else entry.pair.span,
-        why="this release requires both, and rejects the whole file",
+        why="this version requires both, and rejects the whole file",
         blocks=Blocks.LOAD,
         severity=Severity.ERROR,
         fix=Fix(

@@ -69,7 +69,7 @@ def single_link(corosync: Corosync) -> Findings:
     yield Finding(
         "only one corosync link between the nodes",
         at=corosync.place("nodelist"),
-        why="if it fails, each node assumes that the others are dead",
+        why="if that link fails, each node will assume that the others are dead",
         fix=guided(
             "add a ring1_addr in another network to every node"
             + (", and switch to transport: knet" if needs_knet else "")

@@ -98,7 +98,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             at, *others = (entries[key].span for key in short)
             effect = "the link is unstable" if TIMEOUT in short else "knet cannot ping that often"
             why, severity = (
-                f"{effect}, and newer releases of pcs refuse the value",
+                f"{effect}, and newer versions of pcs refuse the value",
                 Severity.WARNING,
             )
             message = f"{descriptions[KEYS.index(short[0])]}, but knet's timers tick only every {TICK_MS} ms"
@@ -112,6 +112,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             why=why,
             severity=severity,
             fix=guided(
-                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK_MS)}, or neither"
+                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK_MS)},"
+                " or neither"
             ),
         )

@@ -60,7 +60,8 @@ from hadoctor.thing import resources
     layer="resources",
     finds=Condition.NEVER_SETTLES,
     covers=Condition.NEVER_STARTS,
-    advice="look for orders that form a circle, and for resources that change their own location rules",
+    advice="look for order constraints that form a cycle, and for resources that change their own"
+    " location rules",
 )
 def cluster_never_settles(pacemaker: Pacemaker, simulation: Simulation) -> Findings:
     if not simulation.unsettled:

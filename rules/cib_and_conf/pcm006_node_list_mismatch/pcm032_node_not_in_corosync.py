@@ -100,7 +100,7 @@ def node_not_in_corosync(
             notes=(Note(corosync.place("nodelist"), "its nodes"),),
             why="once fencing is on, the cluster waits for this unseen node, and usually cannot fence it"
             if pacemaker.is_fencing_enabled is False
-            else "the cluster waits for this node and fences it",
+            else "the cluster will wait for this node and fence it",
             fix=guided(
                 instruction(
                     "remove it",

@@ -54,5 +54,5 @@ def connectivity_unused(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"'{resource.id}' sets the node attribute '{name}', but no rule uses it",
                 resource.id_at,
-                why="no resource moves when a node loses its network",
+                why="no resource will move when a node loses its network",
             )

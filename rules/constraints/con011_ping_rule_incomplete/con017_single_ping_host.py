@@ -57,5 +57,5 @@ def single_ping_host(pacemaker: Pacemaker) -> Findings:
                 f"'{resource.id}' pings only one host",
                 hosts.at,
                 (Note(readers[0].place("attribute"), "the rule"),),
-                why="if that host fails, all nodes seem to be disconnected",
+                why="if that host fails, all nodes will seem to be disconnected",
             )

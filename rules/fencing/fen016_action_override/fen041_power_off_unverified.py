@@ -5,7 +5,7 @@ A fence device does not verify that the machine was off.
 ## Why
 
 With `method=cycle` the agent sends a single command for a power cycle. With `onoff` it switches the machine off,
-waits until it is off, and switches it on again.
+waits until it is off, and powers it on again.
 
 ## When to ignore it
 

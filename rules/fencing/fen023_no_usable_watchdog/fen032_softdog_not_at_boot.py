@@ -4,7 +4,7 @@ The watchdog softdog is loaded now, but not at the next boot.
 
 ## Why
 
-softdog is a kernel module. If somebody loaded it by hand, it is missing after a reboot: SBD does not start, and
+softdog is a kernel module. If somebody loaded it manually, it is missing after a reboot: SBD does not start, and
 Pacemaker does not start without SBD. A file in `modules-load.d` loads it at every boot, unless `modprobe.d`
 blacklists it.
 

@@ -46,7 +46,7 @@ def firewall_not_at_boot(firewall: FirewallUnits) -> Findings:
             yield Finding(
                 f"{unit.name} is running, but does not start at boot",
                 evidence(sh("systemctl is-enabled -- {}", unit.name), "disabled"),
-                why="after a reboot this host has other firewall rules, or none",
+                why="after a reboot, this host will have different firewall rules, or none",
                 fix=guided(sh("systemctl enable -- {}", unit.name)),
                 about=(thing.unit(unit.name),),
             )

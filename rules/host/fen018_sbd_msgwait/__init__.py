@@ -11,7 +11,9 @@ from hadoctor.facts.node.sbd import SbdDisk
 from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
-WHY_RUNS_TWICE = "a node may be considered off while it is still running: its services run twice"
+WHY_RUNS_TWICE = (
+    "a node may be considered off while it is still running, so its services could run twice"
+)
 
 
 def differing_timeouts(disk: SbdDisk, first: SbdDisk) -> list[str]:

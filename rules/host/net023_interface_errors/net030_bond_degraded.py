@@ -57,7 +57,7 @@ def bond_degraded(carriers: Carriers) -> Findings:
                 f"{len(down)} of the {len(bond.ports)} interfaces of {bond.name}"
                 f" {'is' if len(down) == 1 else 'are'} down: {listed(down)}",
                 at=evidence(f"/proc/net/bonding/{bond.name}", f"Slave Interface: {down[0]}"),
-                why="the link fails with the remaining interface"
+                why="if the remaining interface fails, the link will go down"
                 if len(bond.ports) - len(down) == 1
                 else "fewer interfaces can fail before the link does",
             )

@@ -60,7 +60,7 @@ def corosync_masked(services: Services) -> Findings:
             if running
             else "corosync is masked, but pacemaker starts at boot and needs it",
             at=evidence(f"{is_enabled_command(services)} corosync", corosync.unit_file_state),
-            why="after a reboot this node does not rejoin the cluster",
+            why="after a reboot, this node will not rejoin the cluster",
             fix=guided(sh("systemctl unmask corosync")),
             about=(thing.unit("corosync"),),
         )

@@ -56,7 +56,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
         yield Finding(
             f"corosync starts at boot, but pacemaker is {state}",
             at=evidence(f"{is_enabled_command(services)} corosync pacemaker", f"enabled {state}"),
-            why="after a reboot this node is a member of the cluster, but cannot run resources",
+            why="after a reboot, this node will join the cluster, but will not run resources",
             fix=guided("enable both or none of them", sh("systemctl enable pacemaker")),
             about=(thing.unit("pacemaker"),),
         )
@@ -65,6 +65,6 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
         yield Finding(
             "pacemaker starts at boot, but corosync, which it needs, does not",
             at=evidence(pacemaker.origin, "pacemaker"),
-            why="after a reboot neither of them is running",
+            why="after a reboot, neither of them will be running",
             fix=guided("enable both or none of them"),
         )

@@ -74,7 +74,7 @@ def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
         yield Finding(
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
             at=evidence(f"{is_enabled_command(services)} corosync-qdevice", "disabled"),
-            why="after a reboot this node does not get the vote of the device",
+            why="after a reboot, this node will not get the device's vote",
             fix=guided(sh("systemctl enable corosync-qdevice")),
             about=(thing.unit("corosync-qdevice"),),
         )

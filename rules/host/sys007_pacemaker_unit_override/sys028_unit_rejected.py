@@ -49,6 +49,6 @@ def unit_rejected(services: Services) -> Findings:
             yield Finding(
                 f"systemd rejects {unit.name}.service because of a mistake in its files",
                 at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
-                why="the daemon runs until it is stopped, but cannot be started again",
+                why="the daemon keeps running, but will not start again",
                 fix=guided(unit.repair_advice),
             )

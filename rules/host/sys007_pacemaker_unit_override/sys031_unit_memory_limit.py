@@ -48,9 +48,10 @@ def unit_memory_limit(services: Services) -> Findings:
     for unit, files in changed_units(services):
         if unit.memory_max is not None:
             yield Finding(
-                f"{unit.name}.service may use only {format_bytes(unit.memory_max)} of memory, set in {listed(files)}",
+                f"{unit.name}.service may use only {format_bytes(unit.memory_max)} of memory, set in"
+                f" {listed(files)}",
                 at=evidence(files[0], f"MemoryMax={format_bytes(unit.memory_max)}"),
-                why="if it needs more, the kernel kills the daemon, and the node is fenced",
+                why="if the daemon needs more, the kernel will kill it, and the node will be fenced",
                 fix=guided("remove the limit"),
                 data=UnitSetting(unit.name, "MemoryMax"),
             )

@@ -53,7 +53,7 @@ from . import NEEDED_FOLDERS
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
     advice=in_order(
-        "find the folders with the most files",
+        "find the directories with the most files",
         sh("du --inodes -x"),
         "then delete those you don't need",
     ),

@@ -39,7 +39,7 @@ def journal_not_stored(journal: LogStorage) -> Findings:
         yield Finding(
             "the logs are lost at every reboot: the journal is kept only in memory",
             at=evidence(journal.origin or "/var/log/journal", journal.line),
-            why="after a node was fenced, its logs are missing",
+            why="after a node is fenced, its logs will be gone",
             severity=Severity.WARNING if journal.storage != "auto" else Severity.INFO,
             fix=guided("Storage=persistent in /etc/systemd/journald.conf"),
         )

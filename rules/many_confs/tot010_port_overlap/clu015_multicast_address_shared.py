@@ -94,6 +94,7 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
                 notes=(
                     Note(earlier_claim.at, f"{earlier_cluster.label}, port {earlier_claim.port}"),
                 ),
-                why="in one network each receives the messages of the other; udp also uses the port below",
+                why="in one network, each cluster receives the other's messages; udp also uses the port"
+                " below",
                 fix=guided("use different ports or addresses"),
             )

@@ -111,13 +111,14 @@ def address_not_on_host(
         return
     local, non_local = split_addresses[0]
     yield Finding(
-        f"{non_local[0].pair.key} '{non_local[0].text}' of node '{candidates[0].label}' is not an address of this host",
+        f"{non_local[0].pair.key} '{non_local[0].text}' of node '{candidates[0].label}' is not an"
+        " address of this host",
         at=non_local[0].span,
         notes=(
             Note(local[0].span, "this one is"),
             *repetition_notes([entry.span for entry in non_local], "here too"),
         ),
-        why="the link never comes up",
+        why="the link will never come up",
         fix=corrections.address_fix(non_local[0])
         or guided("use the address of this node on that link"),
         about=links(
@@ -148,16 +149,18 @@ def _check_on_host(
             continue
         if no_ipv6 and literal.family == 6:
             yield Finding(
-                f"IPv6 is switched off, so this host lacks {entry.pair.key} {format_address(entry.text, literal)}",
+                f"IPv6 is switched off, so this host lacks {entry.pair.key}"
+                f" {format_address(entry.text, literal)}",
                 at=entry.span,
-                why="the link never comes up",
+                why="the link will never come up",
                 fix=guided(f"set {DISABLE_IPV6_SYSCTL}=0 with sysctl, then restart the interface"),
                 about=links(link),
             )
         elif stored := next((item for item in unapplied if item.address == str(literal)), None):
             reason, advice = _why_not_applied(stored, host.interfaces)
             yield Finding(
-                f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host: {reason}",
+                f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this"
+                f" host: {reason}",
                 at=entry.span,
                 why=f"{stored.path} has the address, but the link does not come up without it",
                 fix=guided(advice),
@@ -180,7 +183,7 @@ def _missing_address_finding(
         f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host"
         f" (node '{node.label}'{matched})"
     )
-    why = "the link never comes up"
+    why = "the link will never come up"
     same_network = host.interfaces.in_network_of(literal)
     if same_network:
         local = same_network[0]

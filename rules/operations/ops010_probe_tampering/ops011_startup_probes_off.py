@@ -46,6 +46,6 @@ def startup_probes_off(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             f"{PROPERTY} is '{setting.value}': the cluster does not check what already runs on a node",
             setting.at,
-            why="a service that was started by hand can be started again on another node",
+            why="a service that was started manually can be started again on another node",
             fix=fix(f"remove {PROPERTY}", remove_pair(setting)),
         )

@@ -52,5 +52,5 @@ def clone_without_instances(pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"'{clone.id}' has no instances: clone-max is '{clone_max.value}'",
             clone_max.at,
-            why="the resource runs nowhere",
+            why="the resource cannot run on any node",
         )

@@ -104,7 +104,7 @@ def corosync_down(
     log: Log | Unknown,
     defaults: DefaultsFile | Unknown,
 ) -> Findings:
-    stack, why = daemons.stack, "this node is in no cluster: nothing fails over to it"
+    stack, why = daemons.stack, "this node is not in the cluster, so nothing can fail over to it"
     about = (daemon("corosync"), file(COROSYNC_CONF), file("/var/lib/corosync"))
     log = _without_earlier_exit(log, unit_of(services, "corosync"))
     # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a

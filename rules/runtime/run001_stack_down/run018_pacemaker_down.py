@@ -83,5 +83,5 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         detail = ", and cannot start because sbd has failed" if by_sbd else ""
         if any(process.name in PACEMAKER_DAEMONS for process in stack.processes):
             detail += ", but its subdaemons still run"
-        why = "the node is a member, but runs and monitors no resources"
+        why = "the node is a member, but cannot run or monitor resources"
         yield not_running_finding("pacemaker", services, why, message_suffix=detail)

@@ -60,9 +60,9 @@ def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings
     if stack.has_corosync_conf and stack.corosync is not None and stack.missing_daemons:
         missing = ", ".join(stack.missing_daemons)
         finding = Finding(
-            f"pacemakerd runs without {missing}",
+            f"pacemakerd is running without {missing}",
             at=evidence("/proc", f"no process {missing}"),
-            why="the node cannot do its part in the cluster",
+            why="without these daemons, the node cannot run resources or take part in fencing",
             about=tuple(map(daemon, stack.missing_daemons)),
         )
         yield with_last_lines(finding, unit_of(services, "pacemaker"))

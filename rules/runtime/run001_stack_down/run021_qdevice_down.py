@@ -91,7 +91,7 @@ from . import (
 def qdevice_down(
     daemons: Daemons, corosync: Corosync | Unknown, services: Services | Unknown
 ) -> Findings:
-    stack, why = daemons.stack, "the quorum device gives this node no vote"
+    stack, why = daemons.stack, "this node does not get the quorum device's vote"
     # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
     # daemon is down.
     if stack is None or isinstance(corosync, Unknown):

@@ -94,11 +94,11 @@ def qdevice_without_certificates(
         yield not_running_finding(
             "corosync-qdevice",
             services,
-            "the quorum device gives this node no vote",
+            "this node does not get the quorum device's vote",
             message_suffix=f"; there are no certificates in {NSSDB}",
             remedy=in_order(
                 "get the certificates",
                 sh("corosync-qdevice-net-certutil -Q"),
-                "or copy the folder from another node",
+                "or copy the directory from another node",
             ),
         )

@@ -80,7 +80,7 @@ def _finding(name: str, state: str, at: Span, advice: str) -> Finding:
     return Finding(
         f"{name} {state}",
         at=at,
-        why="it does nothing until it continues",
+        why="the daemon will do nothing until it is resumed",
         fix=guided(advice),
         about=(daemon(name),),
         layer="pacemaker" if name.startswith("pacemaker") else LAYERS.get(name, ""),

@@ -75,7 +75,7 @@ def corosync_silent(
     )
     if isolating and running.kind is not Missing.NO_PERMISSION:
         yield Finding(
-            f"corosync runs (process {corosync.pid}), but in a network namespace of its own",
+            f"corosync is running (process {corosync.pid}), but in a network namespace of its own",
             at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
             fix=guided(
@@ -88,12 +88,12 @@ def corosync_silent(
         )
     elif running.kind is Missing.NO_ANSWER and not (unit and unit.frozen):
         finding = Finding(
-            f"corosync runs (process {corosync.pid}), but does not answer",
+            f"corosync is running (process {corosync.pid}), but does not answer",
             at=evidence("corosync-cmapctl", running.why),
             why="it is blocked in the kernel (state D), as when a disk or a network file system hangs"
             if corosync.state == "D"
-            else "it hangs, accepts no more clients, or has not formed a ring yet, as when one of its own"
-            " addresses is on no interface",
+            else "it hangs, accepts no more clients, or has not formed a ring yet, for example because"
+            " one of its addresses is missing",
             about=(daemon("corosync"),),
         )
         yield with_last_lines(finding, unit)

@@ -69,7 +69,7 @@ def pacemaker_silent(
     suspended = any(process.stopped for process in stack.processes) or (unit and unit.frozen)
     if isinstance(cluster, Unknown) and cluster.kind is Missing.NO_ANSWER and not suspended:
         finding = Finding(
-            f"pacemakerd runs (process {pacemakerd.pid}), but its subdaemons do not answer",
+            f"pacemakerd is running (process {pacemakerd.pid}), but its subdaemons do not answer",
             at=evidence("crm_mon -1 -r --output-as=xml", cluster.why),
             why="a subdaemon hangs, or the host is overloaded",
             about=(daemon("pacemaker"),),

@@ -59,11 +59,11 @@ def started_by_hand(stack: Stack, services: Services) -> Findings:
         return
     if unit.active_state in ("inactive", "failed"):
         yield Finding(
-            f"corosync runs (process {corosync.pid}), but systemd reports it as {unit.active_state}",
+            f"corosync is running (process {corosync.pid}), but systemd reports it as {unit.active_state}",
             at=evidence(
                 unit.origin or "systemctl show corosync", f"ActiveState={unit.active_state}"
             ),
-            why="it was started by hand: systemd neither stops it nor starts pacemaker with it",
+            why="it was started manually, so systemd will neither stop it nor start pacemaker with it",
             # A standby needs Pacemaker.
             fix=None
             if stack.pacemaker

@@ -53,9 +53,9 @@ def configuration_gone(
     fix = guided(f"copy {COROSYNC_CONF} from another node")
     if corosync is not None:
         yield Finding(
-            f"corosync runs (process {corosync.pid}), but {COROSYNC_CONF} is gone",
+            f"corosync is running (process {corosync.pid}), but {COROSYNC_CONF} is gone",
             at=evidence(COROSYNC_CONF, f"no file {COROSYNC_CONF}"),
-            why="it continues with what it has read, but cannot start again",
+            why="corosync keeps running with its current settings, but will not start again",
             fix=fix,
             about=(daemon("corosync"), file(COROSYNC_CONF)),
         )

@@ -66,6 +66,6 @@ def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -
             f"corosync uses {process.config_path} instead of this file",
             at=corosync.source.whole if not corosync.source.data else corosync.place("totem"),
             notes=(Note(evidence("ps", line), "set by its environment or its arguments"),),
-            why="changes of this file have no effect",
+            why="changes to this file have no effect",
             severity=Severity.ERROR if is_isolated else None,
         )

@@ -110,7 +110,7 @@ def settings_not_applied(
         places = [_place_of(change, running) for change in changes]
         more = f" (and {len(changes) - 1} more)" if len(changes) > 1 else ""
         yield Finding(
-            f"corosync does not run with the settings in this file: {changes[0]}{more}",
+            f"corosync is not using the settings in this file: {changes[0]}{more}",
             at=places[0],
             notes=tuple(Note(at, str(change)) for change, at in zip(changes, places, strict=True))[
                 1:MAX_DIFFERENCES

@@ -60,7 +60,7 @@ def reload_rejected(running: RunningMap) -> Findings:
     yield Finding(
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
         at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
-        why="it keeps the old settings, but cannot start with this file",
+        why="corosync keeps its old settings, but will not start with this file",
         fix=guided(
             "see what is wrong", sh("corosync -t"), "then correct it, and reload with", FIX_COMMAND
         ),

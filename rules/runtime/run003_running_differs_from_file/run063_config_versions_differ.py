@@ -58,7 +58,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
         yield Finding(
             f"the nodes have read files with different config_version: {versions}",
             at=evidence(CMAPCTL, "runtime.members.*.config_version"),
-            why="a node with a lower version than the others stops at its next start",
+            why="a node with a lower version than the others will exit at its next start",
             fix=guided(
                 "copy the right corosync.conf to all nodes, then reload it with", FIX_COMMAND
             ),

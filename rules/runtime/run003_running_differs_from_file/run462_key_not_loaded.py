@@ -5,7 +5,7 @@ The key file was written after the running corosync has read it.
 ## Why
 
 Corosync reads its key when it starts. With knet, corosync 3.1 and later also reads it at each reload. Until then the
-cluster works with the old key. If only some nodes have the new one, the next restart or reload splits the cluster.
+cluster works with the old key. If only some nodes have the new one, the next restart or reload will split the cluster.
 
 Corosync does not reveal its key, so the rule compares times. It is silent if a repair by hadoctor has installed the
 file. With `--all` it is also silent if another member's file is unchanged: CLU002 then compares the keys.
@@ -70,7 +70,7 @@ def key_not_loaded(key: UnloadedKey) -> Findings:
     yield Finding(
         f"corosync has not read {key.file.path} since the file was written",
         at=at,
-        why="if the nodes now have different keys, the next restart or reload splits the cluster",
+        why="if the nodes now have different keys, the next restart or reload will split the cluster",
         fix=guided(
             "compare the keys with",
             sh("hadoctor diagnose --all"),

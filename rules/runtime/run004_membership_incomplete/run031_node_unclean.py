@@ -64,6 +64,6 @@ def node_unclean(cluster: ClusterState) -> Findings:
             yield Finding(
                 f"node '{member.name}' is unclean: it has to be fenced",
                 at=crm_mon_evidence(f'name="{member.name}" unclean="true"'),
-                why="its resources are not recovered until it is certain that it is off",
+                why="the cluster will not recover its resources until the node is known to be off",
                 about=(node(member.name),),
             )

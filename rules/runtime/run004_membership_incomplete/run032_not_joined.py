@@ -75,7 +75,7 @@ def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings
             yield Finding(
                 f"node '{member.name}' is in corosync's ring, but its Pacemaker is not in the cluster",
                 at=crm_mon_evidence(f'name="{member.name}" online="false"'),
-                why="Pacemaker is not running there or cannot join: the node runs no resources",
+                why="Pacemaker is not running there or cannot join, so the node cannot run resources",
                 fix=_diagnose_on_node(member.name),
                 about=(node(member.name),),
             )

@@ -4,7 +4,7 @@ Pacemaker has no designated controller (DC).
 
 ## Why
 
-The designated controller decides what runs where. Without it nothing is started, moved or recovered.
+The designated controller decides what runs where. Without it nothing will be started, moved or recovered.
 
 ## When to ignore it
 
@@ -66,6 +66,6 @@ def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
         finding = Finding(
             "Pacemaker has no designated controller (DC)",
             at=crm_mon_evidence(NO_DC_LINE),
-            why="nothing is started, moved or recovered",
+            why="nothing will be started, moved or recovered",
         )
         yield with_last_lines(finding, unit_of(services, "pacemaker"))

@@ -69,7 +69,7 @@ def mixed_releases(cluster: ClusterState) -> Findings:
     ):
         detail = f" (feature sets {', '.join(feature_sets)})" if len(feature_sets) > 1 else ""
         yield Finding(
-            f"the nodes run different releases of Pacemaker{detail}",
+            f"the nodes run different versions of Pacemaker{detail}",
             at=crm_mon_evidence('mixed_version="true"'),
             why="a node that leaves may not be able to join again",
         )

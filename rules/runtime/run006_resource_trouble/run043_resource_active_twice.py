@@ -49,20 +49,21 @@ from .._trouble_wording import trouble_finding
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
     advice=in_order(
-        "stop the copy that the cluster did not start, and disable its start at boot; then",
+        "stop the instance that the cluster did not start, and disable its start at boot; then",
         sh("crm_resource --refresh -r NAME"),
     ),
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.ACTIVE_ON_SEVERAL_NODES):
-        why = "it may run only once: data that both copies write can be damaged"
+        why = "it must run only once, because two instances can corrupt its data"
         kind, _, script = trouble.instances.first.agent.partition(":")
         if kind == "lsb":
             status = sh("{} status", f"/etc/init.d/{script}")
             why += f"; or its init script is not LSB-compliant: {status} must exit with 3 where it is stopped"
         finding = trouble_finding(
             trouble,
-            f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at the same time",
+            f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at"
+            " the same time",
             why,
         )
         if not trouble.instances.first.managed:

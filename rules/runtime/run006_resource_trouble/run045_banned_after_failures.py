@@ -63,7 +63,7 @@ def banned_after_failures(cluster: ClusterState) -> Findings:
         finding = trouble_finding(
             trouble,
             f"resource '{trouble.instances.id}' may not run on {nodes} any more{after}",
-            "a failover to that node does not work",
+            "a failover to that node will not work",
             describe=partial(describe_failure, mentioned_nodes=nodes),
         )
         yield with_agent_error(finding, trouble.failures, nodes)

@@ -49,7 +49,7 @@ from .._trouble_wording import trouble_finding
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="configure the resource again, or stop it by hand",
+    advice="configure the resource again, or stop it manually",
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:
     if cluster.in_transition:
@@ -61,6 +61,7 @@ def resource_orphaned(cluster: ClusterState) -> Findings:
     for trouble in chain.from_iterable(orphans):
         yield trouble_finding(
             trouble,
-            f"resource '{trouble.instances.id}' runs on {listed(trouble.instances.nodes)} but is no longer configured",
-            "nothing monitors or stops it",
+            f"resource '{trouble.instances.id}' runs on {listed(trouble.instances.nodes)} but is no"
+            " longer configured",
+            "the cluster will not monitor or stop it",
         )

@@ -99,7 +99,7 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
                 at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
                 # An error that the service itself logged outranks the exit code.
                 why=("" if failure.by_service else explain_exit_code(failure))
-                or "a failover to that node does not work",
+                or "a failover to that node will not work",
                 # With the resource, a script would clear a failed action that it has always kept.
                 about=resources(name)
                 if failure in cluster.failed_probes

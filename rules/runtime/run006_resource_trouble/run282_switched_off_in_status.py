@@ -92,7 +92,7 @@ def _switched_off_finding(names: list[str], state: str, line: str, setting: str)
     return Finding(
         f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
         at=crm_mon_evidence(f'id="{names[0]}" {line}'),
-        why="the cluster does not start or recover such a resource",
+        why="the cluster will not start or recover such a resource",
         fix=guided(after_probe(f"{undo},"), "then, for example", command)
         if setting == "is-managed"
         else guided(f"{undo}, for example", command),

@@ -55,6 +55,6 @@ def fencing_in_progress(history: FenceHistory) -> Findings:
             yield Finding(
                 f"node '{target}' is being fenced ({event.action}{by})",
                 at=history_evidence(event),
-                why="its resources are not started elsewhere before that has succeeded",
+                why="its resources will not start elsewhere until the fencing has succeeded",
                 about=(node(target),),
             )

@@ -77,6 +77,6 @@ def fence_device_not_registered(
             yield Finding(
                 f"fence device '{device.id}' is configured, but the fencer of this node does not know it",
                 at=evidence("stonith_admin --list-registered", device.id),
-                why="this node cannot use it; the log of pacemaker-fenced tells the reason",
+                why="this node cannot use the device",
                 about=resources(device.id),
             )

@@ -86,6 +86,6 @@ def node_without_fence_device(
                     list_devices(coverage.node),
                     '<list name="registered fence devices" count="0"/>',
                 ),
-                why="if it fails, its resources are not started elsewhere",
+                why="if that node fails, its resources will not start elsewhere",
                 about=(node(coverage.node),),
             )

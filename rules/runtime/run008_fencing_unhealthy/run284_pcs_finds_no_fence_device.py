@@ -54,6 +54,6 @@ def pcs_finds_no_fence_device(cluster: ClusterState, pacemaker: Pacemaker | Unkn
         yield Finding(
             "fencing is enabled, but there is no fence device",
             at=evidence("pcs status"),
-            why="the cluster does not start any resource, and cannot fence a lost node",
+            why="the cluster will not start any resource, and cannot fence a lost node",
             fix=guided(FencingSetup(Shell.PCS, members, needs_delay=len(members) == 2).steps),
         )

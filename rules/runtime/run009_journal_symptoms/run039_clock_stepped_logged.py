@@ -42,7 +42,7 @@ from . import log_findings
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
-    advice="let the time service step the clock only at boot (chrony: makestep 1 3)",
+    advice="let the NTP service step the clock only at boot (chrony: makestep 1 3)",
 )
 def clock_stepped_logged(log: Log) -> Findings:
     yield from log_findings(log, "clock-stepped", layer="time")

@@ -66,7 +66,7 @@ def time_service_down(clock: Clock) -> Findings:
         yield Unchecked(f"whether {setters} sets the clock", evidence("/proc", setters))
     elif masked and not startable:
         yield Finding(
-            f"no time service is running: {masked[0]} is masked",
+            f"no NTP service is running: {masked[0]} is masked",
             at=evidence(sh("systemctl is-enabled -- {}", masked[0]), "masked"),
             why=WHY,
             fix=guided(sh("systemctl unmask -- {0} && systemctl enable --now -- {0}", masked[0])),
@@ -77,7 +77,7 @@ def time_service_down(clock: Clock) -> Findings:
         yield _stopped_finding(clock.daemons)
     else:
         yield Finding(
-            "no time service is installed (chronyd, ntpd or systemd-timesyncd)",
+            "no NTP service is installed (chronyd, ntpd or systemd-timesyncd)",
             at=evidence("/proc/*/comm"),
             why=WHY,
             fix=guided("install and enable chrony"),
@@ -105,7 +105,7 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
             "see why it has failed", sh("journalctl -u {} -n 20", unit.name), "then", start
         )
     finding = Finding(
-        f"no time service is running: {listed(names)} {state}{reason}",
+        f"no NTP service is running: {listed(names)} {state}{reason}",
         at=evidence(
             sh("systemctl is-active -- {}", names[0]), "failed" if first.failed else "inactive"
         ),

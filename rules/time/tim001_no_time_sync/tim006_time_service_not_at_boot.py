@@ -50,6 +50,6 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
         yield Finding(
             f"{daemon.label} is running, but does not start at boot",
             at=evidence(sh("systemctl is-enabled -- {}", daemon.unit), "disabled"),
-            why="after a reboot no program keeps the clock right",
+            why="after a reboot, nothing will synchronise the clock",
             fix=guided(sh("systemctl enable -- {}", daemon.unit)),
         )

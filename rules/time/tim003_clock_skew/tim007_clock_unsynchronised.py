@@ -152,7 +152,7 @@ def clock_unsynchronised(
             Note(evidence(sh("journalctl -u {}", name), line.logged), "at its start")
             for line in daemon.rejected_lines[:3]
         ),
-        why="the clock drifts away from those of the other nodes",
+        why="this node's clock will drift away from the other nodes' clocks",
         fix=guided(advice),
         about=() if isinstance(interfaces, Unknown) else _interfaces_to(state.servers, interfaces),
     )

@@ -50,7 +50,7 @@ ERROR_OFFSET = 5.0
     severity=Severity.WARNING,
     finds=Condition.CLOCK_WRONG,
     when=When.NOW_WITHOUT_OUTAGE,
-    advice="let the time service catch up; step the clock only while the cluster is stopped on this node",
+    advice="let the NTP service catch up; step the clock only while the cluster is stopped on this node",
 )
 def clock_wrong(clock: Clock) -> Findings:
     state = clock.state
@@ -64,7 +64,7 @@ def clock_wrong(clock: Clock) -> Findings:
             f"the clock is {seconds} s {direction} {source}",
             # The output line is machine-readable and says no more than the message, so it is not quoted.
             at=evidence(state.command),
-            why="times from this node and from the others don't match, in logs and for Pacemaker",
+            why="this node's time stamps do not match the other nodes', in logs and in Pacemaker",
             severity=Severity.ERROR if abs(state.offset) > ERROR_OFFSET else Severity.WARNING,
             data=state,
         )
