@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
-from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
+from tests.docs.pages import ROOT, TOUR, Command, blocks, shows, tokens
 from tests.docs.readme import CUT_OFF, REPAIR_COMMAND, REPAIR_OUTPUT
 from tests.packages.built import origin
 from tests.packages.namespace import OVERLAYS, isolated
@@ -39,14 +39,19 @@ WITHOUT_SCHEDULER = {
     """,
 }
 CHECK, HOOK, *QUESTIONS = SHOWN
-FIRST_SCREEN = [
-    block for block in sorted(blocks("README.md")) if block.line <= 55 and block.kind != "hidden"
-]
-(FIRST_CHECK,), (FIRST_COMMIT,), _SETUP, *_OTHERS = (block.commands for block in FIRST_SCREEN)
-CLONE, *INSTALL = (command.text for command in _SETUP)
-AFTER_INSTALL = [command.text for commands in _OTHERS for command in commands]
-TRIALS = [line for line in AFTER_INSTALL if not line.startswith("make ")]
-(HOOK_SETTINGS,) = (token.content for token in tokens("README.md") if token.info == "yaml")
+BLOCKS = sorted(blocks("README.md"))
+COMMANDS = [command for block in BLOCKS for command in block.commands]
+
+
+def starting_with(*beginnings: str) -> list[Command]:
+    return [command for command in COMMANDS if command.text.startswith(beginnings)]
+
+
+(CLONE,) = (command.text for command in starting_with("git clone"))
+INSTALL = [command.text for command in starting_with("sudo python3", "sudo ln")]
+(FIRST_COMMIT,) = starting_with("git commit")
+FIRST_CHECK, TRIAL_OF_HOOK = (command.text for command in starting_with("hadoctor check"))
+HOOK_SETTINGS = next(token.content for token in tokens("docs/check.md") if token.info == "yaml")
 HOME = "/var/reader"
 NEW_USER = f"""
 # An overlay hides the files that a container mounts into /etc, and pip needs these two.
@@ -72,17 +77,10 @@ ln -s {HOME}/hadoctor/.venv/bin/hadoctor /usr/bin/
 One has sudo, a repository to clone, and cluster files."""
 
 
-def test_the_first_screen_has_the_main_uses() -> None:
-    uses = [FIRST_CHECK.text, FIRST_COMMIT.text, CUT_OFF.command]
-    assert uses == ["hadoctor check corosync.conf", "git commit", "sudo hadoctor diagnose --fix"]
-    assert AFTER_INSTALL == [
-        "make demo",
-        "make test",
-        "hadoctor check fixtures/demo/corosync.conf fixtures/demo/cluster.crm",
-        "hadoctor check --pre-commit",
-        "hadoctor diagnose --on admin@n1,admin@n2",
-        "hadoctor generate",
-    ]
+def test_the_first_screen_gets_a_new_user_running() -> None:
+    first = [command.text for block in BLOCKS if block.line <= 30 for command in block.commands]
+    assert first == [CLONE, "make demo", "make test", ". .venv/bin/activate", FIRST_CHECK]
+    assert CUT_OFF.command == "sudo hadoctor diagnose --fix"
 
 
 def in_a_new_shell(*lines: str, account: str = "reader") -> str:
@@ -98,7 +96,6 @@ def in_a_new_shell(*lines: str, account: str = "reader") -> str:
 @pytest.mark.real
 def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None:
     require(None if shutil.which("sudo") else "needs sudo")
-    check, hook, *_ = TRIALS
     files = tmp_path / "clusters"
     files.mkdir()
     for name in ("corosync.conf", "cluster.crm", "scripts/web.sh"):
@@ -107,7 +104,7 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     commit = "git -c user.name=x -c user.email=x@example.org commit --message x"
     steps = {
         "install": in_a_new_shell(CLONE.replace("URL", "origin.git"), *INSTALL),
-        "check": in_a_new_shell("cd hadoctor", check),
+        "check": in_a_new_shell("cd hadoctor", FIRST_CHECK),
         "upgrade": in_a_new_shell(
             "cd hadoctor",
             """sed -i 's/^__version__ = .*/__version__ = "99.0"/' hadoctor/__init__.py""",
@@ -122,7 +119,7 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
         "sound": in_a_new_shell("cd clusters", "git add .pre-commit-config.yaml", commit),
         "typo": in_a_new_shell("cd clusters", "git add web.sh", commit),
         "faulty": in_a_new_shell("cd clusters", "git add --all", commit),
-        "hook": in_a_new_shell("cd clusters", hook),
+        "hook": in_a_new_shell("cd clusters", TRIAL_OF_HOOK),
         # It must not see the processes or the network of a cluster on this machine.
         "repair": f"unshare --net --pid --fork --mount-proc {in_a_new_shell(CUT_OFF.command)}",
         "root": f"cat {HOME}/roots; find {HOME} -user root",
@@ -142,7 +139,8 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
     assert shows("…hadoctor…Passed…1 file changed…", printed["sound"]), printed["sound"]
     assert shows(f"…{FIRST_COMMIT.shown}exit code 1", printed["typo"]), printed["typo"]
     assert shows("…the commit…exit code 1", printed["faulty"]), printed["faulty"]
-    for name in ("faulty", "check", "hook"):
+    assert "two-nodes.conf:20" in printed["check"], printed["check"]
+    for name in ("faulty", "hook"):
         assert "corosync.conf:" in printed[name], printed[name]
     assert "there is no corosync.conf" in printed["repair"], printed["repair"]
     # Root's bytecode in the clone would make `make test` fail, and the user could not delete it.
@@ -150,20 +148,14 @@ def test_a_new_user_types_the_first_screen(origin: Path, tmp_path: Path) -> None
 
 
 def test_the_first_command_works_in_the_clone() -> None:
-    done = hadoctor(*TRIALS[0].split()[1:], cwd=ROOT)
+    done = hadoctor(*FIRST_CHECK.split()[1:], cwd=ROOT)
     assert done.returncode == 1, done.stdout
-    assert "in 2 files" in done.stdout
+    assert "1 warning in 1 file" in done.stdout
 
 
 @pytest.mark.parametrize("page", ["CHANGELOG.md", "docs/install.md"])
 def test_other_pages_have_the_same_install(page: str) -> None:
     assert "\n".join(INSTALL) in (ROOT / page).read_text()
-
-
-def test_the_hook_is_that_of_the_manual() -> None:
-    """tests/cli/test_pre_commit.py commits with that one."""
-    in_manual = next(token.content for token in tokens("docs/check.md") if token.info == "yaml")
-    assert in_manual == HOOK_SETTINGS
 
 
 def demo(**environment: str) -> str:

@@ -1,4 +1,4 @@
-"""Each cell of the README's table of classic faults has a test: here if files show it, or else in the lab."""
+"""Each cell of the manual's table of classic faults has a test: here if files show it, or else in the lab."""
 
 from __future__ import annotations
 
@@ -54,22 +54,24 @@ ON_FILES = {
     ("mcastaddr", "finds two clusters that share one, given both files"): [
         Run(SHARED_MCASTADDR, f"{CHECK} --select CLU", "CLU015", 1)
     ],
-    ("mcastaddr", "stops the commit"): [Run(SHARED_MCASTADDR, f"{HOOK} --select CLU", "CLU015", 1)],
+    ("mcastaddr", "blocks the commit"): [
+        Run(SHARED_MCASTADDR, f"{HOOK} --select CLU", "CLU015", 1)
+    ],
     ("two_node", "finds that it is missing, and can add it"): [
         Run(NO_TWO_NODE, CHECK, "QUO001", 1),
         Run(NO_TWO_NODE, f"{CHECK} --diff --unsafe-fixes", "+    two_node: 1", 1),
     ],
-    ("two_node", "stops the commit"): [Run(NO_TWO_NODE, HOOK, "QUO001", 1)],
+    ("two_node", "blocks the commit"): [Run(NO_TWO_NODE, HOOK, "QUO001", 1)],
     ("authkey", "finds a key that others can read"): [Run(READABLE_KEY, CHECK, "SEC003", 1)],
     (
         "authkey",
-        "stops a step that lets everyone read it, unless another step or file protects it",
+        "blocks a step that lets everyone read it, unless another step or file protects it",
     ): [
         Run(script(OPEN_KEY), HOOK, "SEC003", 1),
         Run(script(OPEN_KEY) | {"harden.sh": f"{CLOSE_KEY}\n"}, HOOK, "", 0),
         Run(script(f"{OPEN_KEY}\n{CLOSE_KEY}"), HOOK, "", 0),
     ],
-    ("firewall", "stops ports that ufw or firewall-cmd rejects, and warns of tcp for udp"): [
+    ("firewall", "blocks ports that ufw or firewall-cmd rejects, and warns of tcp for udp"): [
         Run(script("ufw allow 5404, 5405"), HOOK, "FW004", 1),
         Run(script("firewall-cmd --add-port=5405"), HOOK, "FW004", 1),
         Run(script("ufw allow 5405/tcp"), HOOK, "warning FW003", 0),
@@ -92,7 +94,7 @@ IN_THE_LAB = {
     ("firewall", "opens corosync's ports, also for the next boot"): [
         (PRODUCTION, "test_a_firewall_without_the_ports_of_the_cluster")
     ],
-    ("time sync", "finds a time service without a source, on a node"): [ON_A_NODE],
+    ("time sync", "finds an NTP service without a source, on a node"): [ON_A_NODE],
     ("time sync", "starts the service, or gives it a working source"): [
         (PRODUCTION, "test_a_stopped_time_service_beside_a_guest_agent"),
         (EVERYDAY, '"time-source"'),
@@ -108,7 +110,7 @@ def test_a_repeated_warning_comes_after_the_shared_address(cli, write):
 
 
 def test_each_cell_has_a_test():
-    table = text_of("README.md").partition("| subject |")[2].partition("\n\n")[0]
+    table = text_of("docs/check.md").partition("| subject |")[2].partition("\n\n")[0]
     rows = [row.strip("| ").split(" | ") for row in table.splitlines()[2:]]
     assert {(subject, cell) for subject, *cells in rows for cell in cells} == {
         *ON_FILES,

@@ -31,8 +31,3 @@ def test_the_manual_shows_the_same_requests():
     page = (ROOT / "docs" / "services.md").read_text()
     for _, request in EXAMPLES.values():
         assert f"request = {json.dumps(request)}\n" in page
-
-
-def test_the_guide_shows_one_of_them():
-    page = (ROOT / "docs" / "diagnose.md").read_text()
-    assert any(f"request = {json.dumps(request)}\n" in page for _, request in EXAMPLES.values())

@@ -13,7 +13,7 @@ from tests.stacks.stack import CHECKOUT
 
 INSTALLED = (
     "hadoctor rules grammars packaging/wheel_hook.py pyproject.toml README.md LICENSE"
-    " .pre-commit-hooks.yaml fixtures/demo/corosync.conf fixtures/demo/cluster.crm"
+    " .pre-commit-hooks.yaml fixtures/readme/two-nodes.conf"
 )
 """What pip, pre-commit and the README's first command need of the repository."""
 
