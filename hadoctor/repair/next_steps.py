@@ -495,7 +495,7 @@ def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
     if not commands:
         return NextStep(
-            "hadoctor knows no way to restore the service. To find and repair the cause, run",
+            "hadoctor has found no way to restore the service. To find and repair the cause, run",
             "",
             (fix_command,),
         )

@@ -108,7 +108,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             yield Finding(
                 f"node '{heaviest.label}' has {heaviest.votes} of {total} votes",
                 at=entry.span,
-                why="it has quorum by itself, and the other nodes cannot get quorum without it"
+                why="it has quorum alone, and the other nodes cannot get quorum without it"
                 if quorate_alone
                 else "the other nodes are never quorate without it",
                 fix=ONE_VOTE_FIX,

@@ -40,7 +40,8 @@ def test_each_node_is_emptied_and_fenced_from_the_other_before_fencing_is_enable
     assert created(rows) == ["fence-n1", "fence-n2"]
     assert "crm resource param fence-n1 set pcmk_delay_base 10s" in rows
     first = rows.index(
-        "crm_standby --node n1 --update on && crm_resource --wait && stonith_admin --reboot n1"
+        "crm_standby --node n1 --update on && crm_standby --node n1 --lifetime reboot --delete"
+        " && crm_resource --wait && stonith_admin --reboot n1"
     )
     assert "really reboots" in rows[first - 1]
     assert rows[first - 1].endswith("on n2:")
@@ -53,6 +54,14 @@ def test_fencing_that_is_enabled_stays_enabled(fix):
     assert rebooted(rows) == ["n1", "n2"]
     assert not any("stonith-enabled" in row for row in rows)
     assert "fences any lost node" in rows[3]
+
+
+def test_a_node_with_a_replica_is_only_emptied_after_a_check(fix):
+    database = "primitive db ocf:pacemaker:Stateful\nclone dbs db meta promotable=true\n"
+    rows = fix(nodes(2) + database + OFF)
+    reboot = next(number for number, row in enumerate(rows) if row.endswith("--reboot n2"))
+    assert rows[reboot - 2] == "hadoctor plan --stop n2 --all"
+    assert not any("plan --stop" in row for row in fix(nodes(2) + WEB + OFF))
 
 
 def test_three_nodes_need_no_delay(fix):

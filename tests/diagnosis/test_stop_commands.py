@@ -45,10 +45,11 @@ def test_the_way_back_ends_either_standby_and_empties_the_other_node(ask):
     transient, lasting, *_, move, end = commands(said["if_refused"])
     assert transient == "crm_attribute --node n1 --name standby --lifetime reboot --delete"
     assert lasting == "crm_standby --node n1 --delete"
-    assert (
-        move
-        == "hadoctor plan --stop=n2 --all --fail-on unsafe && crm_standby --node n2 --update on"
-    )
+    assert move.split(" && ") == [
+        "hadoctor plan --stop=n2 --all --fail-on unsafe",
+        "crm_standby --node n2 --update on",
+        "crm_standby --node n2 --lifetime reboot --delete",
+    ]
     assert end == "crm_resource --wait --timeout=600s; crm_standby --node n2 --delete"
 
 

@@ -116,7 +116,7 @@ def test_no_cleanup_is_printed_without_the_move_that_it_causes(lab: Lab) -> None
 
         assert stops_during(cluster, ask_and_decline) == []
         for text in screens:
-            assert re.search("outage|interrupts", text)
+            assert re.search("outage|will interrupt", text)
         assert "site" in stops_during(cluster, lambda: sh(one, cleanup("invoices")))
     everywhere(cluster, f"rm {UNIT}; systemctl daemon-reload")
 

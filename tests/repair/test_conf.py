@@ -266,6 +266,16 @@ def test_only_a_new_mistake_keeps_the_file_from_being_activated(is_old: bool) ->
 
 
 @pytest.mark.real
+def test_old_manual_timers_keep_a_new_token_from_being_activated() -> None:
+    _, keys, _ = json.loads((FOLDER / "cluster-sound.json").read_text())["run"]["corosync-cmapctl"]
+    running = {"corosync-cmapctl": f"{keys}totem.hold (u32) = 2400\n"}
+    made = planned(
+        conf=lambda text: text.replace("5000", "3000\nhold: 2400"), commands=SOUND | running
+    )
+    assert any("First see TOT018." in procedure.lines for procedure in procedures(made))
+
+
+@pytest.mark.real
 def test_not_where_the_daemon_refuses_the_file() -> None:
     refuses = {TEST: (8, "", "error")}
     made = planned(conf=lambda text: text.replace("5000", "6000"), commands=refuses)

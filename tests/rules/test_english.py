@@ -47,7 +47,7 @@ BETTER = {
     r"\bis the most\b|\bare the most\b": "maximum …",
     r"\bfor it$": "because of it",
     r"\btakes? .{1,30} for (a|an|dead|what)\b": "considers …, treats … as",
-    r"\btakes? .{1,30} (back|away)\b|^take\b": "roll back, remove",
+    r"\btakes? .{1,30} (back|away)\b|^take (?!\{\} out of )": "roll back, remove",
     r"\bgoes on\b|\bgo on\b": "continues",
     r"\bbeside\b": "next to, together with",
     r"\bmend(ed|ing|s)?\b": "fix",

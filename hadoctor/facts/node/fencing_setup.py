@@ -34,6 +34,7 @@ class FencingSetup(NamedTuple):
     """Whether two nodes could fence each other at the same time."""
     disabled_by: str = ""
     """The name of the property that disables fencing; empty if fencing is enabled."""
+    has_replicas: bool = False
 
     @property
     def steps(self) -> Instructions:
@@ -91,7 +92,13 @@ class FencingSetup(NamedTuple):
         tester = self.members[position - 1] if self.members[1:] else "another node"
         standby = self.shell.standby(node)
         fence = sh("{} && crm_resource --wait && stonith_admin --reboot {}", standby, node)
+        # The node that was tested before may not have caught up yet.
+        check = instruction(
+            "Check that another replica is current, and continue only if the answer is yes",
+            sh("hadoctor plan --stop {} --all", node),
+        )
         return in_order(
+            check if self.has_replicas and not is_remote else "",
             instruction(f"Reboot {node}", fence, node=tester),
             instruction(
                 "end its standby",
@@ -142,4 +149,5 @@ def fencing_setup(
         frozenset(pacemaker.resources),
         needs_delay=has_two_nodes(pacemaker, conf) and not has_tie_breaker,
         disabled_by=setting.name if setting and pacemaker.is_fencing_enabled is False else "",
+        has_replicas=any(service.promotable for service in pacemaker.services),
     )

@@ -236,9 +236,11 @@ class Shell(Enum):
 
     def standby(self, node: str) -> Command:
         """Moves all resources away from a node. `crm node standby` and `crm node online` are not used,
-        because they succeed without doing anything if they cannot ping the node's name."""
+        because they succeed without doing anything if they cannot ping the node's name. The latter can
+        leave a transient `standby=off`, which would override the new value."""
         return self._command(
             node,
+            crm="crm_standby --node {0} --update on && crm_standby --node {0} --lifetime reboot --delete",
             pcs="pcs node standby {}",
             tools="crm_standby --node {} --update on",
         )

@@ -250,6 +250,7 @@ class EndOfMaintenance:
         )
 
     def _roles(self) -> Iterator[_Change | Concern]:
+        crashed: dict[Resource, str] = {}
         for service in self._state.pacemaker.services:
             places = [place for place in self._recorded if place[0] == service.id]
             if not service.promotable or self._places.isdisjoint(places):
@@ -262,27 +263,33 @@ class EndOfMaintenance:
             stopped = {node for id_, node in self._empty if id_ == service.id}
             yield from self._judge_roles(service.id, expected, real, stopped)
             lost = [node for node in stopped if expected.get(node) and real.get(node) is None]
-            if lost and False in real.values() and True not in real.values():
-                yield from self._restart_of_primary(service, lost[0])
+            has_only_replicas = False in real.values() and True not in real.values()
+            if has_only_replicas and replication_kind(service) == "redis":
+                crashed.update(
+                    (service, node) for node in lost if (service.id, node) in self._promoted
+                )
+        if crashed:
+            yield self._restart_of_primaries(crashed)
 
-    def _restart_of_primary(self, service: Resource, node: str) -> Iterator[Risk]:
+    def _restart_of_primaries(self, crashed: Mapping[Resource, str]) -> Risk:
         """Pacemaker restarts a stopped primary in place. Redis then only has what it last saved, and its
         replicas discard their newer data."""
-        if replication_kind(service) != "redis" or (service.id, node) not in self._promoted:
-            return
         # A second run would refuse this takeover, because the replica has lost its link to the primary.
+        in_maintenance = self._state.cluster.maintenance
+        end = [Shell.NONE.delete_property("maintenance-mode")] if in_maintenance else []
         way_out = in_order(
             "to keep the writes that a replica has received, let that replica take over",
-            Shell.NONE.ban(service.outermost.id, node),
-            Shell.NONE.delete_property("maintenance-mode")
-            if self._state.cluster.maintenance
-            else f"then let the cluster manage {service.id} again",
+            *(Shell.NONE.ban(service.outermost.id, node) for service, node in crashed.items()),
+            instruction(
+                "end the maintenance", *end, condition="only if you accept any other risk above"
+            ),
         )
-        yield Risk(
-            f"{service.id} has stopped on its primary {node}. Pacemaker will promote it there again, so the"
+        places = listed(f"{service.id} on {node}" for service, node in crashed.items())
+        return Risk(
+            f"the primary of {places} has stopped. Pacemaker will promote it there again, so the"
             " replicas will lose the writes that it had not saved to disk",
             harm=Harm.WRITES,
-            subjects=(service.id,),
+            subjects=tuple(service.id for service in crashed),
             way_out=way_out,
         )
 

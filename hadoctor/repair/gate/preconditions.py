@@ -253,6 +253,9 @@ def _join(context: EventContext) -> Iterator[Concern]:
         names = listed(context.nodes)
         text = f"not checked: whether the cluster has a fence device for {names}, whose own CIB is empty"
         yield Unchecked(text, is_unread_node=True)
+    has_start = ("systemctl", "start", PACEMAKER) in context.commands
+    if pacemaker and not has_start and (pending := sorted(set(context.nodes) - joining)):
+        yield from _fencing_of_pending_nodes(pacemaker, pending, is_unread=False)
     if right and pacemaker:
         yield from _new_nodes(context, right, pacemaker)
         yield from _first_start(

@@ -3,7 +3,7 @@
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.command import plain_lines
 from hadoctor.repair.work.actions import PACEMAKER
-from hadoctor.repair.work.step import Harm
+from hadoctor.repair.work.step import ClusterEvent, Harm, Repair, Run
 from tests.repair.changes import start
 from tests.repair.fake_cluster import TWO_NODE, Cluster, Resource
 from tests.repair.tables import table
@@ -66,3 +66,16 @@ def test_what_is_at_stake(resource, nodes, options, harms):
 def test_a_node_that_stays_pending(nodes, timeout, fencing, is_fenced):
     prediction = judged(WEB, nodes, **{"node-pending-timeout": timeout, "stonith-enabled": fencing})
     assert (Harm.FENCING in prediction.harms) is is_fenced
+
+
+@table("daemons, is_fenced", {
+    "Pacemaker is stopped there": ("corosync", True),
+    "it is running": ("corosync pacemaker", False),
+})  # fmt: skip
+def test_a_node_that_joins_a_running_cluster_and_stays_pending(daemons, is_fenced):
+    properties = {"node-pending-timeout": "5min", "stonith-enabled": "true"}
+    cluster = Cluster("12|3").running(WEB._replace(on="1")).having(properties=properties)
+    opening = Run(("ufw", "allow", "5405"), (ClusterEvent.JOIN,))
+    gate = cluster.on("3", daemons=daemons).gate
+    prediction = gate.repair("n3", Repair("open the port", (), (opening,)))
+    assert any("node-pending-timeout" in risk.text for risk in prediction.all_risks) is is_fenced

@@ -570,6 +570,7 @@ def _warning_about_drift(
     """Returns a warning about a section that the reload would change. One that also applies to the
     running configuration does not speak against the change."""
     sections = {difference.key.partition(".")[0] for difference in diff}
+    changes_token = any(difference.key == "totem.token" for difference in diff)
     in_use = running_configuration(
         corosync, host.running, host.facts.get(Sockets), host.facts.get(QuorumState)
     )
@@ -579,7 +580,8 @@ def _warning_about_drift(
     for item in context.related:
         at = item.finding.at
         relevant = item.severity >= Severity.WARNING and item.code.startswith(("COR", "TOT", "QUO"))
-        is_new = (item.code, at.text) not in known
+        # Timers that were set manually for the old token may not suit the new one.
+        is_new = (item.code, at.text) not in known or (item.code == "TOT018" and changes_token)
         if (
             relevant
             and is_new
