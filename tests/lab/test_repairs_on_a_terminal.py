@@ -162,7 +162,7 @@ def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
         assert any(
             "vip" in text and "start" in text for text in labelled("effect", session.accepted)
         )
-        assert re.search(r"\bvip\b.* back, on n\d\. The cluster works\.", session.text)
+        assert re.search(r"\bvip\b.* running again on n\d\. The cluster works\.", session.text)
         cluster.wait_sound(60)
 
 

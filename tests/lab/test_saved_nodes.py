@@ -191,7 +191,7 @@ def test_a_release_that_a_node_has_not_said(cluster: Cluster) -> None:
     one.run("attrd_updater", "-n", "#feature-set", "-D", "-N", "n2", check=True)
     try:
         wait(one, "crm_mon -1 --output-as=xml | grep -q 'mixed_version=\"true\"'")
-        assert "different releases" not in one.hadoctor("diagnose").out
+        assert "different versions" not in one.hadoctor("diagnose").out
     finally:
         one.sh("attrd_updater -n '#feature-set' -U 3.16.1 -N n2", check=True)
 
