@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.inputs import corosync, pacemaker
 from hadoctor.collect.inputs.notations import CIB
@@ -18,9 +19,16 @@ from hadoctor.syntax.suppression_comments import SuppressionComment
 from hadoctor.syntax.xml_output import render
 from hadoctor.target import Targets
 
-CheckFunction = Callable[[Subject | Input], Sequence[Reported]]
+CheckFunction = Callable[[Sequence[Subject | Input]], Sequence[Reported]]
 FindingChanges = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
+
+
+class Version(NamedTuple):
+    """A Pacemaker configuration, and the corosync.conf that it runs with, if that is known."""
+
+    configuration: Element
+    conf: Source | None
 
 
 def compare_corosync_findings(
@@ -30,32 +38,41 @@ def compare_corosync_findings(
     files and without a node."""
     if old is None or new is None:
         return [], []
-    versions = (corosync.corosync_subject(source, targets.corosync) for source in (old, new))
+    versions = ([corosync.corosync_subject(source, targets.corosync)] for source in (old, new))
     return _compare_findings(*map(check, versions))
 
 
 def compare_pacemaker_findings(
-    old: Element,
-    new: Element,
+    old: Version,
+    new: Version,
     remarks: Sequence[SuppressionComment],
     check: CheckFunction,
     targets: Targets,
 ) -> FindingChanges:
     """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that their
     notations make no difference. Only the comments of the new text can suppress findings."""
-    if old is new:
+    if old.configuration is new.configuration and old.conf is new.conf:
         return [], []
-    texts = [
-        Source("", render(_without_comments(element), 0).encode("utf-8", "replace"))
-        for element in (old, new)
-    ]
     added, removed = _compare_findings(
-        *(check(pacemaker.pacemaker_subject(text, CIB, targets)) for text in texts)
+        *(_pacemaker_findings(version, check, targets) for version in (old, new))
     )
     unsuppressed = apply_suppressions(
-        _move_to_source(added, new), find_suppressions(remarks)
+        _move_to_source(added, new.configuration), find_suppressions(remarks)
     ).remaining
-    return unsuppressed, _move_to_source(removed, old)
+    return unsuppressed, _move_to_source(removed, old.configuration)
+
+
+def _pacemaker_findings(
+    version: Version, check: CheckFunction, targets: Targets
+) -> Sequence[Reported]:
+    """Returns the findings of a version, without those that its corosync.conf has by itself."""
+    xml = render(_without_comments(version.configuration), 0).encode("utf-8", "replace")
+    cib = pacemaker.pacemaker_subject(Source("", xml), CIB, targets)
+    if version.conf is None:
+        return check([cib])
+    conf = corosync.corosync_subject(version.conf, targets.corosync)
+    of_conf = set(map(fingerprint, check([conf])))
+    return [reported for reported in check([cib, conf]) if fingerprint(reported) not in of_conf]
 
 
 def _without_comments(configuration: Element) -> Element:
@@ -68,14 +85,18 @@ def _without_comments(configuration: Element) -> Element:
 
 
 def _move_to_source(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
-    """Moves findings from the rendered XML to the same elements in the user's files."""
-    lines = findings[0].finding.at.source.data.split(b"\n") if findings else []
+    """Moves findings from the rendered XML to the same elements in the user's files. Those in
+    corosync.conf stay there."""
+    sources = (reported.finding.at.source for reported in findings)
+    lines = next((source.data.split(b"\n") for source in sources if not source.name), [])
     # Each element has one line with its start tag, and these lines are in the order of `walk`.
     starts = (number for number, line in enumerate(lines, 1) if not line.startswith(b"</"))
     elements = dict(zip(starts, configuration.walk(), strict=False))
 
     def moved(reported: Reported) -> Reported:
-        at = original_span(elements.get(reported.finding.at.line, configuration).span)
+        at = reported.finding.at
+        if not at.source.name:
+            at = original_span(elements.get(at.line, configuration).span)
         return reported._replace(finding=reported.finding._replace(at=at, notes=(), fix=None))
 
     return list(map(moved, findings))

@@ -13,6 +13,7 @@ from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
 from hadoctor.cli.plan_findings import (
     FindingChanges,
+    Version,
     compare_corosync_findings,
     compare_pacemaker_findings,
 )
@@ -100,6 +101,8 @@ class Predictor:
         """The current configuration of Pacemaker, once it has been read."""
         self._apply: dict[str, ApplySteps] = {}
         """The steps that apply the change of each program, once it has been predicted."""
+        self._new_conf: Source | None = None
+        """The corosync.conf after the change, once that has been predicted."""
         config, self.rules = self._loaded = load_config_and_rules(options)
         self.settings, self.targets = (
             config.settings(),
@@ -341,8 +344,8 @@ class Predictor:
 
         return with_lasting_faults(verdict, current, pacemaker, self._survival)
 
-    def _check(self, subject: Subject | Input) -> Sequence[Reported]:
-        return run([subject], self.rules, self.targets, self.settings).findings
+    def _check(self, subjects: Sequence[Subject | Input]) -> Sequence[Reported]:
+        return run(subjects, self.rules, self.targets, self.settings).findings
 
     @cached_property
     def _current(self) -> CurrentConfiguration:
@@ -355,6 +358,7 @@ class Predictor:
     def _predict_corosync(self, new: Subject) -> ProgramPrediction:
         current = self._current
         part = predict_corosync(new, current, why_rejected)
+        self._new_conf = part.text
         if new.source and new.source is part.text:
             self._apply[COROSYNC] = copy_steps(part, current, self.on, why_rejected)
         # The findings are compared with those of the first current corosync.conf, if there is one.
@@ -395,12 +399,19 @@ class Predictor:
             return PacemakerPrediction(mode or LoadMode.REPLACE, unknown=unknown), ([], [])
         prediction, before, after = result
         if change.text and not change.commands and any(map(any, prediction.commits)):
-            terminal, node = Terminal(cluster.route), "one node" if self.against else ""
+            route = cluster.route if cluster.route and cluster.route.destination else None
+            terminal, node = Terminal(route), "one node" if self.against else ""
             steps = load_steps(change.text, old.text, result, cluster.shell, terminal, node)
             self._apply[PACEMAKER] = steps
         remarks = [remark for subject in new for remark in subject.suppression_comments]
-        targets = cluster.file.targets
-        return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
+        conf = old.corosync.source if old.corosync else None
+        return prediction, compare_pacemaker_findings(
+            Version(before, conf),
+            Version(after, conf and (self._new_conf or conf)),
+            remarks,
+            self._check,
+            cluster.file.targets,
+        )
 
     def _with_saved_values(self, cluster: ClusterInput, change: ProposedChange) -> ClusterInput:
         """Puts the values that saved facts withhold back into their CIB, if the change has them. Otherwise

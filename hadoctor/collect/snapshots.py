@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
-from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.facts import Facts
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.subject import Input, Subject
@@ -134,9 +135,19 @@ class Snapshots(NamedTuple):
         )
 
     def route_to(self, name: str) -> SshRoute | None:
-        """Returns the route on which to run a member's programs; None if those of this host will do."""
-        routes = {result.name: result.route for result in self.ssh_results}
-        return None if self.local_member_name else routes.get(name)
+        """Returns the route to the scheduler for a member's CIB; None if that of this host will do.
+
+        That of a member will do, unless the CIB has masked values. The scheduler would take the stars for
+        changed parameters, and only the agent at the end of a route puts the real values back."""
+        for result in self.ssh_results:
+            if result.name == name and (not self.local_member_name or _has_masked_cib(result.node)):
+                return result.route
+        return None
+
+
+def _has_masked_cib(node: NodeSnapshot) -> bool:
+    cib = node.texts.get(CIB)
+    return isinstance(cib, NodeText) and re.search(rb'value="[^"*]*\*', cib.data) is not None
 
 
 def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:

@@ -174,11 +174,8 @@ def _running_actions(
     }
     file = member.facts.get(PacemakerFile)
     if isinstance(file, PacemakerFile) and has_status(file):
-        # If hadoctor runs on a member, the local scheduler is used instead.
-        routes = {result.name: result.route for result in snapshots.ssh_results}
         try:
-            route = None if snapshots.local_member_name else routes.get(member.name)
-            with Scheduler(SCHEDULER_TIMEOUT, route) as scheduler:
+            with Scheduler(SCHEDULER_TIMEOUT, snapshots.route_to(member.name)) as scheduler:
                 planned = scheduler.current_state(file.source.data.lstrip())[1]
         except SchedulerError:
             planned = ()

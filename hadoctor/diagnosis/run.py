@@ -111,12 +111,7 @@ def diagnose(
     inputs = [source for node in members for source in node.inputs]
     unreachable = [Input(host.name, "node", host.why) for host in snapshots.unreachable]
     inputs += unreachable
-    # No ssh routes are used if hadoctor ran on a member of the cluster.
-    routes = (
-        {}
-        if snapshots.local_member_name
-        else {result.name: result.route for result in snapshots.ssh_results}
-    )
+    routes = {node.name: route for node in members if (route := snapshots.route_to(node.name))}
     options = rules, members[0].targets, settings
     report = run(inputs, *options, per_node=True, routes=routes)
     report = report._replace(findings=_without_repeated_failures(report.findings))

@@ -79,7 +79,17 @@ NeedsWithReason = tuple[Requires, str]
 
 
 def find_changes(old: Corosync, new: Corosync) -> tuple[CorosyncChange, ...]:
-    return tuple(_Comparison(old, new).changes())
+    return tuple(change for change in _Comparison(old, new).changes() if not _is_same_key(change))
+
+
+def _is_same_key(change: CorosyncChange) -> bool:
+    """Returns whether the old totem.key is the digest that a node sends in the place of the new one."""
+    if change.key != "totem.key" or not (change.old and change.new) or "*" in change.old.text:
+        return False
+    from hadoctor.util.masks import replacement_key
+
+    old, new = (entry.text.encode(errors="replace") for entry in (change.old, change.new))
+    return old == replacement_key(new)
 
 
 def intact_links(old: Corosync, new: Corosync) -> set[int]:

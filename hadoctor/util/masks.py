@@ -130,11 +130,11 @@ def _mask_by_name(
         masked[start:end] = _stars(data[start:end])
     for start, end in sorted(corosync_key_places(data), key=lambda place: (place[0], -place[1])):
         if start >= position:
-            masked[start:end], position = _replacement_key(data[start:end]), end
+            masked[start:end], position = replacement_key(data[start:end]), end
     return bytes(masked)
 
 
-def _replacement_key(key: bytes) -> bytes:
+def replacement_key(key: bytes) -> bytes:
     """Returns a replacement for a key, with the same length and syntax, and equal for equal keys."""
     # A digest keeps different keys different. A short or monotonous key could be guessed from it, and gets
     # stars.

@@ -3,15 +3,26 @@
 import json
 import random
 import shutil
+from hashlib import sha512
 from pathlib import Path
 
 import pytest
 
+from hadoctor.cli.collector import Collector
+from hadoctor.cli.plan_stop import cluster_views
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.scheduler import simulate
+from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.util.masks import Masks
 from tests.scheduler.plan.planning import VALIDATOR
 
 DEMO = Path(__file__).parents[2] / "fixtures/demo"
 CRM, CONF = ((DEMO / name).read_text() for name in ("cluster.crm", "corosync.conf"))
+KEY = sha512(b"key").hexdigest()
 PART = "primitive extra Dummy\n"
 SCRIPT = "#!/bin/sh\npcs resource create extra Dummy\n"
 
@@ -54,6 +65,83 @@ def edit_text(node, name, old, new):
 
 def places(result):
     return {(entry["in"], *entry["nodes"]) for entry in result["differences"]}
+
+
+def node_with(password):
+    """Returns n1, with its texts as it has them."""
+    cib = json.loads((DEMO / "before/n1.json").read_text())["texts"]["cib.xml"]["text"]
+    start = '<instance_attributes id="fence-n1-instance_attributes">'
+    assert start in cib
+    cib = cib.replace(start, f'{start}<nvpair id="secret" name="password" value="{password}"/>')
+    return NodeSnapshot("n1", 0.0, {"cib.xml": NodeText("cibadmin --query", cib.encode())}, {})
+
+
+def asked_with_all(node):
+    """Returns what --all gets from the node that it runs on."""
+    origin, cib = node.texts["cib.xml"]
+    node = node._replace(texts={"cib.xml": NodeText(origin, Masks([cib]).text(cib))})
+    results = [NodeResult("n1", node, SshRoute(), (3, 11))]
+    member = make_member("n1", node, DEFAULT_TARGETS)
+    return Snapshots((member,), local_member_name="n1", ssh_results=results)
+
+
+@pytest.fixture
+def live_drift(cli, write, monkeypatch):
+    def run(snapshots, password):
+        monkeypatch.setattr(Collector, "poll", lambda _: Diagnosis(None, snapshots))
+        text = CRM.replace("pcmk_host_list=n1", f"pcmk_host_list=n1 password={password}")
+        write({"git/cluster.crm": text})
+        return cli("plan git/cluster.crm --fail-on change")
+
+    return run
+
+
+@pytest.mark.parametrize("password", ["Plugh7x", "x7"])
+def test_a_password_that_the_node_has_masked_is_not_drift(live_drift, password):
+    done = live_drift(asked_with_all(node_with(password)), password)
+    assert done.code == 0
+    assert "not compared: password of 'fence-n1' is masked" in done.out
+
+
+@pytest.mark.parametrize(("stored", "code"), [("Plugh7x", 0), ("Xyzzy9q", 1), ("******", 1)])
+def test_a_password_that_was_read_unmasked_is_compared(live_drift, stored, code):
+    assert live_drift(local_snapshots(node_with(stored), DEFAULT_TARGETS), "Plugh7x").code == code
+
+
+def test_a_masked_cib_is_simulated_by_the_agent_that_knows_the_passwords():
+    (masked,) = cluster_views(asked_with_all(node_with("Plugh7x")))
+    (plain,) = cluster_views(asked_with_all(node_with("")))
+    assert (masked.route, plain.route) == (SshRoute(), None)
+
+
+@pytest.mark.parametrize(
+    ("key", "wanted", "code", "gaps"),
+    [
+        (KEY, KEY, 0, []),
+        (KEY, KEY[::-1], 1, []),
+        ("k" * 128, "k" * 128, 0, ["totem.key is masked"]),
+    ],
+    ids=["same digest", "other digest", "stars"],
+)
+def test_a_masked_key_is_only_drift_if_its_digest_differs(drift, write, key, wanted, code, gaps):
+    masked = Masks(()).text(CONF.replace("token: 3000", f"token: 3000\nkey: {key}").encode())
+    assert key.encode() not in masked
+    for node in ("n1", "n2"):
+        edit_facts(node, lambda saved: saved["texts"]["corosync.conf"].update(text=masked.decode()))
+    write({"git/corosync.conf": CONF.replace("token: 3000", f"token: 3000\nkey: {wanted}")})
+    found, result = drift()
+    assert (found, [gap["message"] for gap in result["not_compared"]]) == (code, gaps)
+
+
+@pytest.mark.parametrize("name", ["standby", "maintenance"])
+@pytest.mark.parametrize(("value", "count"), [("on", 1), ("off", 0)])
+def test_a_temporary_standby_or_maintenance_is_drift(drift, name, value, count):
+    start = '<instance_attributes id="status-1">'
+    edit_text("n1", "cib.xml", start, f'{start}<nvpair id="t" name="{name}" value="{value}"/>')
+    code, result = drift()
+    command = f"crm_attribute -N n1 -n {name} -l reboot -D"
+    assert code == count
+    assert [command in entry["message"] for entry in result["differences"]] == [True] * count
 
 
 def test_a_cluster_matches_its_files(drift):
@@ -264,3 +352,21 @@ def test_a_corosync_conf_that_ends_the_failover(cli, write, paths):
         ["broken-failover"],
         ["n1", "n2"],
     )
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("paths", "two_node", "is_added"),
+    [("git/cluster.crm", "1", True), ("git", "1", True), ("git", "0", False)],
+)
+def test_new_findings_include_those_about_both_files(cli, write, paths, two_node, is_added):
+    write(
+        {
+            "git/cluster.crm": CRM.replace("stonith-enabled=true", "stonith-enabled=false"),
+            "git/corosync.conf": CONF.replace("two_node: 1", f"two_node: {two_node}"),
+        }
+    )
+    document = json.loads(cli(f"plan {paths} --against facts --format json").out)
+    codes = [finding["code"] for finding in document["findings"]["added"]]
+    assert len(codes) == len(set(codes))
+    assert ("QUO005" in codes, "new-error" in document["failures"]) == (is_added, is_added)

@@ -27,6 +27,7 @@ from hadoctor.model.versions.parts import (
 from hadoctor.model.versions.pcs_gaps import remove_unshown
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element, Value
+from hadoctor.util.secret_names import is_secret_name
 from hadoctor.util.secrets import value_has_secret
 
 _AUTOMATIC_PROPERTIES = frozenset(
@@ -59,9 +60,9 @@ class CibComparison(NamedTuple):
     """The parts of the cluster that the file's notation cannot show."""
 
 
-def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_live: bool) -> CibComparison:
-    """Returns how a cluster differs from the wanted configuration. If `is_live`, stars in the cluster's
-    values are what the cluster really has."""
+def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> CibComparison:
+    """Returns how a cluster differs from the wanted configuration. If its CIB `is_unmasked`, stars in
+    its values are what the cluster really has."""
     # The crm shell prints some references without the ID of their target, which the cluster still has.
     sides = [
         resolved_copy(model.configuration, cluster.configuration) for model in (cluster, wanted)
@@ -70,7 +71,7 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_live: bool) -> CibC
         remove_cluster_records(side, cluster)
     hidden = remove_unshown(*sides) if wanted.notation == "pcs-config" else ()
     _add_implied_nodes(*sides)
-    masked = tuple(_equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_live))
+    masked = tuple(_equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_unmasked))
     for side in sides:
         normalize(side, cluster.target)
         # The crm shell prints the sets of properties and defaults in the order of their IDs.
@@ -145,14 +146,14 @@ def _add_implied_nodes(cluster: Element, wanted: Element) -> None:
         ]
 
 
-def _equate_masked(old: Objects, new: Objects, is_live: bool) -> Iterator[str]:
+def _equate_masked(old: Objects, new: Objects, is_unmasked: bool) -> Iterator[str]:
     """Gives each masked value and its counterpart the same text, and yields their names."""
     for key in (key for key in old if key in new):
         counterparts = _values_by_name(new[key])
         for (tag, name, attribute), elements in _values_by_name(old[key]).items():
             for pair in zip(elements, counterparts.get((tag, name, attribute), ()), strict=False):
                 actual, wanted = (element.get(attribute) or "" for element in pair)
-                if may_be_equal(name or attribute, actual, wanted, is_live=is_live):
+                if may_be_equal(name or attribute, actual, wanted, is_unmasked=is_unmasked):
                     for element in pair:
                         element.attributes[attribute] = Value("***")
                     yield f"{name or attribute} of '{key.name or key.section}'"
@@ -171,15 +172,17 @@ def _values_by_name(owner: Element) -> dict[tuple[str, str, str], list[Element]]
     return by_name
 
 
-def may_be_equal(name: str, actual: str, wanted: str, *, is_live: bool) -> bool:
+def may_be_equal(name: str, actual: str, wanted: str, *, is_unmasked: bool) -> bool:
     """Returns whether the cluster's or the file's value is masked, and what it shows fits the other."""
     if "*" not in actual and "*" not in wanted:
         return False
     # The crm shell masks each parameter whose name begins like this.
     may_be_masked = name.startswith("passw") or not is_public_setting(name, actual)
-    if may_be_masked and _fits(wanted, actual) and not (is_live and actual == wanted):
+    if may_be_masked and _fits(wanted, actual) and not (is_unmasked and actual == wanted):
         return True
-    return not is_live and _fits(actual, wanted)
+    # A node gives each character of a secret one star, so a short secret has too few for `_MASK`.
+    is_short_secret = actual in ("*", "**") and is_secret_name(name.encode(errors="replace"))
+    return not is_unmasked and (is_short_secret or _fits(actual, wanted))
 
 
 def has_mask(value: str) -> bool:

@@ -111,7 +111,7 @@ def _headline(prediction: PacemakerPrediction) -> Piece:
     if not number and not summary and prediction.broken_failovers:
         return "error", "the new corosync.conf affects Pacemaker:"
     if not number and not summary:
-        return "good", "no edits: the configuration stays as it is"
+        return "good", "no edits: Pacemaker's configuration stays as it is"
     # The outcome HARMLESS is 0, and thus false.
     style = "error" if prediction.outcome else "good"
     reassurance = "" if prediction.outcome else "nothing that runs is disturbed"

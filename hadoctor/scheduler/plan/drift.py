@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.notations import PCS_CONFIG
+from hadoctor.collect.probe.xml_output import parse_xml_output
+from hadoctor.command import sh
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.config_drift import running_configuration
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -18,6 +21,7 @@ from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
 from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.values import boolean
 from hadoctor.model.reload import CorosyncChange, find_changes
 from hadoctor.model.versions.drift import compare_cib, may_be_equal
 from hadoctor.phrase import listed
@@ -98,7 +102,8 @@ def find_drift(
     """Returns how the cluster differs from the files. `mode` says whether the Pacemaker file is the whole
     configuration; by default its content decides."""
     snapshots = current.snapshots if current.snapshots and not current.snapshots.pasted else None
-    is_live = bool(snapshots and snapshots.live)
+    # With --all and --on, each node masks its secrets before it answers, even the local one.
+    is_unmasked = bool(snapshots and snapshots.live and not snapshots.ssh_results)
     if snapshots:
         confs = cibs = [(member.name, member.facts) for member in snapshots.members]
     else:
@@ -117,9 +122,9 @@ def find_drift(
             results.append(NotCompared(f"the files have no {title}", "", files.is_directory))
     if files.conf and files.conf.source:
         for node, facts in confs:
-            results += _compare_corosync(files.conf.source, node, facts, is_live, rejection)
+            results += _compare_corosync(files.conf.source, node, facts, is_unmasked, rejection)
     if files.cib and (text := configuration_text(files.cib)):
-        results += _compare_cibs(text, cibs, mode, is_live)
+        results += _compare_cibs(text, cibs, mode, is_unmasked)
     if snapshots:
         unread = {node.name: node.why for node in snapshots.unreachable}
         # All nodes of a partition with quorum have the same CIB, so one of them is enough for it.
@@ -139,7 +144,7 @@ def find_drift(
 
 
 def _compare_corosync(
-    source: Source, node: str, facts: Facts, is_live: bool, rejection: Rejection
+    source: Source, node: str, facts: Facts, is_unmasked: bool, rejection: Rejection
 ) -> _Results:
     actual, unparsed = facts.get(Corosync), facts.get(CorosyncFile)
     if isinstance(actual, Unknown):
@@ -168,7 +173,7 @@ def _compare_corosync(
         if (
             edit.old
             and edit.new
-            and may_be_equal(edit.key, edit.old.text, edit.new.text, is_live=is_live)
+            and may_be_equal(edit.key, edit.old.text, edit.new.text, is_unmasked=is_unmasked)
         ):
             yield NotCompared(f"{edit.key} is masked", is_required=False)
         else:
@@ -192,7 +197,10 @@ def _has_quorum(facts: Facts) -> bool:
 
 
 def _compare_cibs(
-    wanted: ConfigurationText, nodes: list[tuple[str, Facts]], mode: LoadMode | None, is_live: bool
+    wanted: ConfigurationText,
+    nodes: list[tuple[str, Facts]],
+    mode: LoadMode | None,
+    is_unmasked: bool,
 ) -> _Results:
     if why := _why_unusable(wanted):
         yield NotCompared(f"{wanted.file.source.name}: {why}")
@@ -209,7 +217,7 @@ def _compare_cibs(
     newest = max((cib_version(text.file) for _, text in texts), default=())
     # The nodes usually share one model, which is then compared only once.
     comparisons = {
-        model: compare_cib(model, wanted.pacemaker, is_live=is_live)
+        model: compare_cib(model, wanted.pacemaker, is_unmasked=is_unmasked)
         for model in dict.fromkeys(text.pacemaker for _, text in texts)
     }
     for node, actual in texts:
@@ -218,7 +226,10 @@ def _compare_cibs(
             continue
         yield Compared(Layer.CIB, node)
         differences, masked, hidden = comparisons[actual.pacemaker]
-        if not _is_whole(wanted, actual, mode):
+        if _is_whole(wanted, actual, mode):
+            for note in _temporary_modes(actual.file):
+                yield DriftDifference(Layer.CIB, node, note)
+        else:
             differences = tuple(change for change in differences if not change.is_removal)
             if differences != comparisons[actual.pacemaker].differences:
                 why = "is only a part of a configuration, and the cluster has more"
@@ -231,6 +242,23 @@ def _compare_cibs(
             yield NotCompared(
                 f"'pcs config' does not show {listed(hidden, len(hidden))}", is_required=False
             )
+
+
+def _temporary_modes(file: PacemakerFile) -> Iterator[PredictionNote]:
+    """Yields an edit for each standby or maintenance that lasts until a reboot. These are in the status of
+    the CIB, so loading a file does not end them."""
+    if not has_status(file) or not re.search(rb"name=.(?:standby|maintenance)\b", file.source.data):
+        return
+    cib = parse_xml_output("", file.source.data.decode("utf-8-sig", "replace"))
+    status = cib.first("status") if cib else None
+    if status is None:
+        return
+    for state in status.all("node_state"):
+        for pair in (pair for owner in state.all("transient_attributes") for pair in owner.walk()):
+            node, name = state.get("uname") or "", pair.get("name")
+            if name in ("standby", "maintenance") and boolean(pair.get("value") or ""):
+                command = sh("crm_attribute -N {} -n {} -l reboot -D", node, name)
+                yield PredictionNote(f"'{node}' leaves its temporary {name}, if you run: {command}")
 
 
 def _is_whole(wanted: ConfigurationText, actual: ConfigurationText, mode: LoadMode | None) -> bool:

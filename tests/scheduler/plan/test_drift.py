@@ -31,8 +31,10 @@ def model(text, notation="crm"):
     return pacemaker
 
 
-def differences(cluster, wanted, *, is_live=True):
-    return [change.text for change in compare_cib(cluster, wanted, is_live=is_live).differences]
+def differences(cluster, wanted, *, is_unmasked=True):
+    return [
+        change.text for change in compare_cib(cluster, wanted, is_unmasked=is_unmasked).differences
+    ]
 
 
 def pair(*statements):
@@ -146,9 +148,9 @@ def test_stars_only_hide_a_secret():
     plain, masked = pair(
         *(f"primitive p Dummy params password={text}" for text in ("x7", "******"))
     )
-    assert compare_cib(plain, masked, is_live=True) == ((), ("password of 'p'",), ())
+    assert compare_cib(plain, masked, is_unmasked=True) == ((), ("password of 'p'",), ())
     assert differences(masked, plain), "the stars were loaded into the cluster"
-    assert not differences(masked, plain, is_live=False)
+    assert not differences(masked, plain, is_unmasked=False)
     assert differences(
         *pair(*(f"primitive p IPaddr2 params ip={ip}" for ip in ("10.0.0.1", "***")))
     )
@@ -159,14 +161,14 @@ def test_a_withheld_value_in_saved_facts_is_compared():
     first, second = pair(*(f"primitive p Dummy description=Text params own={n}x" for n in "ab"))
     saved = withheld_cib(render(first.configuration, 0).encode()).decode()
     assert "ax" not in saved
-    assert differences(model(saved, "cib"), first, is_live=False) == []
-    assert differences(model(saved, "cib"), second, is_live=False) != []
+    assert differences(model(saved, "cib"), first, is_unmasked=False) == []
+    assert differences(model(saved, "cib"), second, is_unmasked=False) != []
 
 
 @pytest.mark.parametrize("version", ["0.9", "0.10", "0.11", "0.12"])
 def test_a_cluster_matches_its_pcs_config(version):
     printed = model((FIXTURES / f"pcs-config/shop-{version}.txt").read_text(), "pcs-config")
-    comparison = compare_cib(model(SHOP, "cib"), printed, is_live=True)
+    comparison = compare_cib(model(SHOP, "cib"), printed, is_unmasked=True)
     assert (comparison.differences, "ACLs" in comparison.hidden) == ((), True)
     assert differences(model(SHOP.replace('score="50"', 'score="51"'), "cib"), printed)
 
