@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from hadoctor.cli import plan_predictor
 from hadoctor.cli.cluster_input import ClusterInput
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.collect.remote.route import SshRoute
@@ -87,7 +88,7 @@ class Cluster:
         command = command.replace("/var/lib/hadoctor", here).removeprefix("sudo ")
         done = self.stack.run("sh", "-c", f"cd {here}; export CIB_file={self.path}; {command}")
         assert (done.returncode == 0) is succeeds, f"{command}\n{done.stdout}{done.stderr}"
-        return done.stdout
+        return done.stdout if succeeds else done.stderr
 
     def shown(self):
         """Returns the statements that the crm shell prints, in any order of their words. An empty set of
@@ -191,20 +192,70 @@ def test_nothing_is_committed_after_a_failure(cli, here, each_stack, mishap):
     assert cluster.path.read_text() == before
 
 
+STALE = "The CIB has changed since this plan. Run hadoctor plan again.\n"
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("shell", [Shell.CRM, Shell.PCS])
+def test_an_edit_between_the_commands_is_kept(cli, here, each_stack, monkeypatch, shell):
+    require_crm()
+    monkeypatch.setattr(ClusterInput, "shell", shell)
+    cluster = Cluster(each_stack, BASE)
+    Path("new.crm").write_text(REMOVALS)
+    prepare, commit = commands(plan(cli, "new.crm --against live.xml")["apply"]["steps"])
+    cluster.run(prepare)
+    cluster.run("crm_resource --resource a --set-parameter fake --parameter-value colleague")
+    before = cluster.path.read_text()
+    assert cluster.run(commit, succeeds=False) == STALE
+    assert cluster.path.read_text() == before
+
+
+@pytest.mark.real
+def test_pasting_the_commands_again_keeps_the_way_back(cli, here, each_stack):
+    require_crm()
+    cluster = Cluster(each_stack, BASE)
+    before = cluster.shown()
+    Path("new.crm").write_text(REMOVALS)
+    steps = plan(cli, "new.crm --against live.xml")["apply"]
+    for command in commands(steps["steps"]):
+        cluster.run(command)
+    saved = {path: path.read_text() for path in Path().glob("plan-*/*")}
+    Path("new.crm").write_text(BASE)
+    for command in commands(steps["steps"]):
+        assert cluster.run(command, succeeds=False) == STALE
+    assert {path: path.read_text() for path in Path().glob("plan-*/*")} == saved
+    for command in commands(steps["way_back"]):
+        cluster.run(command)
+    assert cluster.shown() == before
+
+    cluster.path.unlink()
+    assert STALE not in cluster.run(commands(steps["steps"])[0], succeeds=False)
+
+
+@pytest.mark.real
+def test_an_update_of_a_node_has_no_commands(cli, here, each_stack):
+    require_crm()
+    Cluster(each_stack, BASE.replace("node 2: n2", "node 2: n2 attributes standby=on"))
+    Path("part.crm").write_text("node 2: n2 attributes site=b\n")
+    steps = plan(cli, "part.crm --against live.xml")["apply"]
+    assert commands(steps["steps"] + steps["way_back"]) == []
+    assert "--load replace" in steps["steps"][0]["text"]
+
+
 def text_of(path, notation):
     source = Source(path, Path(path).read_bytes())
     return configuration_text(pacemaker_subject(source, notation, DEFAULT_TARGETS))
 
 
-def steps_for(old, new, notation="crm", head='epoch="8"'):
-    """Returns the steps for a replacement, without a scheduler."""
+def steps_for(old, new, notation="crm", head='epoch="8"', mode=LoadMode.REPLACE):
+    """Returns the steps for a change, without a scheduler."""
     Path("old").write_text(old)
     configuration = render(text_of("old", "crm").pacemaker.configuration, 0)
     Path("old").write_text(f"<cib {head}>{configuration}<status/></cib>")
     Path("new").write_text(new)
     before, after = text_of("old", "cib"), text_of("new", notation)
     result = PredictionResult(
-        PacemakerPrediction(LoadMode.REPLACE),
+        PacemakerPrediction(mode),
         before.pacemaker.configuration,
         after.pacemaker.configuration,
     )
@@ -233,6 +284,7 @@ def test_the_end_of_a_pause_is_announced(here, old, new, ended):
         (BASE.replace("fake=one", 'password="******"'), {}, "masked values"),
         (BASE.replace("fake=one", 'url="db://me:***@host"'), {}, "masked values"),
         (BASE.replace("node 2:", "node 7:"), {}, "another ID"),
+        ("node n2 utilization cpu=2\n", {"mode": LoadMode.UPDATE}, "Remove the node lines"),
         (BASE, {"head": ""}, "--all or --on"),
         ("Cluster Name: lab\nResources:\n", {"notation": "pcs-config"}, "can only load"),
     ],
@@ -260,6 +312,7 @@ def test_each_node_gets_a_backup_and_a_copy(cli, facts):
     for node, copy, restore in zip(("n1", "n2"), copies[1::2], restores, strict=True):
         assert shlex.split(copy)[2] == shlex.split(restore)[2] == node
         assert restore.split()[-2] in copy, "the backup"
+    assert "exit code is also 1" in steps["steps"][-1]["text"]
     assert activation == second_activation == "hadoctor diagnose --fix --on n1,n2"
 
 
@@ -295,13 +348,65 @@ def test_a_new_node_gets_the_account_of_the_others(here, write):
     assert {command.split()[1] for command in copy.commands[::2]} == {"me@n1", "me@n2"}
 
 
-def test_a_removed_node_is_stopped_first(cli, write):
-    third = "nodelist {\nnode {\nname: n3\nnodeid: 3\nring0_addr: 10.10.0.3\n}"
-    write({"new.conf": CONF, "old.conf": CONF.replace("nodelist {", third)})
-    stop, *others = commands(plan(cli, "new.conf --against old.conf")["apply"]["steps"])
-    assert "n3" in stop.split()
-    assert "systemctl stop pacemaker corosync" in stop
-    assert not any("n3" in command for command in others)
+THREE_NODES = CONF.replace(
+    "nodelist {", "nodelist {\nnode {\nname: n3\nnodeid: 3\nring0_addr: 10.10.0.3\n}"
+)
+SAMPLE = """\
+totem {
+    version: 2
+    cluster_name: debian
+}
+nodelist {
+    node {
+        name: n1
+        nodeid: 1
+        ring0_addr: 127.0.0.1
+    }
+}
+"""
+"""Debian's sample file, for a cluster whose first node has the name in it."""
+
+
+def test_the_removal_of_a_node_has_no_commands(cli, write):
+    write({"new.conf": CONF, "old.conf": THREE_NODES})
+    steps = plan(cli, "new.conf --against old.conf")["apply"]
+    assert commands(steps["steps"] + steps["way_back"]) == []
+    assert "removes n3" in steps["steps"][0]["text"]
+    assert "plan --stop" in steps["steps"][0]["text"]
+
+
+def steps_with_third_host(cli, monkeypatch, its_file):
+    """Returns the steps that add n3, as if hadoctor had reached each host as admin@HOST.example."""
+    text = Path("facts/n2.json").read_text()
+    saved = json.loads(text.replace("n2", "n3").replace("10.10.0.2", "10.10.0.3"))
+    saved["texts"]["corosync.conf"]["text"] = its_file
+    Path("facts/n3.json").write_text(json.dumps(saved))
+    Path("corosync.conf").write_text(THREE_NODES)
+
+    def over_ssh(change, current, *others):
+        members = current.snapshots.members
+        results = [
+            SimpleNamespace(name=member.name, route=SshRoute(f"admin@{member.name}.example"))
+            for member in members
+        ]
+        snapshots = SimpleNamespace(pasted=False, members=members, ssh_results=results)
+        return copy_steps(change, current._replace(snapshots=snapshots), *others)
+
+    monkeypatch.setattr(plan_predictor, "copy_steps", over_ssh)
+    return plan(cli, "corosync.conf --against facts")["apply"]["steps"]
+
+
+def test_the_name_in_the_sample_file_is_ignored(cli, facts, monkeypatch):
+    uploads = commands(steps_with_third_host(cli, monkeypatch, SAMPLE))[::2]
+    assert sorted(upload.split()[1] for upload in uploads) == [
+        f"admin@{name}.example" for name in ("n1", "n2", "n3")
+    ]
+
+
+def test_two_hosts_with_one_name_have_no_commands(cli, facts, monkeypatch):
+    (remark,) = steps_with_third_host(cli, monkeypatch, CONF.replace("10.10.0.2", "10.10.0.3"))
+    assert remark["commands"] == []
+    assert "several hosts have the name n2" in remark["text"]
 
 
 @pytest.mark.parametrize(

@@ -67,7 +67,7 @@ def combined_steps(
 
 
 def no_commands(subject: str, why: str) -> ApplySteps:
-    return ApplySteps((Instruction(f"There are no commands for {subject}, because {why}."),))
+    return ApplySteps((Instruction(f"hadoctor prints no commands for {subject}, because {why}."),))
 
 
 def time_stamp() -> str:

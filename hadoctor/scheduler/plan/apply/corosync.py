@@ -2,20 +2,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.sudo_user import as_typed, sudo_account
 from hadoctor.command import Command, Instruction, is_host, sh
 from hadoctor.facts.node.processes import COROSYNC_CONF
-from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.peers import Peer
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import find_changes, match_nodes
 from hadoctor.model.versions.drift import has_mask
+from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ApplySteps, CurrentConfiguration, Rejection
 from hadoctor.scheduler.plan.apply import Terminal, is_plain_file, no_commands, time_stamp
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
+
+_OTHER_FINDINGS = "Its exit code is also 1 if the file is active and other findings remain"
+
+
+class _Host(NamedTuple):
+    """A host whose facts hadoctor has."""
+
+    name: str
+    """Its name in the nodelist."""
+    file: Corosync | None
+    terminal: Terminal | None
+    """How hadoctor has reached it; None for saved facts."""
 
 
 def copy_steps(
@@ -29,23 +43,25 @@ def copy_steps(
     old, new = plan.before, plan.after
     if plan.proxmox or old is None or new is None:
         return ApplySteps()
-    terminals, files = _known_nodes(current)
+    hosts = list(_known_hosts(current, new))
     if not plan.edits and all(
         file and not find_changes(file, new) and not rejection(file.source.data, file.target)
-        for file in files.values() or [old]
+        for file in [host.file for host in hosts] or [old]
     ):
         return ApplySteps()
+    terminals = {host.name: host.terminal for host in hosts if host.terminal}
+    files = {host.name: host.file for host in hosts}
     # A node that the change renames is still reached by its old name.
     staying = match_nodes(old, new)
-    old_names = {after: before.label for before, after in staying.items()}
+    old_names = {after: before.label for before, after in staying.items() if not _is_sample(old)}
     names = [old_names.get(node, node.label) for node in new.nodes]
     leaving = [node.label for node in old.nodes if node not in staying]
-    if why := _why_not_copied(new, [*names, *leaving], terminals):
+    if why := _why_not_copied(new, names, leaving, hosts):
         return no_commands("corosync.conf", why)
     account = (
         on[0].split(",")[0].rpartition("@")[0] if on else getattr(sudo_account(), "pw_name", "")
     )
-    for name in (*names, *leaving):
+    for name in names:
         # With a password, the command gets a terminal on which sudo can ask for it.
         terminals.setdefault(name, Terminal(SshRoute(name, account=account, password="")))
 
@@ -63,13 +79,12 @@ def copy_steps(
     # The rollout of a repair only reloads while all nodes of the file are members.
     adds_node = len(staying) < len(names)
     activation = (as_typed(fix),) if plan.required_action and not adds_node else ()
-    stops = tuple(terminals[name].as_root(Shell.NONE.stop_here) for name in leaving)
     steps = [
-        Instruction(
-            "Stop the cluster on each removed node, and keep it from starting again", stops
-        ),
         Instruction("Back up corosync.conf on each node, and replace it", tuple(copies)),
-        Instruction("Activate corosync.conf. hadoctor asks before it changes anything", activation),
+        Instruction(
+            f"Activate corosync.conf. hadoctor asks before it changes anything. {_OTHER_FINDINGS}",
+            activation,
+        ),
     ]
     steps = [step for step in steps if step.commands]
     if adds_node:
@@ -87,31 +102,47 @@ def _node_options(routes: Sequence[SshRoute | None]) -> list[str]:
     return ["--on", ",".join(route.login for route in routes if route and not route.jump)]
 
 
-def _known_nodes(
-    current: CurrentConfiguration,
-) -> tuple[dict[str, Terminal], dict[str, Corosync | None]]:
-    """Returns how hadoctor has reached each node, and the node's file, by its name in the nodelist."""
-    terminals: dict[str, Terminal] = {}
-    files: dict[str, Corosync | None] = {}
-    if (snapshots := current.snapshots) and not snapshots.pasted:
-        routes = {result.name: result.route for result in snapshots.ssh_results}
-        for member in snapshots.members:
-            fact = member.facts.get(Corosync)
-            file = fact if isinstance(fact, Corosync) else None
-            own = file and Peer(member.name, "", member.facts, file).corosync_node
-            name = own.label if own else member.name
-            files[name] = file
-            if routes or (snapshots.live and snapshots.is_local_only):
-                route = routes.get(member.name)
-                terminals[name] = Terminal(route if route and route.destination else None)
-    return terminals, files
+def _known_hosts(current: CurrentConfiguration, new: Corosync) -> Iterator[_Host]:
+    """Yields the hosts that were read. One without a file of its own is looked up in the new file."""
+    snapshots = current.snapshots
+    if not snapshots or snapshots.pasted:
+        return
+    routes = {result.name: result.route for result in snapshots.ssh_results}
+    is_reached = routes or (snapshots.live and snapshots.is_local_only)
+    for member in snapshots.members:
+        fact = member.facts.get(Corosync)
+        file = fact if isinstance(fact, Corosync) else None
+        if file and not _is_sample(file):
+            own = Peer(member.name, "", member.facts, file).corosync_node
+        else:
+            own = Peer(member.name, "", member.facts, new).node
+        route = routes.get(member.name)
+        terminal = Terminal(route if route and route.destination else None)
+        yield _Host(own.label if own else member.name, file, terminal if is_reached else None)
 
 
-def _why_not_copied(new: Corosync, names: Sequence[str], terminals: dict[str, Terminal]) -> str:
+def _is_sample(file: Corosync) -> bool:
+    """Returns whether a file has only a loopback address, as Debian's sample, which calls any host node1."""
+    addresses = [parse(entry.text) for node in file.nodes for entry in node.addresses.values()]
+    return len(addresses) == 1 and isinstance(addresses[0], IpLiteral) and addresses[0].loopback
+
+
+def _why_not_copied(
+    new: Corosync, names: Sequence[str], leaving: Sequence[str], hosts: Sequence[_Host]
+) -> str:
     if has_mask(new.text("totem.key") or ""):
         return "totem.key is masked, and the stars would become the key"
     if not is_plain_file(new.source):
         return "they need a file that has nothing but the configuration"
-    if not new.nodes or not all(name in terminals or is_host(name) for name in names):
+    if leaving:
+        return (
+            f"the change removes {listed(leaving)}. Check each removed node with hadoctor plan --stop,"
+            " and disable pacemaker and corosync there. Then follow the numbered steps above"
+        )
+    known = [host.name for host in hosts]
+    if shared := sorted({name for name in known if known.count(name) > 1}):
+        return f"several hosts have the name {listed(shared)}. Correct their host names or nodelists first"
+    reached = {host.name for host in hosts if host.terminal}
+    if not new.nodes or not all(name in reached or is_host(name) for name in names):
         return "the file does not have a name or address for each node"
     return ""

@@ -46,11 +46,14 @@ def load_steps(
     directory = f"/var/lib/hadoctor/plan-{time_stamp()}"
     uploads, take = terminal.send(new.file.source.name, f"{directory}/file")
     loaded = new.pacemaker.configuration if mode is LoadMode.REPLACE else result.after
+    query = sh('cibadmin --query --xpath "/cib[@epoch={}]"', int(_epoch(old)))
     prepare = terminal.as_root(
+        # The check comes first, so that pasting this again after the commit keeps the backup.
+        _unchanged_check(query),
         sh("umask 077 && mkdir -p {}", directory),
         take,
-        sh("cd {}", directory),
-        sh('cibadmin --query --xpath "/cib[@epoch={}]" > old.xml', int(_epoch(old))),
+        sh("cd {} && rm -f new.xml", directory),
+        sh("{} > old.xml", query),
         # Without a status, the crm shell sees no running resource.
         sh('CIB_file=old.xml cibadmin --replace --scope status --xml-text "<status/>"'),
         sh("cp old.xml draft.xml && export CIB_file=draft.xml"),
@@ -60,13 +63,13 @@ def load_steps(
         sh("mv draft.xml new.xml"),
     )
 
-    def push(base: str, wanted: str) -> tuple[Command]:
+    def push(base: str, wanted: str, *checks: Command) -> tuple[Command]:
         commit = (
             sh("pcs cluster cib-push {} diff-against={}", wanted, base)
             if shell is Shell.PCS
             else sh("crm_diff --no-version -o {} -n {} | cibadmin --patch --xml-pipe", base, wanted)
         )
-        return (terminal.as_root(sh("cd {}", directory), commit),)
+        return (terminal.as_root(*checks, sh("cd {}", directory), commit),)
 
     text = "Check that the CIB has not changed, and load the file into a copy of it"
     return ApplySteps(
@@ -74,13 +77,24 @@ def load_steps(
             Instruction(text, (*uploads, prepare), node=node),
             *map(Instruction, _removal_warnings(result, loaded)),
             *map(Instruction, _ended_pauses(result.before, result.after)),
-            Instruction("Commit the difference", push("old.xml", "new.xml"), node=node),
+            Instruction(
+                "Check the CIB again, and commit the difference",
+                push("old.xml", "new.xml", _unchanged_check(query)),
+                node=node,
+            ),
         ),
         (
             *map(Instruction, _ended_pauses(result.after, result.before)),
             Instruction("Revert the change of the CIB", push("new.xml", "old.xml"), node=node),
         ),
     )
+
+
+def _unchanged_check(query: Command) -> Command:
+    """Returns a command that fails with a sentence if the query for the plan's epoch finds nothing. A CIB
+    that cannot be read at all gives cibadmin's own message."""
+    refusal = sh('echo "The CIB has changed since this plan. Run hadoctor plan again." >&2; false')
+    return sh("cibadmin --query > /dev/null && ({} > /dev/null 2>&1 || ({}))", query, refusal)
 
 
 def _epoch(text: ConfigurationText) -> str:
@@ -97,6 +111,11 @@ def _why_not_loadable(new: ConfigurationText, old: ConfigurationText, mode: Load
         return "they can only load crm text, or a whole configuration in XML"
     if not is_plain_file(new.file.source):
         return "they need a file that has nothing but the configuration"
+    if mode is LoadMode.UPDATE and new.pacemaker.nodes:
+        return (
+            "crm can replace a node in an update, which ends its standby and deletes its attributes."
+            " Remove the node lines, or plan a whole configuration with --load replace"
+        )
     ids = {node.name: node.id for node in old.pacemaker.nodes}
     for node in new.pacemaker.nodes:
         if node.id and ids.get(node.name, node.id) != node.id:
