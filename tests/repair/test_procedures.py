@@ -157,6 +157,20 @@ def test_a_node_that_corosync_does_not_know_is_forgotten_by_hand() -> None:
     assert any("crm_node --force --remove 'old one'" in line for line in procedure.lines)
 
 
+@pytest.mark.real
+@pytest.mark.parametrize("shell", Shell)
+def test_a_failed_standby_ends_the_restart(shell) -> None:
+    site = ClusterContext("n1", ("n2",), all_are_members=True, pacemaker=True, shell=shell)
+    line = script(site, drain_restart(site, "n1")).steps[-1]
+    stand_ins = """PATH=/nonexistent
+    crm_standby() { echo standby; [ "$3" != --update ]; }
+    pcs() { echo standby; false; }
+    crm_resource() { echo continued; exit; }
+    """
+    done = subprocess.run(["/bin/bash", "-c", stand_ins + line], capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (1, "standby\n")
+
+
 @pytest.mark.parametrize("needs", Requires)
 def test_names_are_no_commands(needs: Requires) -> None:
     for line in printed(SITE, needs):

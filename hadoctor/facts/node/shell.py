@@ -4,9 +4,10 @@ procedures take all such commands from here."""
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from enum import Enum
 
-from hadoctor.command import Command, is_plain, sh
+from hadoctor.command import Command, is_plain, joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -235,15 +236,18 @@ class Shell(Enum):
         )
 
     def standby(self, node: str) -> Command:
+        """Returns `standby_commands` as one line."""
+        return joined(" && ", self.standby_commands(node))
+
+    def standby_commands(self, node: str) -> Iterator[Command]:
         """Moves all resources away from a node. `crm node standby` and `crm node online` are not used,
         because they succeed without doing anything if they cannot ping the node's name. The latter can
         leave a transient `standby=off`, which would override the new value."""
-        return self._command(
-            node,
-            crm="crm_standby --node {0} --update on && crm_standby --node {0} --lifetime reboot --delete",
-            pcs="pcs node standby {}",
-            tools="crm_standby --node {} --update on",
+        yield self._command(
+            node, pcs="pcs node standby {}", tools="crm_standby --node {} --update on"
         )
+        if self is Shell.CRM:
+            yield sh("crm_standby --node {} --lifetime reboot --delete", node)
 
     def online(self, node: str) -> Command:
         """Ends `standby`."""

@@ -216,17 +216,18 @@ class ShellWriter(NamedTuple):
         shell = self.cluster.shell
         if isinstance(action, OnStandby):
             name = self.cluster.uname(action.node) or "NODE"
-            begin, end = shell.standby(name), [shell.online(name)]
+            # `set -e` would ignore a failure on the left of `&&`.
+            begin, end = list(shell.standby_commands(name)), [shell.online(name)]
             if self.cluster.primaries:
                 yield from self._wait_for_replica(name)
         else:
-            begin = shell.set_property("maintenance-mode", "true")
+            begin = [shell.set_property("maintenance-mode", "true")]
             end = (
                 []
                 if self.cluster.maintenance
                 else [shell.set_property("maintenance-mode", "false")]
             )
-        yield from map(self._run_tool, (begin, _WAIT_FOR_IDLE))
+        yield from map(self._run_tool, (*begin, _WAIT_FOR_IDLE))
         for step in action.actions:
             if isinstance(step, WhileStopped):
                 yield from self._restart(step)
