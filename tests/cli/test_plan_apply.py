@@ -375,6 +375,16 @@ def test_the_removal_of_a_node_has_no_commands(cli, write):
     assert "plan --stop" in steps["steps"][0]["text"]
 
 
+@pytest.mark.real
+def test_no_node_is_added_before_a_fence_device_that_has_no_commands(cli, write):
+    part = "node 3: n3\nprimitive fence-n3 stonith:fence_dummy params pcmk_host_list=n3\n"
+    directory = write({"new.conf": THREE_NODES.replace("two_node: 1", ""), "part.crm": part})
+    shutil.copytree(DEMO / "before", directory / "facts")
+    steps = plan(cli, "new.conf part.crm --against facts --load update")["apply"]
+    assert commands(steps["steps"] + steps["way_back"]) == []
+    assert "run plan again for corosync.conf" in steps["steps"][-1]["text"]
+
+
 def steps_with_third_host(cli, monkeypatch, its_file):
     """Returns the steps that add n3, as if hadoctor had reached each host as admin@HOST.example."""
     text = Path("facts/n2.json").read_text()

@@ -60,6 +60,9 @@ def combined_steps(
     if any(parts[program].outcome > PlanOutcome.DISRUPTIVE for program in programs):
         return ApplySteps()
     ordered = [steps[program] for program in programs if program in steps]
+    if ordered[1:] and _is_refusal(ordered[0]) and _has_commands(ordered[1]):
+        later = Instruction("Make that change first, and then run plan again for corosync.conf.")
+        return ApplySteps((*ordered[0].steps, later))
     return ApplySteps(
         tuple(step for part in ordered for step in part.steps),
         tuple(step for part in reversed(ordered) for step in part.way_back),
@@ -68,6 +71,14 @@ def combined_steps(
 
 def no_commands(subject: str, why: str) -> ApplySteps:
     return ApplySteps((Instruction(f"hadoctor prints no commands for {subject}, because {why}."),))
+
+
+def _is_refusal(part: ApplySteps) -> bool:
+    return bool(part.steps) and not _has_commands(part)
+
+
+def _has_commands(part: ApplySteps) -> bool:
+    return any(step.commands for step in part.steps)
 
 
 def time_stamp() -> str:
