@@ -16,13 +16,13 @@ from hadoctor.model.public.parts import Part, comment, withheld
 from hadoctor.model.public.vocabulary import intended_word, ordinary_words
 
 _ALL = maxsize
-_CONSTRAINTS = "constraint location colocation collocation order rsc_ticket ticket rule"
+_CONSTRAINTS = "constraint location colocation collocation order rsc_ticket ticket rule".split()
 _LISTS = (
     "fencing_topology level role acl acl_target acl_group user tag ms master node clone promotable"
     " group bundle auth setup"
 )
 _NAMES_AFTER = {
-    **dict.fromkeys(f"{_CONSTRAINTS} {_LISTS}".split(), _ALL),
+    **dict.fromkeys((*_CONSTRAINTS, *_LISTS.split()), _ALL),
     **dict.fromkeys(("primitive", "rsc_template", "create", "alert", "monitor"), 2),
     **dict.fromkeys(("update", "op", "operations", "recipient"), 1),
     **dict.fromkeys(("params", "meta", "attributes", "utilization", "op_params", "to"), 0),
@@ -73,6 +73,9 @@ _SYNTAX = (
     r"(?:ocf|lsb|systemd|service|stonith|ref|tag):[\w:./@-]+|fence_\w+|[\w-]+:|@[\w:-]+"
 )
 """Matches punctuation, the ID that `pcs config` appends, an agent, the ID of attributes, and a reference."""
+_STATEMENT_TAG = re.compile(rb"\{%.*|<%[^=].*|#+")
+_PROGRAM = re.compile(r"(?:[\w/]*/)?(?:pcs|crm)")
+_OPTION = re.compile(r"(?:--?|\xe2\x80[\x90-\x94])(?!(?i:inf))[A-Za-z]")
 _VALUE_IN_LISTING = re.compile(rb"[ \t]*(Description|Value|[a-z][\w.-]*): +([^\r\n]*)")
 
 
@@ -152,7 +155,7 @@ class _Reader:
                 return
             if token["comment"]:
                 self._parts += comment(data, *token.span("comment"))
-            elif token["word"] and not re.fullmatch(rb"\{%.*|<%[^=].*|#+", token["word"]):
+            elif token["word"] and not _STATEMENT_TAG.fullmatch(token["word"]):
                 if begins_line:
                     self._begin_line(token, is_indented=token.start() > position)
                 self._word(*token.span())
@@ -197,7 +200,7 @@ class _Reader:
         elif self._is_constraint and re.fullmatch(r"(?:\w+:)?(?:eq|ne)", text):
             # The other operators compare numbers, versions and dates.
             self._compared_attribute = previous
-        elif re.fullmatch(r"(?:[\w/]*/)?(?:pcs|crm)", text):
+        elif _PROGRAM.fullmatch(text):
             self.begin_command()
         elif raw == b"=":
             self._awaited = awaited or previous
@@ -205,9 +208,9 @@ class _Reader:
             self._pair(pair[1].decode("latin-1") or awaited or "", pair, end)
         elif awaited is not None and text not in _NAMES_AFTER and not text.startswith("--"):
             self._value(awaited, start, end)
-        elif re.match(r"(?:--?|\xe2\x80[\x90-\x94])(?!(?i:inf))[A-Za-z]", text) and " " not in text:
+        elif _OPTION.match(text) and " " not in text:
             self._option(text, start, end)
-        elif " " in re.sub(_TAG.decode(), "", text) and self._holds_statement(text):
+        elif " " in text and " " in re.sub(_TAG.decode(), "", text) and self._holds_statement(text):
             self.read(start + 1, end - raw.endswith((b'"', b"'")), is_one_statement=True)
         else:
             self._bare_word(text, start, end)
@@ -308,7 +311,7 @@ class _Reader:
         if keyword == "to" and not self._is_constraint:
             self._awaited = "recipient"
         self._keywords.append(keyword)
-        self._is_constraint |= keyword in _CONSTRAINTS.split()
+        self._is_constraint |= keyword in _CONSTRAINTS
         self._last_parameter = ""
 
     def _name(self, start: int, end: int) -> None:

@@ -60,7 +60,8 @@ _MOUNT_OPTION = (
     rb"|mountpoint|(?:[ug]id|(?:nfs)?vers|[rw]size|timeo|retrans)=[\d.]+"
     rb"|(?:no_)?(?:root_squash|all_squash|subtree_check)|subvol(?:id)?=[^\s\"',]*)(?![^\s\"',])"
 )
-_PAIR = rb"(?<![\w.-])-{0,2}([A-Za-z][\w.-]{0,99})="
+_NEXT_PAIR = re.compile(rb"\s-{0,2}([A-Za-z][\w.-]{0,99})=")
+_URL = re.compile(rb"://([^/?\s@]*@)?[^/?\s]*/?([^?\s]*\??)")
 
 
 def _normalized(name: str) -> str:
@@ -102,7 +103,12 @@ def known_name(name: str) -> str:
     name = _normalized(name)
     if name in _public_names() or name in _agent_parameters():
         return name
-    return intended_word(name, (*_agent_parameters(), *sorted(_public_names())))
+    return intended_word(name, _all_names())
+
+
+@cache
+def _all_names() -> tuple[str, ...]:
+    return (*_agent_parameters(), *sorted(_public_names()))
 
 
 @lru_cache(maxsize=1024)
@@ -153,7 +159,7 @@ def _end_of_public_text(data: bytes, name: str, start: int, end: int) -> int:
     """Returns where a public value continues with something else: the path or query of a URL, or a further
     parameter after a quote that was not closed."""
     ends = [end]
-    if url := re.compile(rb"://([^/?\s@]*@)?[^/?\s]*/?([^?\s]*\??)").search(data, start, end):
+    if url := _URL.search(data, start, end):
         is_web = data.endswith((b"http", b"https"), start, url.start())
         hides_path = is_web and name not in _PUBLIC_URLS
         if is_web and url[1]:
@@ -161,7 +167,7 @@ def _end_of_public_text(data: bytes, name: str, start: int, end: int) -> int:
         elif hides_path or url[2].endswith(b"?"):
             ends.append(url.start(2) if hides_path else url.end(2))
     if not name.endswith(("map", "list")):
-        for pair in re.compile(rb"\s" + _PAIR).finditer(data, start, end):
+        for pair in _NEXT_PAIR.finditer(data, start, end):
             if not has_public_value(pair[1].decode()):
                 ends.append(pair.end())
     if name.endswith(("script", "scripts")) and (

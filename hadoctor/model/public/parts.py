@@ -29,6 +29,8 @@ class Part(NamedTuple):
 
 def withheld(data: bytes, start: int, end: int) -> Iterator[Part]:
     """Yields the parts that withhold a range, except the names of variables."""
+    if start == end:
+        return
     for placeholder in re.compile(_PLACEHOLDER).finditer(data, start, end):
         yield from _unless_empty(data, Part(start, placeholder.start()))
         start = placeholder.end()

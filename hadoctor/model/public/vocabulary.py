@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
-from functools import cache
+from functools import cache, lru_cache
 
 from hadoctor.util.edit_distance import edit_distance
 from hadoctor.util.package_files import read_text
@@ -19,17 +18,28 @@ def ordinary_words() -> frozenset[str]:
     return frozenset(read_text(os.path.join(os.path.dirname(__file__), "words.txt")).split())
 
 
-def intended_word(word: str, known: Iterable[str]) -> str:
+def intended_word(word: str, known: tuple[str, ...]) -> str:
     """Returns the known word of which `word` is a misspelling, or an empty string.
 
     Short words must have the same letters, because many differ in only one, such as `pin` and `pid`."""
-    letters = set(word)
-    for candidate in known:
-        length = max(len(word), len(candidate))
-        typos = 1 if length < 9 else 2
-        is_near = abs(len(word) - len(candidate)) <= typos and (
-            len(letters.difference(candidate)) <= typos if length > 4 else letters == set(candidate)
-        )
+    letters = frozenset(word)
+    for candidate, its_letters, length, typos in _of_similar_length(known, len(word)):
+        is_near = len(letters - its_letters) <= typos if length > 4 else letters == its_letters
         if is_near and edit_distance(word, candidate) <= typos:
             return candidate
     return ""
+
+
+@lru_cache(maxsize=256)
+def _of_similar_length(
+    known: tuple[str, ...], word_length: int
+) -> list[tuple[str, frozenset[str], int, int]]:
+    """Returns the candidates for a word, each with its letters, the greater length of the two, and the
+    number of typos that this length allows."""
+    candidates = []
+    for candidate in known:
+        length = max(word_length, len(candidate))
+        typos = 1 if length < 9 else 2
+        if abs(word_length - len(candidate)) <= typos:
+            candidates.append((candidate, frozenset(candidate), length, typos))
+    return candidates
