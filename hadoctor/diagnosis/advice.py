@@ -204,7 +204,7 @@ def _with_peers_examined(reported: Reported) -> Reported:
 
     Its own explanation is then obsolete, as it was only an assumption. If the missing nodes outnumber the
     reporting ones, the reporting nodes are the ones that dropped out."""
-    why = f"no finding on {listed(reported.on)} is certain to explain this; the cause may be in the network"
+    why = f"no finding on {listed(reported.on)} clearly explains this; the cause may be in the network"
     if 0 < len(reported.affects) < len(reported.on):
         reported = reported._replace(on=reported.affects, affects=reported.on)
     return reported._replace(finding=reported.finding._replace(why=why))
@@ -277,7 +277,9 @@ def _with_wait_named(cause: Cause) -> Cause:
     waits = any(isinstance(item.finding.data, WaitsForAll) for item in cause.consequences)
     if not waits or causal_role(root).shows != Condition.NODE_ABSENT:
         return cause
-    wait = "corosync gives no quorum after its start until it has seen all nodes (wait_for_all)"
+    wait = (
+        "after starting, corosync will not grant quorum until it has seen all nodes (wait_for_all)"
+    )
     finding = root.finding._replace(message=f"{wait}, and {root.finding.message}")
     return cause._replace(finding=root._replace(finding=finding))
 

@@ -27,7 +27,9 @@ class HostsMapping(NamedTuple):
 class Hosts:
     """The names in a hosts file. The file is parsed when a rule first asks for a name."""
 
-    ABSENT = "needs the node's hosts file, as 'hosts' next to corosync.conf or in the folder above"
+    ABSENT = (
+        "needs the node's hosts file, as 'hosts' next to corosync.conf or in the parent directory"
+    )
 
     def __init__(self, source: Source) -> None:
         self.source = source

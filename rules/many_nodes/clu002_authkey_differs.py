@@ -115,7 +115,7 @@ def authkey_differs(peers: Peers) -> Findings:
             _format_message(groups),
             at,
             notes,
-            why="each side forms its own ring"
+            why="nodes with different keys cannot communicate, so each side forms its own ring"
             if encrypted
             else "turning encryption on would split the cluster",
             severity=None if encrypted else Severity.WARNING,
@@ -133,7 +133,7 @@ def authkey_differs(peers: Peers) -> Findings:
             yield Finding(
                 f"{peer.name} has no corosync key, unlike {', '.join(holder.name for holder, _ in keys)}",
                 peer.evidence(peer.corosync.text("totem.keyfile") or AUTHKEY, "does not exist"),
-                why="corosync does not start there"
+                why="corosync will not start on that node"
                 if encrypted
                 else "turning encryption on would cut that node off",
                 severity=None if encrypted else Severity.WARNING,

@@ -104,7 +104,7 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 notes,
                 why=WHY_SPLIT
                 if name in SPLITTING_SETTINGS
-                else "one node declares others lost while the rest still waits for them",
+                else "one node may declare a peer lost while the other nodes are still waiting",
                 severity=None if name in SPLITTING_SETTINGS else Severity.WARNING,
                 fix=guided(_remedy(name, list(by_peer))),
                 about=minority_nodes(groups),
@@ -120,7 +120,8 @@ def _remedy(name: str, peers: list[Peer]) -> str:
     }
     if name not in SPLITTING_SETTINGS and len(sizes) > 1:
         return in_order(
-            "it grows with the number of nodes, which differs: give all nodes the same nodelist,"
+            "the value grows with the number of nodes, and the nodelists differ. Give all nodes"
+            " the same nodelist,"
             " and reload it with",
             FIX_COMMAND,
         )

@@ -46,7 +46,7 @@ from hadoctor.source import Span
 
 from ._sides import node_things
 
-FIX = guided("give each host the name and the addresses of its own entry")
+FIX = guided("give each host the name and addresses from its own nodelist entry")
 
 
 @rule(
@@ -71,7 +71,7 @@ def nodeid_conflict(peers: Peers) -> Findings:
                     Note(first_at, hosts[0][0].name),
                     *(Note(at, peer.name) for peer, at in others[:-1]),
                 ),
-                why="both send with this ID, so the ring keeps breaking",
+                why="the hosts send packets with the same ID, so the ring keeps breaking",
                 fix=FIX,
                 about=node_things(peer for peer, _ in hosts),
             )

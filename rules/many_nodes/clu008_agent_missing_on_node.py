@@ -83,6 +83,8 @@ def agent_missing_on_node(peers: Peers) -> Findings:
                 cib_peer.place(resource.id_at),
                 tuple(Note(at, "not installed") for at in spans),
                 why="the resource cannot run there if the other nodes fail",
-                fix=guided("install it on all nodes, or ban the resource from the others"),
+                fix=guided(
+                    "install it on all nodes, or ban the resource from the nodes that lack it"
+                ),
                 about=(*node_things(missing_on), *resources(resource.id)),
             )

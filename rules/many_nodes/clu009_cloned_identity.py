@@ -54,7 +54,7 @@ from hadoctor.source import Span
 from ._sides import node_things
 
 MACHINE_ID = "machine-id"
-FIX = guided("give each host its own")
+FIX = guided("give each host a unique value")
 
 
 @rule(
@@ -84,7 +84,7 @@ def cloned_identity(peers: Peers) -> Findings:
             f"{listed(peer.name for peer in copied)} have the same {listed(shown)}",
             owners[shared[0]][last],
             notes,
-            why="one host is probably a copy of the other",
+            why="one host was probably cloned from the other",
             severity=Severity.WARNING if {kind for kind, _ in shared} == {MACHINE_ID} else None,
             fix=FIX,
             about=node_things(copied),

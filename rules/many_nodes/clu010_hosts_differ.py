@@ -77,7 +77,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
-FIX = guided("write the same lines into the hosts file of all nodes")
+FIX = guided("put the same entries in the hosts file on all nodes")
 
 
 @rule(

@@ -46,7 +46,7 @@ from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml_output import canonical
 
 VERSION_ATTRIBUTES = ("admin_epoch", "epoch")
-FIX = guided("choose one of them, and load it while the other nodes are stopped")
+FIX = guided("choose one of the CIBs, and load it while the other nodes are stopped")
 
 
 @rule("CLU013", severity=Severity.ERROR, when=When.NOW_WITHOUT_OUTAGE)

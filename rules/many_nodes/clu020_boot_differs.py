@@ -85,7 +85,8 @@ def _boot_finding(groups: tuple[ValueGroup, ...], names: list[str]) -> Finding:
             groups,
             lambda peer: peer.evidence(command, "enabled" if peer in enabled.peers else "disabled"),
         ),
-        why=f"after a reboot the node {EFFECT_IF_NOT_STARTED[names[0]]} until somebody starts {listed(names)}",
+        why=f"after a reboot, the node {EFFECT_IF_NOT_STARTED[names[0]]} until somebody starts"
+        f" {listed(names)}",
         fix=guided(instruction("", sh("systemctl enable -- {}", names), node=disabled.names)),
         about=(*node_things(disabled.peers), *map(daemon, names)),
     )

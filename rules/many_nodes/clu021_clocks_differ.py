@@ -88,7 +88,7 @@ def clocks_differ(peers: Peers) -> Findings:
             )
         elif peer not in agreeing[reference_peer]:
             yield Finding(
-                f"the clock of {peer.name} is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
+                f"{peer.name}'s clock is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
                 f" {'ahead of' if ahead > 0 else 'behind'} {list_names(agreeing[reference_peer])}",
                 at,
                 (Note(_clock_evidence(reference_peer, clocks[reference_peer]), ""),),

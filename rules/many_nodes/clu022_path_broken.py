@@ -214,7 +214,7 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
             ),
         )
     return (
-        "corosync runs on both ends, so the packets are lost on the way",
+        "corosync is running on both ends, so the packets are lost on the way",
         f"check the cable, switch port and VLAN of {list_names(failure.suspected_peers)}, and any firewall in between",
     )
 

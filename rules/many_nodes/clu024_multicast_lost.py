@@ -118,7 +118,8 @@ def multicast_lost(peers: Peers) -> Findings:
         yield Finding(
             f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between_phrase}",
             failure.ends[0].evidence("ping", "the other nodes answer"),
-            why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
+            why="corosync is running on these nodes and unicast gets through, but they do not"
+            " form one ring",
             fix=_unicast_fix(failure.ends[0].corosync),
             about=(*node_things(failure.suspected_peers), *links(*peers.links)),
             data=failure.paths(exact=False),

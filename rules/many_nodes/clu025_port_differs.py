@@ -74,7 +74,7 @@ def port_differs(peers: Peers) -> Findings:
             stale = listed(peer.name for peer in ports if ports[peer] != configured[peer])
             files_agree = len(set(configured.values())) == 1 and all(configured.values())
             restart = in_order(
-                f"the files have the same port already: restart the cluster services on {stale} with",
+                f"the files already have the same port, so restart the cluster services on {stale} with",
                 FIX_COMMAND,
             )
             yield Finding(

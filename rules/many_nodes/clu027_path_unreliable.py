@@ -87,7 +87,7 @@ def path_unreliable(peers: Peers) -> Findings:
             yield Finding(
                 f"link {link} {defects} {failure.between_phrase}",
                 failure.ends[0].evidence("corosync-cmapctl -m stats"),
-                why="if it gets worse while the cluster depends on this link, nodes drop out",
+                why="if it gets worse while the cluster depends on this link, nodes will drop out",
                 fix=guided(fix),
                 about=(*node_things(failure.suspected_peers), *links(link)),
                 data=failure.paths(),

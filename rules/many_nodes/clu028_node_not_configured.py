@@ -56,11 +56,11 @@ def node_not_configured(peers: Peers) -> Findings:
         stack = peer.get(Stack)
         if isinstance(stack, Stack) and stack.corosync is not None:
             continue  # RUN027 reports this.
-        fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"
+        fix = f"copy corosync.conf and the authkey to {peer.name}, or remove the node from the nodelist"
         yield Finding(
             f"{peer.name} has no corosync.conf, but is in the nodelist of {list_names(peers.members)}",
             peer.evidence(COROSYNC_CONF, "does not exist"),
-            why="it cannot join, and its vote is missing",
+            why="the node cannot join, and its vote is missing",
             fix=guided(fix),
             about=node_things((peer,)),
         )

@@ -91,7 +91,8 @@ def running_key_differs(peers: Peers) -> Findings:
             yield Finding(
                 f"corosync on {names} still runs with the old key: the key file is newer than the daemon",
                 _rejection(outdated[0], peers),
-                why="the packets arrive but are rejected; copying a key does not change a running daemon",
+                why="the packets arrive but are rejected. Copying a key does not affect a running"
+                " corosync",
                 fix=guided(f"restart the cluster services on {names} with", FIX_COMMAND),
                 about=node_things(outdated),
                 data=paths,
@@ -100,7 +101,7 @@ def running_key_differs(peers: Peers) -> Findings:
         culprit = (
             failure.common_node.name
             if failure.common_node
-            else "the node that runs with the old ones"
+            else "the node that still uses the old ones"
         )
         fix = in_order(
             "give all nodes the same key and settings, then restart the cluster services on"
@@ -112,7 +113,7 @@ def running_key_differs(peers: Peers) -> Findings:
             if failure.common_node
             else f"corosync runs with different keys or ciphers on {list_names(failure.ends)}",
             _rejection(failure.ends[0], peers),
-            why="the packets arrive but are rejected; copying a key does not change a running daemon",
+            why="the packets arrive but are rejected. Copying a key does not affect a running corosync",
             fix=guided(fix),
             about=node_things(failure.suspected_peers),
             data=paths,

@@ -92,7 +92,7 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
             continue
         ignored = all(is_bindnetaddr_overridden(peer.corosync, link) for peer in networks)
         yield Finding(
-            f"bindnetaddr names different networks: {format_groups(groups)}",
+            f"bindnetaddr specifies different networks: {format_groups(groups)}",
             *group_locations(groups, spans.__getitem__),
             why="corosync uses the nodelist instead, so this has no effect"
             if ignored

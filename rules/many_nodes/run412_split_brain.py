@@ -47,7 +47,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     layer="quorum",
     when=When.NOW,
     finds=Condition.SPLIT_BRAIN_POSSIBLE,
-    advice="stop the cluster on all sides but one, then repair the connection",
+    advice="stop the cluster in all partitions but one, then repair the connection",
 )
 def split_brain(peers: Peers) -> Findings:
     partitions = quorate_partitions(peers)
@@ -55,5 +55,5 @@ def split_brain(peers: Peers) -> Findings:
         yield Finding(
             describe_split(partitions),
             partitions[0][0].evidence("corosync-quorumtool -s", "Quorate: Yes"),
-            why="each side may run the resources and change shared data",
+            why="each partition may run the resources and change shared data",
         )

@@ -103,9 +103,10 @@ def standby_port_blocked(peers: Peers) -> Findings:
                 if closed is None:
                     continue
                 finding = Finding(
-                    f"the firewall of {standby.name} blocks tcp/{closed.port}, the port of '{name}'",
+                    f"the firewall on {standby.name} blocks tcp/{closed.port}, the port of '{name}'",
                     at=standby.evidence(closed.rule.place, closed.rule.text),
-                    why=f"after a failover from {active.name} to {standby.name}, clients get no answer",
+                    why=f"after a failover from {active.name} to {standby.name}, clients will get"
+                    " no answer",
                     fix=guided(f"on {standby.name}, accept tcp/{closed.port} as on {active.name}"),
                     about=(node(standby.name), *resources(name)),
                 )
@@ -113,7 +114,8 @@ def standby_port_blocked(peers: Peers) -> Findings:
                     others = cib_names(peers.members) - standby.names
                     finding = finding._replace(
                         message=f"{finding.message}, for some sources that {active.name} accepts",
-                        why=f"after a failover to {standby.name}, clients at those addresses get no answer",
+                        why=f"after a failover to {standby.name}, clients at those addresses will"
+                        " get no answer",
                         data=DifferingSettings((name,), (others, standby.names)),
                     )
                 yield finding

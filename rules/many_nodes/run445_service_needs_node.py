@@ -118,9 +118,10 @@ def service_needs_node(peers: Peers) -> Findings:
                     f"'{resource.id}' on {user.name} needs the server {use.endpoint},"
                     f" which runs only on {server.name}",
                     at=use.at,
-                    why=f"the cluster does not move that server, so requests fail without {server.name}",
+                    why="the cluster does not move that server, so requests will fail without"
+                    f" {server.name}",
                     fix=guided(
-                        "run that server on several nodes and name them all, or let the cluster move it"
+                        "run that server on several nodes and list them all, or let the cluster move it"
                         " with a virtual IP"
                     ),
                     about=resources(resource.id),

@@ -167,7 +167,7 @@ def _cause_and_remedy(path: PacketPath, paths: PacketPaths, interface: str) -> t
             ),
         )
     if path.dropped and _counter_grew(paths, "IpReasmFails", "Ip6ReasmFails"):
-        return "their fragments cannot be put together", "compare the MTU of all nodes and switches"
+        return "their fragments cannot be reassembled", "compare the MTU of all nodes and switches"
     if path.dropped:
         return (
             "a firewall rule, tc filter or BPF program on this node drops or redirects them",

@@ -114,8 +114,9 @@ def foreign_senders(
                 CAPTURE_ORIGIN,
                 f"{other_flows[0].source} sends to {other_flows[0].target} port {other_flows[0].port}",
             ),
-            why="a removed or new node has this one in its nodelist, or a node sends from another address",
+            why="a removed or new node has this node in its nodelist, or a node sends from"
+            " another address",
             severity=Severity.WARNING,
             fix=corrections.sender_fix([flow.source for flow in other_flows], absent)
-            or guided("compare corosync.conf on these hosts with the one here"),
+            or guided("compare corosync.conf on these hosts and on this node"),
         )

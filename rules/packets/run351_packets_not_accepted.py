@@ -82,7 +82,7 @@ def packets_not_accepted(
             group.capture_evidence(
                 f"{path.passed_firewall} from {path.route.peer} passed the firewall"
             ),
-            why="knet sends from the port that it sends to, and udp and udpu from another one",
+            why="knet uses the same source and destination port, while udp and udpu use different ports",
             fix=COMPARE_FIX,
             about=group.about,
             data=path,

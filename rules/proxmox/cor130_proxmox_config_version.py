@@ -62,7 +62,8 @@ def proxmox_config_version(corosync: Corosync, proxmox: Proxmox) -> Findings:
         yield Finding(
             f"config_version is {entry.number}, but Proxmox VE reads {proxmox_version}",
             at=at,
-            why="it takes the first one, even from a comment, and skips nodes that have a higher one",
+            why="Proxmox VE uses the first config_version, even in a comment, and skips nodes"
+            " that have a higher one",
             severity=Severity.WARNING,
             fix=guided("keep only one config_version in the text"),
         )
@@ -70,6 +71,6 @@ def proxmox_config_version(corosync: Corosync, proxmox: Proxmox) -> Findings:
         yield Finding(
             "Proxmox VE needs a config_version above 0",
             at=at,
-            why="without it, changes to the file do not reach the nodes",
+            why="without it, changes to the file will not reach the nodes",
             fix=guided("set a config_version above that of every node"),
         )

@@ -52,7 +52,7 @@ def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
         yield Finding(
             "Proxmox VE cannot parse the file from here on",
             at=Span(corosync.source, *word.span()),
-            why="its parser is stricter than corosync's: pvecm cannot read or change the cluster",
+            why="its parser is stricter than corosync's, so pvecm cannot read or change the cluster",
             fix=guided(remedy),
         )
 

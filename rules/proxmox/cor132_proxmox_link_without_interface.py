@@ -68,6 +68,6 @@ def proxmox_link_without_interface(corosync: Corosync, proxmox: Proxmox) -> Find
             yield Finding(
                 f"link {number} has no interface section",
                 at=entry.span,
-                why="Proxmox VE refuses to add nodes to this cluster",
+                why="Proxmox VE will refuse to add nodes to this cluster",
                 fix=guided(f"add an interface section with linknumber: {number} to totem"),
             )

@@ -78,7 +78,8 @@ def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findin
             f"a new membership takes {membership_ms // 1000} s, but the HA watchdog fires after"
             f" {(WATCHDOG_MS - UPDATE_MS) // 1000} to {WATCHDOG_MS // 1000} s",
             at=entry.span if entry else corosync.place("totem"),
-            why=f"if one node fails, Proxmox VE {'resets' if membership_ms >= WATCHDOG_MS else 'may reset'}"
+            why="if one node fails, Proxmox VE"
+            f" {'will reset' if membership_ms >= WATCHDOG_MS else 'may reset'}"
             " all nodes that have HA guests",
             fix=guided(_advice(corosync)),
         )

@@ -19,7 +19,7 @@ from hadoctor.thing import node, resources
 NOTES_MAX = 5
 _CORRECTIONS = {
     NeedKind.MEMBERSHIP: "add the user to {}",
-    NeedKind.CERTIFICATE: "replace {} by a valid one",
+    NeedKind.CERTIFICATE: "replace {} with a valid one",
     NeedKind.HOST: "correct /etc/hosts or the DNS settings, so that {} resolves",
     NeedKind.SERVER: "check the route, the firewalls and the server itself, so that {} answers",
 }
@@ -76,11 +76,11 @@ def _correction(obstacle: StartObstacle) -> str:
     if need.kind is NeedKind.PORT and not need.value:
         return f"configure that port, as {need.origin} does on {obstacle.active_node}"
     if need.kind is NeedKind.PORT:
-        return f"end what listens on port {need.name}, and disable its unit if it has one; or give it another port"
+        return f"stop the process that listens on port {need.name} and disable its unit if it has one, or give it another port"
     if need.kind is NeedKind.ADDRESS:
-        return f"correct {need.origin}: use the node's own address, or a floating one"
+        return f"correct {need.origin}: use the node's own address, or a virtual IP"
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
-        return f"give {need.subject} the same ID as on {obstacle.active_node}, and adapt the owner of its local files"
+        return f"give {need.subject} the same ID as on {obstacle.active_node}, and update the owner of its local files"
     if need.kind in _CORRECTIONS:
         return _CORRECTIONS[need.kind].format(need.subject) + comparison
     if need.lines:

@@ -25,9 +25,9 @@ class TroubleKind(Enum):
     ACTIVE_ON_SEVERAL_NODES = "is active on several nodes"
     FAILED = "has failed"
     STOPPED = "is stopped"
-    FAILED_STATE_UNKNOWN = "has failed, and may or may not run now"
+    FAILED_STATE_UNKNOWN = "has failed, and may or may not be running"
     ORPHANED = "is no longer configured"
-    BANNED = "may not run on some nodes any more"
+    BANNED = "can no longer run on some nodes"
     RECOVERED = "failed earlier"
 
 

@@ -50,16 +50,16 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 COMMAND = "corosync-quorumtool -s"
-ADVICE = in_order("bring the missing nodes back; on each", sh("hadoctor diagnose"))
+ADVICE = in_order("bring the missing nodes back. On each of them, run", sh("hadoctor diagnose"))
 FIX = guided(
     ADVICE,
     with_all_nodes=in_order(
-        "bring the missing nodes back; on each", sh("systemctl status corosync")
+        "bring the missing nodes back. On each of them, run", sh("systemctl status corosync")
     ),
 )
 ONE_OF_TWO = (
-    "this node has no quorum: one of two nodes needs two_node or a quorum device, and with two_node"
-    " it waits for the other after a start (wait_for_all)"
+    "this node has no quorum: one node out of two needs two_node or a quorum device, and with"
+    " two_node it waits for the other node after starting (wait_for_all)"
 )
 ONE_OF_TWO_FIX = guided("look for 'two_node: 1' in corosync.conf; it is only safe with fencing")
 
@@ -144,7 +144,9 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
 def _wait_for_all_advice(missing: list[str], group: str, pacemaker: Pacemaker | Unknown) -> str:
     names = listed(missing) if missing else "the missing nodes"
     multicast = (
-        f"if it already runs there, the network may drop multicast to {group}" if group else ""
+        f"if it is already running there, the network may drop multicast to {group}"
+        if group
+        else ""
     )
     risks = "fencing may follow"
     if not isinstance(pacemaker, Unknown) and any(
@@ -155,7 +157,7 @@ def _wait_for_all_advice(missing: list[str], group: str, pacemaker: Pacemaker | 
         f"start the cluster on {names} with",
         FIX_COMMAND,
         multicast,
-        f"or, only after making sure that nothing runs there ({risks})",
+        f"or, only after making sure that nothing is running there ({risks})",
         sh("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"),
     )
 
@@ -170,7 +172,7 @@ def _no_quorum_reasons(
         yield f"it has just started and waits until it has seen all nodes (wait_for_all){missing_text}"
     else:
         needs_both = _needs_both(quorum, running)
-        why = ", as there is neither two_node nor a quorum device" if needs_both else ""
+        why = ", because there is neither two_node nor a quorum device" if needs_both else ""
         yield f"it has {quorum.total} of {quorum.expected} votes and needs {quorum.quorum}{why}{missing_text}"
     if "Qdevice" not in quorum.flags:
         nodelist_votes = sum(node.votes for node in running.nodes)
@@ -183,4 +185,4 @@ def _no_quorum_reasons(
         elif device.out_of_reach:
             yield f"the quorum device gives no vote ({device.state.lower()}, {device.host})"
         else:
-            yield f"the quorum device at {device.host} works, but does not vote for this part of the cluster"
+            yield f"the quorum device at {device.host} works, but does not vote for this partition"

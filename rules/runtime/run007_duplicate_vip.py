@@ -121,7 +121,8 @@ def duplicate_vip(interfaces: Interfaces, status: OwnStatus, pacemaker: Pacemake
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
             why="two hosts answer for the same address, so connections will break"
             if instances.nodes
-            else "the address was left behind: it collides when the resource starts elsewhere",
+            else "the address was left behind, and will cause a conflict when the resource starts"
+            " elsewhere",
             severity=Severity.ERROR if instances.nodes else Severity.WARNING,
             fix=guided(prefixed("if no service here uses it: ", advice)),
             about=resources(instances.id),

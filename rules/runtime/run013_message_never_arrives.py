@@ -90,16 +90,17 @@ def message_never_arrives(
     mtu = min((interface.mtu for interface in by_link.values() if interface.mtu), default=netmtu)
     fragments = f"netmtu is {netmtu} with an MTU of {mtu}, and the network loses the fragments"
     test = in_order(
-        "compare the MTU on all nodes (ip link) and of the switch. To test it",
+        "compare the MTU on all nodes (ip link) and on the switch. To test it",
         sh(
             "ping -M do -s {} PEER",
             max((interface.mtu for interface in by_link.values()), default=1500) - 28,
         ),
     )
     finding = Finding(
-        f"corosync repeated message {stuck.message} {stuck.times} times{duration}, but a member still lacks it",
+        f"corosync retransmitted message {stuck.message} {stuck.times} times{duration}, but a"
+        " member has still not received it",
         at=evidence(stuck.origin, stuck.line),
-        why="it is probably longer than the MTU on the way"
+        why="the message is probably larger than the path MTU"
         + (f" ({mtus})" if mtus else "")
         + "; all later messages wait for it",
         fix=guided(
@@ -115,7 +116,7 @@ def message_never_arrives(
             + (f" ({mtus})" if mtus else "")
             + "; all later messages wait",
             fix=guided("check the firewalls of the other nodes", prefixed("then ", test)),
-            guess="the firewall of another node drops it, or else that large packets are lost",
+            guess="another node's firewall drops the message, or large packets are lost",
             data=FailedWhileCutOff("corosync"),
         )
     yield finding

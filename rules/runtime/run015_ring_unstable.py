@@ -74,11 +74,11 @@ def ring_unstable(log: Log) -> Findings:
         return
     late_text = "links went down" if late.kind == "link-flaps" else "the token was late"
     finding = Finding(
-        f"the corosync ring broke {broken.times} times{_describe_period(broken)}; {late_text} {late.times} times, and"
-        f" messages were repeated {retransmits.times} times",
+        f"the corosync ring broke {broken.times} times{_describe_period(broken)}; {late_text}"
+        f" {late.times} times, and messages were retransmitted {retransmits.times} times",
         at=evidence(broken.origin, broken.line),
-        why="packets are lost or late on all links: check the switch, the cables and the load of the hosts;"
-        " the nodes are alive",
+        why="the nodes are alive, but packets are lost or late on all links. Check the switch,"
+        " the cables and the load on the hosts",
     )
     if was_paused_at(log, broken.last):
         finding = finding._replace(why=PAUSE_REASON, fix=guided(PAUSE_ADVICE))

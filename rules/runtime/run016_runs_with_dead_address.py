@@ -103,7 +103,8 @@ def runs_with_dead_address(
             at=evidence(
                 "corosync-cmapctl", f"runtime.members.{member.nodeid}.ip = {member.address}"
             ),
-            why=f"it resolved its name when it started; now the name points to {current.literal}"
+            why="corosync resolved its name when it started, but the name now points to"
+            f" {current.literal}"
             if current
             else "the other nodes cannot reach this node",
             fix=guided("restart corosync, on this node only, with", FIX_COMMAND)

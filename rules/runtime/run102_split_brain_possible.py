@@ -80,11 +80,11 @@ def split_brain_possible(
     if isinstance(quorum, QuorumState) and quorum.rival_ids:
         sides = sorted((sorted(quorum.quorate_ids), list(quorum.rival_ids)))
         ids = "; ".join(listed(map(str, side)) for side in sides)
-        advice = "stop the cluster on all sides but one, then repair the connection"
+        advice = "stop the cluster in all partitions but one, then repair the connection"
         yield Finding(
             f"split brain: separate partitions have quorum (node IDs {ids})",
             at=evidence("corosync-quorumtool -s", "Quorate: Yes"),
-            why="each side may run the resources and change shared data",
+            why="each partition may run the resources and change shared data",
             severity=Severity.ERROR,
             fix=guided(_KEEP_WRITES if _has_replicas(cluster) else advice),
             layer="quorum",
@@ -112,7 +112,8 @@ def _unfenced_loss(
     ):
         advice = f"stop the resources on {listed(absent)}, or cut the power there"
         yield Finding(
-            f"possible split brain: fencing is off, so {listed(absent)} may run the resources too",
+            f"possible split brain: fencing is disabled, so {listed(absent)} might also be running"
+            " the resources",
             at=evidence(lost.origin, lost.line),
             why="if two nodes use the same address or file system, connections will break and data will"
             " be corrupted",

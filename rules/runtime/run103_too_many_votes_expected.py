@@ -89,8 +89,8 @@ def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Finding
         yield Finding(
             f"corosync expects {quorum.expected} votes, but the cluster has only {nodes} nodes",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
-            why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
-            " that does not run",
+            why=f"quorum needs {quorum.quorum} votes: a removed node, or a quorum device that is"
+            " not running, is still counted",
             fix=guided(
                 f"{first_step}take the removed node out of corosync.conf on all nodes, and reload it"
                 " with",

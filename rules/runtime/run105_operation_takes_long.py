@@ -57,7 +57,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
         if operation.seconds > LONG_SECONDS and operation.node in cluster.online_names:
             name = without_instance_number(operation.resource)
             step: str = instruction(
-                "see what it waits for",
+                "see what it is waiting for",
                 sh("ps axf"),
                 sh("systemctl list-jobs"),
                 node=operation.node,
@@ -81,7 +81,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
                 message,
                 notes=tuple(notes),
                 at=crm_mon_evidence(f'id="{name}" task="{operation.task}" rc="193"'),
-                why="the cluster waits until it ends or times out"
+                why="the cluster will wait until the operation finishes or times out"
                 + ("; a failed stop can get the node fenced" if operation.task == "stop" else ""),
                 fix=guided(step),
                 about=resources(name),

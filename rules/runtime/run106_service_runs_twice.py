@@ -72,7 +72,7 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
             yield Finding(
                 f"{unit} is active on this node, but the cluster runs '{resource.id}' on {resource.nodes[0]}",
                 at=evidence("systemctl list-units", f"{unit} active"),
-                why="it runs twice, and the cluster does not notice",
+                why="the service is running twice, and the cluster does not notice",
                 fix=guided(step),
                 about=resources(resource.id),
             )

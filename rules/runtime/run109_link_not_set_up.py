@@ -52,7 +52,7 @@ SCTP_ADVICE = in_order(
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice=after_plan("correct what the message names; then restart corosync on this node"),
+    advice=after_plan("correct the error in the log message; then restart corosync on this node"),
 )
 def link_not_set_up(running: RunningMap, log: Log) -> Findings:
     sctp = any(

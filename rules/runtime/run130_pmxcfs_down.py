@@ -60,7 +60,7 @@ from hadoctor.thing import daemon, node
 _WHY = "without /etc/pve, this node cannot start or manage guests"
 _START = sh("systemctl reset-failed pve-cluster && systemctl start pve-cluster")
 _RESTART = instruction(
-    "restart pmxcfs; the guests keep running", sh("systemctl restart pve-cluster")
+    "restart pmxcfs (the guests will keep running)", sh("systemctl restart pve-cluster")
 )
 _LOG = sh("journalctl -u pve-cluster -n 30")
 _MOVE_STRAY_FILES = sh("mv --backup=numbered -T /etc/pve /etc/pve.unmounted")
@@ -98,8 +98,8 @@ def pmxcfs_down(
         yield Finding(
             f"pmxcfs no longer shares /etc/pve{f', because {full_disk.reason}' if full_disk else ''}",
             evidence(sh("corosync-cpgtool"), "pve_dcdb_v1 lacks this node"),
-            why="after a failed write to its database, it serves old files and blocks writes until its"
-            " restart",
+            why="after a failed write to its database, it serves old files and blocks writes"
+            " until it is restarted",
             about=_ABOUT,
             fix=guided(full_disk.steps, prefixed("then ", _RESTART))
             if full_disk
@@ -111,17 +111,17 @@ def pmxcfs_down(
             if state.is_frozen
             else "pmxcfs keeps /etc/pve read-only, although corosync has quorum",
             at,
-            why=f"{_WHY}; if it has HA guests, its watchdog resets it within a minute",
+            why=f"{_WHY}; if it has HA guests, its watchdog will reset it within a minute",
             about=_ABOUT,
             fix=guided(_RESTART),
         )
     elif state.is_separate:
         yield Finding(
-            "pmxcfs runs in local mode, so this node has an /etc/pve of its own",
+            "pmxcfs is running in local mode, so this node has its own separate /etc/pve",
             at,
             why="when it rejoins, one side's changes will be lost",
             about=_ABOUT,
-            fix=guided("save its /etc/pve; only then let it join again"),
+            fix=guided("back up its /etc/pve before you let it rejoin"),
         )
     if state.silent_peers:
         peers = listed(state.silent_peers)
@@ -185,7 +185,7 @@ def _damaged_database(state: Pmxcfs) -> _Obstacle | None:
     """An empty database only gets the files back from a node that still has them."""
     if not _has_logged(state, "pmxcfs-database"):
         return None
-    text = "set the database aside, so that pmxcfs gets a copy from the other nodes"
+    text = "move the database aside, so that pmxcfs gets a copy from the other nodes"
     keep = instruction(
         "keep the database", condition="if the disk was full, or you have restored it since"
     )

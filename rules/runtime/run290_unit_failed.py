@@ -59,7 +59,7 @@ def unit_failed(daemons: Daemons) -> Findings:
     for name in dict.fromkeys(names):
         if name not in WITH_OWN_RULE and daemons.failed(name):
             finding = reported_down_finding(
-                name, daemons, CONSEQUENCES.get(name, "what needs it does not work")
+                name, daemons, CONSEQUENCES.get(name, "anything that depends on it will not work")
             )
             yield finding._replace(
                 severity=Severity.ERROR if name in CONSEQUENCES else None,

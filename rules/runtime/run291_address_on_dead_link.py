@@ -87,7 +87,8 @@ def address_on_dead_link(host: SomeInterfaces, pacemaker: Pacemaker | Unknown) -
             yield Finding(
                 f"the additional address {local.literal} is on {local.interface}, which has no carrier",
                 at=at,
-                why="nobody reaches it, and a cluster only moves it if it monitors the link",
+                why="the address is unreachable, and a cluster will only move it if the link is"
+                " monitored",
                 fix=guided("check the cable and the switch port"),
                 about=(dead_interface,),
             )

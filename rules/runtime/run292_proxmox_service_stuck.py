@@ -37,8 +37,8 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
 
 WAITING_STATES = {
-    "fence": "it is only started elsewhere once a master with quorum has the lock of that node",
-    "recovery": "no node may run it: see its HA group or rules, and which nodes are online",
+    "fence": "it will only be started elsewhere once a master with quorum holds that node's lock",
+    "recovery": "no node is allowed to run it: check its HA group or rules, and which nodes are online",
 }
 
 
@@ -57,7 +57,7 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
             yield Finding(
                 message,
                 at=at,
-                why="it could not be started or stopped, and the HA manager no longer touches it",
+                why="it could not be started or stopped, and the HA manager no longer manages it",
                 fix=guided(
                     f"read its failed task on {service.node}; then",
                     disable,
@@ -72,7 +72,8 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 at=at,
                 why=WAITING_STATES[service.state],
                 fix=guided(
-                    "if it stays so, read on the master", sh("journalctl -u pve-ha-crm -n 50")
+                    "if the state does not change, read the log on the master",
+                    sh("journalctl -u pve-ha-crm -n 50"),
                 ),
                 about=about,
                 shows=Condition.RESOURCE_STOPPED,

@@ -69,7 +69,7 @@ def proxmox_manager_dead(
         yield Finding(
             f"the HA manager on {name} has stopped writing its status",
             at=evidence("ha-manager status", f"{dead.kind} {name} ({dead.state})"),
-            why=f"the node is off or cut off, {unit_name} does not run there, or its clock is wrong",
+            why=f"the node is off or cut off, {unit_name} is not running there, or its clock is wrong",
             fix=guided(
                 instruction("", sh("pvecm status"), sh("systemctl status {}", unit_name), node=name)
             ),

@@ -66,7 +66,7 @@ def ring_on_loopback(
     has_peers = isinstance(corosync, Corosync) and len(corosync.nodes) > 1
     if has_peers and isinstance(running, RunningMap) and running.is_package_sample:
         yield Finding(
-            "corosync still runs with the package's sample file, not with corosync.conf as it is now",
+            "corosync is still using the package's sample file, not the current corosync.conf",
             at=evidence("corosync-cmapctl", running.line("nodelist.node.0.ring0_addr")),
             why="it was started before the file was written, so this node is a cluster of its own",
             fix=guided("on each such node, restart the cluster with", FIX_COMMAND),
@@ -79,9 +79,9 @@ def ring_on_loopback(
     for ring in rings.links:
         if isinstance(literal := parse(ring.address), IpLiteral) and literal.loopback:
             yield Finding(
-                f"corosync runs on the loopback address {literal}",
+                f"corosync is running on the loopback address {literal}",
                 at=evidence("corosync", f"link {ring.link}: {ring.address}"),
-                why="no other node reaches it: its name resolves to that address, no interface fits"
-                " bindnetaddr, or it runs with the packaged example file",
+                why="no other node can reach this node: its name resolves to that address, no"
+                " interface matches bindnetaddr, or corosync is using the packaged example file",
                 about=links(ring.link),
             )

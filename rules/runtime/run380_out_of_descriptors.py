@@ -46,7 +46,9 @@ def out_of_descriptors(files: OpenFiles) -> Findings:
             f"{name} is out of file descriptors: {process.used} are open, and its limit is {process.limit}",
             at=evidence(f"/proc/{process.pid}/limits", f"Max open files {process.limit}"),
             why="it accepts no more clients",
-            fix=guided("raise the limit", command, "then keep it as LimitNOFILE in its unit"),
+            fix=guided(
+                "raise the limit", command, "then make it permanent with LimitNOFILE in its unit"
+            ),
             about=(daemon(name),),
             causes=Condition.COROSYNC_SILENT
             if name == "corosync"

@@ -51,5 +51,5 @@ from hadoctor.rule import Findings, When, rule
 def votes_differ_from_nodelist(health: Health) -> Findings:
     yield from health.findings(
         Invariant.QUORUM,
-        "quorum protects against a split brain only with the votes of the nodelist",
+        "quorum protects against a split brain only if the expected votes match the nodelist",
     )

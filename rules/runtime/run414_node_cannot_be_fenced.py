@@ -70,7 +70,7 @@ def node_cannot_be_fenced(health: Health) -> Findings:
     for finding in health.findings(Invariant.FENCING, why):
         if isinstance(finding.data, Breach) and finding.data.command == FENCE_TEST:
             yield finding._replace(
-                why="if it is lost, its resources stay down; with a wrong plug, they may run twice",
+                why="if it is lost, its resources will stay down; with a wrong plug, they may run twice",
                 fix=guided("check the device's address, login and plug, and the network to it"),
             )
         else:

@@ -82,7 +82,8 @@ def service_down(
             f"'{name}' is down, although Pacemaker shows it as running: {service.problem}",
             at=_evidence(service),
             notes=(last_lines,) if service.logged else (),
-            why="clients get no answer, and the cluster does not notice it: the resource has no monitor"
+            why="clients get no answer, and the cluster will not notice because the resource has"
+            " no monitor"
             if is_unwatched
             else "clients will get no answer until the next monitor notices the failure",
             fix=guided(_advice(service, readiness)),
@@ -92,10 +93,10 @@ def service_down(
 
 def _advice(service: RunningService, readiness: Readiness | Unknown) -> str:
     if service.frozen:
-        return "find out who suspended it, and continue its processes with the signal CONT"
+        return "find out who suspended it, and resume its processes with SIGCONT"
     if service.replicates:
         # A refresh would make the cluster forget which instance was the primary.
-        return "let the next monitor recover it, and do not start it by hand"
+        return "let the next monitor recover it, and do not start it manually"
     refresh = sh("crm_resource --refresh --resource={}", service.resource)
     needs = () if isinstance(readiness, Unknown) else readiness.needs.get(service.resource, ())
     if any(need.problem and need.prevents_start for need in needs):

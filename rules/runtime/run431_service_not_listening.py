@@ -90,12 +90,10 @@ def service_not_listening(
             continue
         if service.is_server and not service.listeners:
             yield Finding(
-                f"'{service.resource}' runs, but does not listen on any port or socket",
+                f"'{service.resource}' is running, but does not listen on any port or socket",
                 at=evidence("ss -lntup", "nothing"),
                 why="clients get no answer, although the monitor may succeed",
-                fix=guided(
-                    "read the log of the service, and check the addresses in its configuration"
-                ),
+                fix=guided("read the service's log, and check the addresses in its configuration"),
                 about=resources(service.resource),
             )
         elif service.addresses and not (
@@ -153,7 +151,7 @@ def _bound_elsewhere(
             f" not on its virtual IP {listed(service.addresses, 3)}",
             at=evidence("ss -lntp", ", ".join(places)),
             why="clients that connect to the virtual IP are refused, although the monitor succeeds",
-            fix=guided("in the configuration of the service, bind the virtual IP or all addresses"),
+            fix=guided("configure the service to listen on the virtual IP or on all addresses"),
             severity=None if is_refusing_here(requests, service.resource) else severity,
             about=resources(service.resource),
         )

@@ -82,7 +82,7 @@ def service_port_blocked(
             at=evidence(closed.rule.place, closed.rule.text),
             why=f"clients get no answer from {closed.address}, although the monitor succeeds",
             fix=guided(
-                "remove that rule, or accept the clients before it"
+                "remove that rule, or add a rule before it that accepts the clients"
                 if closed.rule_names_port
                 else f"accept tcp/{closed.port} from the clients, and do the same on the other nodes"
             ),

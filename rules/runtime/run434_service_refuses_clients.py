@@ -66,7 +66,7 @@ def service_refuses_clients(
         is_seen = service.refusal or is_refusing_here(requests, service.resource)
         if service.why_refusing:
             yield Finding(
-                f"'{service.resource}' runs, but refuses clients: {service.why_refusing}",
+                f"'{service.resource}' is running, but refuses clients: {service.why_refusing}",
                 at=evidence(service.log, " | ".join(service.logged))
                 if service.logged
                 else evidence("its unix socket", service.refusal),

@@ -86,7 +86,7 @@ def _finding(result: RequestResult) -> Finding:
         result.description,
         at=evidence(f"GET {result.url}" if result.url else "the site's request", result.text),
         why=why,
-        fix=guided(f"correct that on {result.node}; the log of the service may say more"),
+        fix=guided(f"correct that on {result.node}; the service's log may have details"),
         severity=severity,
         about=(*resources(result.resource), node(result.node)),
         data=result,

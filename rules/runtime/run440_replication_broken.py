@@ -150,7 +150,9 @@ def _leftover_fence(replication: Replication, identity: Identity | Unknown) -> F
     return Finding(
         f"location '{fence}' is left over, although DRBD is connected and all disks are up to date",
         evidence("cibadmin --query", f'id="{fence}"'),
-        why=f"if {primaries} fails, no node that it bars is promoted" if primaries else "",
+        why=f"if {primaries} fails, no node that the constraint bans will be promoted"
+        if primaries
+        else "",
         fix=guided("check DRBD's unfence handler, and remove the constraint", removal),
         about=resources(replication.resource),
     )
@@ -194,7 +196,7 @@ def _judge_replica(
         yield Finding(
             f"the replica of '{name}' on {copy.node} is catching up: {report.text}",
             at,
-            why="it cannot take over until it is current",
+            why="it cannot take over until it is up to date",
             severity=Severity.INFO,
             about=about,
         )
@@ -250,8 +252,8 @@ def _cure(replication: Replication, error: ReplicaReport, clone: str) -> str:
         return in_order(
             "rebuild the replica",
             stop,
-            "then, when it has stopped, move its data directory"
-            " aside, as it may have writes of its own, and copy that of"
+            "then, when it has stopped, move its data directory aside, because it may have writes"
+            " of its own, and copy the data directory from"
             f" {listed(replication.primaries)} (pg_basebackup); then",
             start,
         )
@@ -263,5 +265,5 @@ def _consequence(replication: Replication, copy: DataCopy) -> str:
     if (copy.score or 0) > 0:
         return f"if {primaries} fails, the cluster may still promote {copy.node}, and lose the latest writes"
     if all(other.why_not_promotable for other in replication.replicas):
-        return f"if {primaries} fails, nothing is promoted"
+        return f"if {primaries} fails, no replica will be promoted"
     return f"{copy.node} cannot take over"

@@ -97,7 +97,8 @@ def only_current_copy_down(
             "correct what stopped it" if newest in cluster.online_names else "bring the node back"
         )
         yield Finding(
-            f"nothing is promoted: the only current copy of '{name}' is on {newest}, where it does not run",
+            f"nothing is promoted: the only current copy of '{name}' is on {newest}, where it is"
+            " not running",
             evidence(latest[0].report.source, latest[0].report.line),
             tuple(
                 Note(
@@ -106,7 +107,7 @@ def only_current_copy_down(
                 )
                 for copy in stale
             ),
-            why=f"promoting {others}, or rebuilding {newest} from it, loses the latest writes",
+            why=f"promoting {others}, or rebuilding {newest} from it, would lose the latest writes",
             fix=guided(
                 prefixed(f"keep the data on {newest}, and ", first),
                 prefixed(f"then, on {newest}: ", steps),

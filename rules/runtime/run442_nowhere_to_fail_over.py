@@ -58,7 +58,7 @@ def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
             if down := [lost for lost in failover.down if lost.cause is cause]:
                 names = [lost.resource for lost in down]
                 yield Finding(
-                    f"if {failover.lost_node} is lost, no node takes over {quoted(names)}",
+                    f"if {failover.lost_node} is lost, no node will take over {quoted(names)}",
                     evidence(
                         sh("crm_simulate --live-check --run --node-fail={}", failover.lost_node)
                     ),

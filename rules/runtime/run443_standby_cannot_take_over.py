@@ -71,7 +71,7 @@ def standby_cannot_take_over(takeovers: Takeovers, pacemaker: Pacemaker | Unknow
         yield obstacle_finding(
             f"{takeovers.node} cannot take over '{unmet_needs[0].resource}'",
             unmet_needs,
-            f"if {lost} is lost, the cluster moves it there, where it fails",
+            f"if {lost} is lost, the cluster will move the resource to that node, where it will fail",
         )
     for failover in failovers:
         at = evidence(f"the loss of {failover.lost_node}")

@@ -59,18 +59,18 @@ def service_cannot_start(
         name = unmet_needs[0].resource
         # The first three fields of a running operation are its resource, task and node.
         if any(action[:3] == (name, "start", here) for action in cluster.pending_operations):
-            why = "the cluster is starting it now, and waits for the timeout"
+            why = "the cluster is starting it now, and will wait for the timeout"
             finding = obstacle_finding(f"'{name}' cannot start on {here}", unmet_needs, why)
             yield finding._replace(severity=Severity.ERROR)
             continue
         if here in running_on.get(name, ()):
-            why = "it keeps running, but its next start fails, as after a crash"
+            why = "it is still running, but its next start will fail, for example after a crash"
             yield obstacle_finding(f"'{name}' would not start again on {here}", unmet_needs, why)
             continue
         finding = obstacle_finding(
             f"'{name}' cannot start on {here}",
             unmet_needs,
-            "the cluster has tried it, and the start failed",
+            "the cluster tried to start it, and the start failed",
         )
         cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
         is_tested = unmet_needs[0].need.kind is NeedKind.TEST

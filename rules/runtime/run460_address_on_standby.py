@@ -76,11 +76,14 @@ def address_on_standby(cluster: ClusterState, pacemaker: Pacemaker | Unknown) ->
         address, primary = addresses[0], promoted[0]
         clone = primary.parents[0] if primary.parents else primary.id
         yield Finding(
-            f"'{address.id}' runs on {address.nodes[0]}, but '{clone}' is promoted on {primary.nodes[0]}",
+            f"'{address.id}' is running on {address.nodes[0]}, but '{clone}' is promoted on"
+            f" {primary.nodes[0]}",
             at=crm_mon_evidence(f'id="{address.id}" role="{address.role}"'),
-            why="clients reach a standby, which is not writable; no address runs with the primary",
+            why="clients reach a replica, which is not writable, and no virtual IP is running"
+            " with the primary",
             fix=guided(
-                f"unless it is meant for reading, colocate '{address.id}' with the role Promoted of '{clone}'"
+                f"unless it is meant for reading, colocate '{address.id}' with the Promoted role"
+                f" of '{clone}'"
             ),
             about=resources(address.id),
         )

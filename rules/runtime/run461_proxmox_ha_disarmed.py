@@ -39,7 +39,7 @@ from hadoctor.rule import Findings, When, rule
 def proxmox_ha_disarmed(status: HaStatus) -> Findings:
     if status.fencing in ("disarming", "disarmed"):
         yield Finding(
-            f"the HA manager of Proxmox VE is {status.fencing}",
+            f"the Proxmox VE HA manager is {status.fencing}",
             at=evidence("ha-manager status", f"fencing {status.fencing}"),
             why="a failed node will not be fenced, and no guest will fail over",
             fix=guided("when the maintenance is over", sh("ha-manager crm-command arm-ha")),

@@ -53,7 +53,7 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
         yield Finding(
             f"unknown option {option} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
             at=defaults.source.span(*matches[-1].span(1)),
-            why="corosync exits at once, and no log shows why",
+            why="corosync will exit immediately, and no log will show why",
             fix=guided(f"remove {option}"),
         )
         return

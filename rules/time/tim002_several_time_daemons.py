@@ -69,7 +69,8 @@ def several_time_daemons(clock: Clock) -> Findings:
     elif len(enabled) > 1 and not _exclude_each_other(enabled):
         names = [daemon.label for daemon in enabled]
         yield Finding(
-            f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
+            f"{listed(names)} are enabled, so after a reboot they will"
+            f" {'both' if len(names) == 2 else 'all'} set the clock",
             at=evidence(sh("systemctl is-enabled -- {}", names), "enabled"),
             why="they work against each other, and the clock jumps",
             fix=guided(sh("systemctl disable -- {}", names[1:])),

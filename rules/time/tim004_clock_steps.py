@@ -57,6 +57,6 @@ def clock_steps(clock: Clock) -> Findings:
         yield Finding(
             f"{effect}: '{step.text}' in line {step.line}",
             at=evidence(step.path, step.text),
-            why="the clock may jump, and with it the times of failures and the timeouts of agents",
+            why="the clock may jump, which affects failure times and agent timeouts",
             fix=guided(fix),
         )

@@ -83,11 +83,11 @@ def drbd(*resources, links=None):
         "-I INPUT -s 10.10.1.1 -i eth1 -p tcp -m tcp --dport 7789",
     ]),
     "a split brain": ("split-brain", 1, [
-        "the primary is n2, but may have the older data; a failover to n1 would bring back other data",
-        "fix: if it is a split brain, choose whose data to keep, and first save the other copy",
-        "to keep the data of n2, which destroys the writes that are only on n1: on n1: drbdadm disconnect r0"
+        "the primary is n2, but may have the older data; a failover to n1 would switch to different data",
+        "fix: if it is a split brain, choose whose data to keep, and first back up the other copy",
+        "to keep the data on n2, which destroys the writes that are only on n1: on n1: drbdadm disconnect r0"
         " drbdadm connect --discard-my-data r0 then on n2: drbdadm connect r0",
-        "to keep the data of n1, which destroys the writes that are only on n2: stop the service on n2",
+        "to keep the data on n1, which destroys the writes that are only on n2: stop the service on n2",
     ]),
 })  # fmt: skip
 def test_the_recorded_cases(cli, case, code, texts):
@@ -275,7 +275,7 @@ def test_the_kernels_reason_counts_while_it_holds(saved, found, status, log, quo
 
 def test_all_nodes_of_one_side_give_up_their_data(saved, found):
     (fix,) = found("RUN051", saved("split-brain", ["n2"], Drbd=drbd(ALONE_9))).values()
-    assert "the data of n1, which destroys the writes that are only on n2 and n3: stop the" in fix
+    assert "the data on n1, which destroys the writes that are only on n2 and n3: stop the" in fix
 
 
 @pytest.mark.parametrize("nodes", [["n1"], ["n2"], ["n1", "n2"]])

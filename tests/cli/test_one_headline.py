@@ -78,12 +78,13 @@ def test_a_specific_error_outranks_a_general_one(
         out = words(cli(f"{command} post.txt").out)
         assert specific in out, command
         assert advice in out, command
-        assert not re.search("install it|owners|error log|by hand|find out why", out), out
+        general_advice = "install (?:it|the|what)|owners|error log|by hand|manually|find out why"
+        assert not re.search(general_advice, out), out
 
 
 def test_a_missing_agent_is_still_to_be_installed(cli):
     Path("post.txt").write_text(log_of_a_start(result="Not installed (No such file or directory)"))
-    assert "install it on elm1" in first_cause(cli, "post.txt")
+    assert "install what is missing on elm1" in first_cause(cli, "post.txt")
 
 
 def test_the_lines_of_other_programs_are_not_those_of_a_unit(cli):

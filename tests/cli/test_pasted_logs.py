@@ -88,7 +88,7 @@ def test_the_reason_comes_before_the_shutdown(diagnosed):
         "00:01 a pacemakerd[5]: warning: Shutting cluster down because crmd[7] had fatal failure",
     )
     assert "SBD_WATCHDOG_TIMEOUT (15 s)" in reason["message"]
-    assert "twice that, 30 s" in json.dumps(reason)
+    assert "twice the SBD timeout (30 s)" in json.dumps(reason)
     assert shutdown["follows_from"] == "RUN300"
 
 
@@ -106,7 +106,7 @@ def test_lost_links_explain_the_reset_by_the_watchdog(diagnosed):
         "01:02 a watchdog-mux[3]: client watchdog expired - disable watchdog updates",
     )
     assert roots(found) == [
-        "this node lost link 0 to the nodes with IDs 2 and 3, and then its quorum"
+        "this node lost link 0 to the nodes with IDs 2 and 3, and then lost quorum"
     ]
     assert any("HA watchdog" in one["message"] for one in found)
 

@@ -66,7 +66,7 @@ def first_finding(node):
 def test_the_cause_gives_the_way_out_after_its_warning(node):
     finding = first_finding(node)
     assert finding.why.startswith("this blocks everything")
-    assert re.search(f"switch n1 off by hand .* destroy shared data.*{CONFIRM}", finding.fix.title)
+    assert re.search(f"power off n1 manually .* destroy shared data.*{CONFIRM}", finding.fix.title)
 
 
 def test_the_cause_is_not_confirmed_away_if_there_is_no_device(node):
@@ -210,4 +210,4 @@ def test_the_report_fits_a_small_screen(node, tmp_path, capsys, monkeypatch):
     # A real agent's error and the hint for ssh need the other rows.
     assert len(rows) <= 19, "\n".join(rows)
     assert max(map(len, rows)) <= 80
-    assert rows[-4].startswith("next, manually: if fencing cannot work, switch n1 off by hand")
+    assert rows[-4].startswith("next, manually: if fencing cannot work, power off n1 manually")

@@ -10,7 +10,7 @@ RULES = select_rules("RUN294 RUN003 CLU005 PCM006".split())
 def test_the_sample_file_is_the_only_cause():
     nodes = saved("package-sample")
     for (cause,) in on_node({"primary": nodes["primary"]}, RULES), on_all(nodes, RULES):
-        assert "still runs with the package's sample file" in cause.finding.finding.message
+        assert "is still using the package's sample file" in cause.finding.finding.message
         assert "RUN061" in {reported.code for reported in cause.consequences}
 
 

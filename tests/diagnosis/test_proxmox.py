@@ -673,7 +673,7 @@ LEFT, DAMAGED = pmxcfs(has_left_group=True), fails_with("memdb_open failed", has
 @table("name, change, parts, absent", {
     "it has left the group": ("sound", LEFT, [RESTART], "free space"),
     "and the disk is still full": ("sound", both(LEFT, full_disk), ["free space on /", RESTART], "mv "),
-    "a damaged database": ("sound", DAMAGED, ["keep the database", "OR set", ASIDE, START], "BACKUP"),
+    "a damaged database": ("sound", DAMAGED, ["keep the database", "OR move", ASIDE, START], "BACKUP"),
     "no other node is known to have one": ("sound", fails_with("memdb_open failed"), [
         "EITHER", "keep the database", "OR only if /etc/pve works on another node", ASIDE, "OR restore",
         "BACKUP", START,

@@ -52,7 +52,7 @@ RIGHT = {
     "invalid-property": ("cluster-delay",),
     "node-that-only-the-cib-has": ("fence ghost",),
     "killed-by-a-node": ("told corosync to exit",),
-    "loopback": ("runs on the loopback address",),
+    "loopback": ("is running on the loopback address",),
     "broadcast": STRANGER,
     "stale-hosts": STRANGER,
     "typo-in-the-nodelist": STRANGER,

@@ -117,7 +117,7 @@ RESOURCES = (
         "crm_resource -M -r web -N n2; crm_resource --wait;"
         f" sed -i 's/^dummy_start() {{/& return 1;/' {DUMMY}; crm_resource -M -r web -N n1",
         "RUN045",
-        "may not run on n1",
+        "can no longer run on n1",
         PACEMAKER,
     ),
     Silent(

@@ -97,10 +97,10 @@ def split_brain(primary, secondary, name):
 def keep_data_of(kept, lost):
     """Follows the steps, and returns the files in the saved copy."""
     advice = fix(kept if has_noticed(kept) else lost, "RUN051")
-    assert advice.startswith("choose whose data to keep, and first save the other copy")
+    assert advice.startswith("choose whose data to keep, and first back up the other copy")
     disk = re.search(r"drbdadm sh-ll-dev \w+", advice)[0]
     lost.sh(f"sync; dd if=$({disk}) of=/root/saved iflag=direct bs=1M", check=True)
-    (way,) = (way for way in advice.split("; or else ") if f"data of {kept.name}," in way)
+    (way,) = (way for way in advice.split("; or else ") if f"data on {kept.name}," in way)
     for step in way.partition(f"only on {lost.name}: ")[2].split("; then "):
         place, _, command = step.partition(": ")
         if place == "once they are connected":

@@ -40,13 +40,13 @@ def test_the_logged_reason_of_a_failed_start_is_tested_again(lab: Lab) -> None:
             assert node.sh(f"{fault}; systemctl restart corosync", timeout=60).code
             down = findings(node)["RUN017"]
             assert lasting in down["message"].partition("'corosync -t' fails: ")[2], down
-            assert "a start is all" not in json.dumps(down)
+            assert "only needs to be started" not in json.dumps(down)
 
             node.sh(repair, check=True)
             down = until(lambda: findings(node)["RUN017"], lambda seen: "logged" in seen["message"])
             assert down["message"].endswith(gone)
             assert not down["follows_from"]
-            assert down["fix"]["title"].startswith("a start is all that is needed")
+            assert down["fix"]["title"].startswith("it only needs to be started")
             node.sh("systemctl start corosync", timeout=60, check=True)
             cluster.wait_sound(60)
 

@@ -123,7 +123,8 @@ def test_a_vote_that_would_give_quorum_is_an_error_with_a_restart(quorum, keys, 
 
 
 @pytest.mark.parametrize(
-    ("is_lasting", "advice"), [(True, "end nginx (PID 7)"), (False, "on a, end what")]
+    ("is_lasting", "advice"),
+    [(True, "end nginx (PID 7)"), (False, "on a, stop the process that listens")],
 )
 def test_the_advice_of_a_look_at_the_node_outranks_that_for_a_need(is_lasting, advice):
     seen = Observation("nginx (PID 7) listens on port 80", "end nginx (PID 7)", is_lasting)

@@ -173,7 +173,7 @@ def test_without_a_fix_it_says_so_and_shows_more(failure, words, command):
 
 STANDBYS = {
     "unknown": ((), "it is not known whether"),
-    "gone": ((EXISTS,), "/srv/db exists now; to end it"),
+    "gone": ((EXISTS,), "/srv/db exists now. To take the node out of standby"),
     "still there": ((Observation("masked", "unmask it", True),), "still there; unmask it; then"),
 }
 

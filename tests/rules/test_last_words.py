@@ -16,7 +16,7 @@ def test_the_last_lines_of_a_daemon_are_explained():
     unit = Service("pacemaker", enabled=True, active_state="failed", last_lines=LINES)
     (down,) = found(Stack((Process("corosync", 7),)), Services((unit,)))
     reason, other = (one.text for one in down.finding.notes)
-    assert "raise the property to about twice that, 10 s" in reason
+    assert "raise the property to about twice the SBD timeout (10 s)" in reason
     assert other == "before it exited"
 
 
@@ -80,8 +80,8 @@ def down_after_retest(holds, text, result="exit-code"):
 
 def test_a_reason_that_is_gone_needs_only_a_start():
     finding = down_after_retest(False, "'node2' resolves now")
-    assert finding.message.endswith("that was so at the time, but 'node2' resolves now")
-    assert finding.fix.title == "a start is all that is needed: hadoctor diagnose --fix"
+    assert finding.message.endswith("that was true at the time, but 'node2' resolves now")
+    assert finding.fix.title == "it only needs to be started: hadoctor diagnose --fix"
     assert "/etc/hosts" not in str(finding.notes)
     assert "reset-failed corosync" in down_after_retest(False, "", "start-limit-hit").fix.title
 
@@ -90,8 +90,8 @@ def test_a_reason_that_still_holds_or_is_untested_comes_before_the_start():
     lasting, untested = down_after_retest(True, "it lasts"), down_after_retest(None, "no answer")
     assert lasting.message.endswith("; it lasts")
     assert lasting.fix.title.startswith("correct that first")
-    assert untested.message.endswith("whether that still holds is unknown: no answer")
-    assert untested.fix.title.startswith("correct what it logged")
+    assert untested.message.endswith("it is unknown whether that is still true: no answer")
+    assert untested.fix.title.startswith("correct the logged error")
 
 
 def test_a_masked_pacemaker_is_named_while_corosync_is_down():
@@ -101,7 +101,7 @@ def test_a_masked_pacemaker_is_named_while_corosync_is_down():
             Service("pacemaker", True, state),
         )
         (down,) = found(Stack(), Services(units))
-        assert down.finding.message.endswith("the unit of Pacemaker is masked") == is_named
+        assert down.finding.message.endswith("Pacemaker's unit is masked") == is_named
 
 
 def test_only_the_error_of_the_last_run_is_quoted():

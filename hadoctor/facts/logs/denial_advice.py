@@ -126,12 +126,14 @@ def _label_advice(denial: Denial, policy: _Policy) -> str:
         label = "httpd_sys_rw_content_t" if is_web_data else policy.data_type
         command = sh("semanage fcontext -a -t {} 'FOLDER(/.*)?'", label)
         return in_order(
-            "label the service's folder, on every node and while it is mounted",
+            "label the service's directory, on every node and while it is mounted",
             command,
             sh("restorecon -Rv FOLDER"),
         )
     # The kernel often logs only the last part of a path.
     command = sh("restorecon -Rv {}", denial.name if denial.name.startswith("/") else "PATH")
     return in_order(
-        "restore its label", command, "if the label stays, assign one with semanage fcontext"
+        "restore its label",
+        command,
+        "if the label does not change, assign one with semanage fcontext",
     )

@@ -15,11 +15,11 @@ SYSTEM_ERRORS = {
     "Read-only file system": in_order(
         "find out why it is read-only", sh("dmesg"), sh("findmnt"), "then mount it writable"
     ),
-    "No space left on device": in_order("free space or inodes", sh("df -h"), sh("df -i")),
-    "Disk quota exceeded": "free space, or raise the quota",
+    "No space left on device": in_order("free some disk space or inodes", sh("df -h"), sh("df -i")),
+    "Disk quota exceeded": "free some disk space, or raise the quota",
     "Input/output error": in_order("check the disk and its paths", sh("dmesg")),
     "Too many open files": "raise the limit of open files, or find what keeps them open",
-    "Cannot allocate memory": "free memory, or raise the memory limit",
+    "Cannot allocate memory": "free some memory, or raise the memory limit",
 }
 """The errors of the kernel that have the same remedy whichever program logs them, with that remedy."""
 _OTHER_WORDINGS = {
@@ -164,7 +164,5 @@ def _remedy_on_host(line: str) -> str:
         return f"check that the directory {path} exists"
     if _DENIED.search(line):
         listing = sh("namei -l {}", path) if (path := denied_path(line)) else ""
-        return in_order(
-            "look for denials of SELinux or AppArmor, and check the permissions", listing
-        )
+        return in_order("look for SELinux or AppArmor denials, and check the permissions", listing)
     return next((text for words, text in _NETWORK_REMEDIES.items() if re.search(words, line)), "")

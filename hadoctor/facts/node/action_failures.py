@@ -33,11 +33,11 @@ EXIT_CODE_NAMES = {
 
 EXIT_CODE_MEANINGS = {
     1: "the service or its agent reported an error",
-    2: "a parameter of the resource is wrong on {node}, or the agent has a shell error",
+    2: "a resource parameter is wrong on {node}, or the agent has a shell error",
     3: "the agent does not support this action",
     4: "the agent lacks a permission, or a file has the wrong owner or mode",
     5: "a program or file that the agent needs is missing on {node}, or cannot be used",
-    6: "the agent reports that the resource cannot run on any node as it is set up",
+    6: "the agent reports that the resource cannot run on any node with its current configuration",
     7: "the service had stopped unexpectedly",
     8: "it is promoted, but should not be",
     9: "it failed while it was promoted",

@@ -103,15 +103,14 @@ def blocked_recovery(nodes: Sequence[str]) -> str:
     """Returns what it means that these lost nodes cannot be fenced."""
     are = "are" if nodes[1:] else "is"
     until = f"until {listed(nodes)} {are} known to be off"
-    return f"this blocks everything: no resource is started or moved {until}"
+    return f"this blocks everything: no resource will be started or moved {until}"
 
 
 def confirmation_warning(nodes: Sequence[str]) -> str:
     """Returns what a person has to do before `confirmation`."""
     return (
-        f"switch {listed(nodes)} off by hand and make sure of it,"
-        " as confirming a node that still runs can destroy shared data,"
-        " and the last writes of a primary there can be lost"
+        f"power off {listed(nodes)} manually and verify the power state, because confirming a node"
+        " that is still running can destroy shared data and lose the last writes of a primary"
     )
 
 

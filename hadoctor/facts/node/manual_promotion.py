@@ -34,7 +34,7 @@ def how_to_find_newest(replication: Replication, cluster: ClusterState) -> str:
         return ""
     compare = f"compare the position on {listed(running)} ({_POSITIONS[replication.kind]})"
     if others:
-        return f"first start any copy on {listed(others)}, which may be newer; {compare}"
+        return f"first start any instance on {listed(others)}, which may be newer; {compare}"
     return compare
 
 

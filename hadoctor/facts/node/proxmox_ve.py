@@ -42,8 +42,8 @@ PAUSE_HA = (
     " disarm-ha freeze' instead, and wait until it is disarmed): otherwise the HA watchdog resets nodes"
 )
 WHY_QDEVICE = (
-    "the HA manager of Proxmox VE has no fencing device: with two_node: 1 both nodes keep running after a"
-    " split, and start each other's guests"
+    "the Proxmox VE HA manager has no fence device. With two_node: 1, both nodes will keep"
+    " running after a split, and start each other's guests"
 )
 
 

@@ -65,7 +65,7 @@ def _targets(
 ) -> Iterator[RequestTarget]:
     own = instances.get(resource.id)
     if own is None or not own.nodes:
-        yield RequestTarget(resource, why_not="it does not run")
+        yield RequestTarget(resource, why_not="it is not running")
         return
     promoted = [
         node for item in own.instances if item.role.lower() in PROMOTED_ROLES for node in item.nodes
@@ -80,7 +80,7 @@ def _targets(
     if not serving:
         yield RequestTarget(resource, why_not="it is not promoted on any node")
     elif addresses and not held:
-        why = f"its floating address '{addresses[0].resource.id}' does not run"
+        why = f"its virtual IP '{addresses[0].resource.id}' is not running"
         yield RequestTarget(resource, serving[0], why_not=why)
     elif held:
         # A further address, for clients that only read, may be with a replica.

@@ -69,5 +69,5 @@ def sbd_not_on_all_nodes(peers: Peers) -> Findings:
             f"sbd is {format_groups(groups)}",
             at,
             notes,
-            why="a node without SBD does not reset itself, but the others assume that it did",
+            why="a node without SBD will not reset itself, but the other nodes will assume that it did",
         )

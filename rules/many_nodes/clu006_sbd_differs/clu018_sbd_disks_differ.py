@@ -54,7 +54,7 @@ UNIQUE_DISK_NAME = re.compile(
     r"/dev/disk/by-id/(wwn-0x|scsi-3|dm-uuid-mpath-3|nvme-eui\.)[0-9a-f]+"
 )
 """A disk has only one name of each of these kinds, and that name is the same on all hosts."""
-WHY = "a node that reads another disk does not receive the message that fences it"
+WHY = "a node that reads a different disk will not receive the message that fences it"
 
 
 @rule("CLU018", severity=Severity.ERROR, advice="set the same SBD_DEVICE on all nodes")
@@ -110,8 +110,10 @@ def _compare_names(names: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -
         matches = [UNIQUE_DISK_NAME.fullmatch(name) for disks in names.values() for name in disks]
         kinds = {match[1] if match is not None else "" for match in matches}
         if len(kinds) == 1 and "" not in kinds:
-            text = f"SBD_DEVICE on {groups[-1].names} names other disks than on {groups[0].names}"
+            text = (
+                f"SBD_DEVICE on {groups[-1].names} lists different disks than on {groups[0].names}"
+            )
             yield Finding(text, at, notes, why=WHY)
         else:
-            text = "SBD_DEVICE has different names on the nodes, which can mean the same disks"
+            text = "SBD_DEVICE has different names on the nodes, but they might refer to the same disks"
             yield Unchecked(f"{text}: compare their UUIDs: sbd -d DISK dump", at)

@@ -23,8 +23,8 @@ from hadoctor.thing import daemon
 
 RETEST_PHRASES = {
     True: "; {}",
-    False: "; that was so at the time, but {}",
-    None: "; whether that still holds is unknown: {}",
+    False: "; that was true at the time, but {}",
+    None: "; it is unknown whether that is still true: {}",
 }
 """What is appended to the logged reason, by `Retest.holds`."""
 
@@ -141,7 +141,7 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     unit = blocker.unit
     if queued:
         return in_order(
-            "the start continues when that job ends; see why it hangs",
+            "the start will continue when that job finishes; see why it hangs",
             sh("systemctl status -- {}", unit),
         )
     first = {
@@ -162,10 +162,10 @@ def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
     if unit.result == "start-limit-hit":
         command = sh("systemctl reset-failed -- {} && {}", unit.name, command)
     if retest.holds is False:
-        return in_order("a start is all that is needed", command)
+        return in_order("it only needs to be started", command)
     if retest.holds:
-        return in_order("correct that first, as a start would fail again; then", command)
-    return in_order("correct what it logged, unless that is done; then", command)
+        return in_order("correct that first, because a start would fail again; then", command)
+    return in_order("correct the logged error, if you have not done so yet; then", command)
 
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
@@ -191,11 +191,14 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         program = "pacemakerd" if name == "pacemaker" else name
         first = instruction("keep the core dump", sh("coredumpctl info -- {}", program))
     elif unit.out_of_memory:
-        first = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
+        first = "raise MemoryMax in its unit" if unit.memory_max else "find what used the memory"
     elif unit.active_state == "activating" and unit.sub_state != "auto-restart":
         return instruction("wait, or see what it is doing", sh("systemctl status -- {}", name))
     elif error_lines(unit.last_lines):
-        first = instruction("correct what it logged (not tested again); to see more", log)
+        first = instruction(
+            "correct the logged error (hadoctor has not checked whether it persists); to see more",
+            log,
+        )
     elif unit.active_state == "inactive" and not unit.exited_fatally:
         return instruction("start it", start_command(start))
     return in_order(first, "then", start_command(start))

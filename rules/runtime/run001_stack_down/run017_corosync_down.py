@@ -73,14 +73,14 @@ ALREADY_RUNNING = 18
 END_THE_OTHER = in_order(
     "find it",
     sh("pgrep -a corosync"),
-    "stop Pacemaker if it runs, and end that process; then",
+    "stop Pacemaker if it is running, and terminate that process; then",
     FIX_COMMAND,
 )
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
-    8: "; exit code 8 means that it rejects corosync.conf, or cannot read that or its key",
+    8: "; exit code 8 means that it rejects corosync.conf, or cannot read that file or its key",
     16: "; exit code 16 means that it cannot use /var/lib/corosync",
-    ALREADY_RUNNING: "; exit code 18 means that another corosync runs, which systemd has not started",
+    ALREADY_RUNNING: "; exit code 18 means that another corosync is running, which systemd did not start",
 }
 """The meaning of corosync's exit codes, from its exec/util.h."""
 SETTING = r"(?m)^[ \t]*(COROSYNC_OPTIONS|COROSYNC_MAIN_CONFIG_FILE|OPTIONS)=(.*)"
@@ -125,12 +125,12 @@ def corosync_down(
     elif stack.corosync is None and stack.has_corosync_conf:
         start = "pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync"
         pacemaker = unit_of(services, "pacemaker") if start == "pacemaker" else None
-        mask = "; the unit of Pacemaker is masked" if pacemaker and pacemaker.masked else ""
+        mask = "; Pacemaker's unit is masked" if pacemaker and pacemaker.masked else ""
         finding = not_running_finding(
             "corosync",
             services,
             why,
-            message_suffix=", but pacemakerd still runs" if stack.pacemaker else mask,
+            message_suffix=", but pacemakerd is still running" if stack.pacemaker else mask,
             notes=tuple(_start_failure_notes(log)),
             logged=log.failed_exit.lines if isinstance(log, Log) and log.failed_exit else (),
             start=start,

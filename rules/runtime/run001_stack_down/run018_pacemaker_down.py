@@ -60,7 +60,7 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
     if stack is None:
         if daemons.stopped("pacemaker") and not daemons.stopped("corosync"):
             yield reported_down_finding(
-                "pacemaker", daemons, "the node runs and monitors no resources"
+                "pacemaker", daemons, "the node does not run or monitor any resources"
             )
         return
     units = Services() if isinstance(services, Unknown) else services
@@ -82,6 +82,6 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         by_sbd = sbd and sbd.active_state == "failed" and not (pacemaker and pacemaker.blockers)
         detail = ", and cannot start because sbd has failed" if by_sbd else ""
         if any(process.name in PACEMAKER_DAEMONS for process in stack.processes):
-            detail += ", but its subdaemons still run"
+            detail += ", but its subdaemons are still running"
         why = "the node is a member, but cannot run or monitor resources"
         yield not_running_finding("pacemaker", services, why, message_suffix=detail)

@@ -54,7 +54,7 @@ from hadoctor.thing import daemon
     severity=Severity.ERROR,
     when=When.NOW,
     shows=Condition.PACEMAKER_FAILING,
-    advice=in_order("find out why they ended", sh("journalctl -u pacemaker -n 50")),
+    advice=in_order("find out why they exited", sh("journalctl -u pacemaker -n 50")),
 )
 def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings:
     if stack.has_corosync_conf and stack.corosync is not None and stack.missing_daemons:

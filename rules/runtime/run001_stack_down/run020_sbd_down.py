@@ -49,7 +49,9 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running_finding
 
-RESTART = in_order("it starts only with corosync: restart corosync and pacemaker with", FIX_COMMAND)
+RESTART = in_order(
+    "sbd only starts together with corosync, so restart corosync and pacemaker with", FIX_COMMAND
+)
 """The unit of sbd refuses a manual start."""
 AFTER_FAILURE = in_order(
     "correct what made it exit; test each disk",

@@ -55,7 +55,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             if unit.frozen:
                 at = evidence(unit.origin, "FreezerState=frozen")
                 advice = in_order(
-                    "find out who froze it; to let it continue",
+                    "find out who froze it. To resume it",
                     sh("systemctl thaw -- {}", unit.name),
                 )
                 yield _finding(unit.name, "is frozen by systemd", at, advice)
@@ -72,7 +72,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             name,
             f"is suspended by a signal (process {', '.join(numbers)})",
             evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
-            in_order("find out who suspended it; to let it continue", sh("kill -CONT {}", numbers)),
+            in_order("find out who suspended it. To resume it", sh("kill -CONT {}", numbers)),
         )
 
 

@@ -75,9 +75,9 @@ def corosync_silent(
     )
     if isolating and running.kind is not Missing.NO_PERMISSION:
         yield Finding(
-            f"corosync is running (process {corosync.pid}), but in a network namespace of its own",
+            f"corosync is running (process {corosync.pid}), but in its own network namespace",
             at=evidence(*isolating[0]),
-            why="neither the other nodes nor the programs of this host can reach it",
+            why="neither the other nodes nor the programs on this host can reach it",
             fix=guided(
                 "remove that line, and run",
                 sh("systemctl daemon-reload"),
@@ -90,7 +90,8 @@ def corosync_silent(
         finding = Finding(
             f"corosync is running (process {corosync.pid}), but does not answer",
             at=evidence("corosync-cmapctl", running.why),
-            why="it is blocked in the kernel (state D), as when a disk or a network file system hangs"
+            why="it is blocked in the kernel (state D), for example because a disk or a network"
+            " file system hangs"
             if corosync.state == "D"
             else "it hangs, accepts no more clients, or has not formed a ring yet, for example because"
             " one of its addresses is missing",

@@ -53,7 +53,7 @@ from . import is_alone
     shows=Condition.STALE_SETTINGS,
     may_cause=Condition.CUT_OFF | Condition.PACKETS_REJECTED,
     advice=in_order(
-        "find the option that names the other file, in the unit or its EnvironmentFile",
+        "find the option that specifies the other file, in the unit or its EnvironmentFile",
         sh("systemctl cat corosync"),
     ),
 )

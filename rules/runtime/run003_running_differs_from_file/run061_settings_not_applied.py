@@ -180,9 +180,9 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
     if required_action < Requires.DEVICE_RESTART:
         return reload
     restart = (
-        "restart the cluster software on one node after the other"
+        "restart the cluster software on one node at a time"
         if required_action is Requires.ROLLING_RESTART
-        else "stop corosync on all and start it again"
+        else "stop corosync on all nodes and start it again"
     )
     step, condition = f"{distribute}, then {restart}", "if the file is right"
     if not proxmox.present:

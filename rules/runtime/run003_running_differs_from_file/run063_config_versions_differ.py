@@ -56,7 +56,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
             f"{running.name(member.nodeid)} {member.config_version}" for member in members
         )
         yield Finding(
-            f"the nodes have read files with different config_version: {versions}",
+            f"the nodes have loaded files with different config_version values: {versions}",
             at=evidence(CMAPCTL, "runtime.members.*.config_version"),
             why="a node with a lower version than the others will exit at its next start",
             fix=guided(

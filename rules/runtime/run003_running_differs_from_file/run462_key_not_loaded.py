@@ -74,6 +74,6 @@ def key_not_loaded(key: UnloadedKey) -> Findings:
         fix=guided(
             "compare the keys with",
             sh("hadoctor diagnose --all"),
-            "let corosync read a new key only if all nodes have it, and on all at once",
+            "load a new key only once all nodes have it, and on all nodes at the same time",
         ),
     )

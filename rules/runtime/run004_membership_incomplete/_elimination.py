@@ -107,8 +107,8 @@ def fencing_reason(
         return None
     if last.is_confirmation:
         return AbsenceReason(
-            f"somebody confirmed by hand that {absent.name} is off ({last.completed})",
-            f"make sure that its fence device works, and then switch {absent.name} on",
+            f"somebody confirmed manually that {absent.name} is off ({last.completed})",
+            f"make sure that its fence device works, and then power on {absent.name}",
         )
     return AbsenceReason(
         f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",

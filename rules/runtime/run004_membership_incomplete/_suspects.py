@@ -161,13 +161,13 @@ CAUSES = (
     MissingNodeCause(
         "",
         "{node} and {same_mac_node} have the same MAC address",
-        "unless a router answers for both, give each its own; compare 'ip link' on them",
+        "unless a router answers for both, give each node its own MAC address; compare 'ip link' on them",
         lambda signs: signs.port_closed,
         lambda signs: 89 if signs.same_mac_node else 0,
     ),
     MissingNodeCause(
         "",
-        "the network filters UDP to this node, or the others do not have it in their nodelist",
+        "the network filters UDP to this node, or the other nodes do not have it in their nodelist",
         in_order(
             "check security groups and the other nodes' firewalls; compare the running nodelists",
             DIAGNOSE_ALL,
@@ -208,7 +208,7 @@ CAUSES = (
     MissingNodeCause(
         "a wrong address",
         "{node} has the address {unlisted_sender}, which sends to this corosync but is not in the nodelist",
-        "if that is so, correct the nodelist or the hosts file",
+        "if so, correct the nodelist or the hosts file",
         lambda signs: signs.answers or signs.accepted or signs.packets_arrive,
         lambda signs: (
             0
@@ -245,7 +245,7 @@ CAUSES = (
         "a filter here",
         "a firewall or filter on this node drops the packets",
         in_order(
-            "check the firewall of this node; to see where they are dropped, as root",
+            "check this node's firewall. To see where the packets are dropped, run as root",
             sh("hadoctor diagnose"),
         ),
         lambda signs: (
@@ -402,7 +402,7 @@ CAUSES = (
     ),
     MissingNodeCause(
         "",
-        "another host has the address of this node",
+        "another host has this node's address",
         in_order("on {node}", sh("hadoctor diagnose --probe")),
         lambda signs: (
             signs.answers

@@ -153,8 +153,8 @@ def node_missing(
             f"a node is missing, or too many votes are expected: {membership.unattributed_votes} of {votes}"
             f" votes {'is' if membership.unattributed_votes == 1 else 'are'} not accounted for",
             at=evidence(membership.origin, f"Expected votes: {votes}"),
-            why="a node is off or cut off, or corosync is down there; a node that was removed, or a"
-            " quorum device that does not run, may also still count",
+            why="a node is off or cut off, or corosync is down there; a node that was removed, or"
+            " a quorum device that is not running, may also still be counted",
             fix=guided(
                 "compare the members with the nodelist; on the missing node",
                 sh("hadoctor diagnose"),

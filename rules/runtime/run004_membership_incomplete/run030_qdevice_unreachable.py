@@ -69,7 +69,9 @@ CONNECTION_FAILURES = {
     "connecting": (
         "the server neither answers nor refuses the connection",
         "a firewall drops the packets, or the server's host is down",
-        in_order("allow tcp/{port} on the server and on the way; to test it"),
+        in_order(
+            "allow tcp/{port} on the server and in any firewall in between. To test the connection"
+        ),
     ),
     "connect failed": (
         "the connection is refused, or there is no route",
@@ -115,9 +117,9 @@ def qdevice_unreachable(
     )
     if device is None and gives_no_vote:
         yield Finding(
-            "the quorum device gives no vote, although corosync-qdevice runs",
+            "the quorum device gives no vote, although corosync-qdevice is running",
             at=evidence("corosync-quorumtool -s", "A,NV"),
-            why="its server is down or out of reach, or votes for another part of the cluster",
+            why="its server is down or unreachable, or votes for another partition",
             about=(daemon("corosync-qnetd"),),
         )
     # The check below skips this node, as the state of its own daemon, checked above, is more reliable than
@@ -170,11 +172,11 @@ def _unconnected_finding(
     meaning = next(filter(None, map(explain_message, lines)), None)
     server, _, port_text = device.host.rpartition(":")
     server_port, reason = parse_unsigned(port_text), device.state.lower()
-    why = "the cluster survives fewer failures than planned"
+    why = "the cluster will survive fewer failures than planned"
     step = meaning.next_step if meaning else ""
     has_vote = isinstance(quorum, QuorumState) and quorum.has_device_vote
     if has_vote:
-        why = "that vote may end when the membership changes, or corosync-qdevice restarts"
+        why = "that vote may be lost when the membership changes, or corosync-qdevice restarts"
     elif isinstance(quorum, QuorumState) and quorum.provider and not quorum.quorate:
         why = "this node has no quorum, and this vote is missing"
     if meaning and meaning.name != "qnetd-unreachable":

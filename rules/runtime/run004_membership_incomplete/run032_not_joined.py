@@ -66,7 +66,8 @@ def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings
             yield Finding(
                 f"node '{member.name}' is pending: it has not joined Pacemaker's cluster yet",
                 at=crm_mon_evidence(f'name="{member.name}" pending="true"'),
-                why="Pacemaker is starting there, or not running: the node runs no resources",
+                why="Pacemaker is still starting or is not running on that node, so the node runs"
+                " no resources",
                 fix=_diagnose_on_node(member.name),
                 severity=Severity.WARNING,
                 about=(node(member.name),),

@@ -56,10 +56,10 @@ NO_DC_LINE = '<current_dc present="false"/>'
 def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
     if cluster.starting:
         yield Finding(
-            "Pacemaker was started just now and has no designated controller (DC) yet",
+            "Pacemaker has just started and has no designated controller (DC) yet",
             at=crm_mon_evidence(NO_DC_LINE),
-            why="until there is one, which takes up to dc-deadtime, nothing runs and no node counts as"
-            " online",
+            why="until a DC is elected, which takes up to dc-deadtime, nothing will run and no"
+            " node will be shown as online",
             severity=Severity.WARNING,
         )
     elif not cluster.dc and "dc" not in cluster.missing_parts:

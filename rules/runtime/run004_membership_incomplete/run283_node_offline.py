@@ -76,7 +76,7 @@ def node_offline(
         yield Finding(
             f"Pacemaker has two entries for '{member.name}', and one of them is offline",
             at=crm_mon_evidence(f'name="{member.name}" online="false"'),
-            why="that entry is left from another node ID",
+            why="that entry is left over from another node ID",
             fix=guided(
                 in_order("remove it by its ID", sh("crm_node --force --remove {}", member.id))
                 if member.id.isdecimal()
@@ -126,10 +126,11 @@ def _separate_partitions(partitions: OtherPartitions) -> Finding:
     # Both sides get the same finding, so that the report has it once.
     first, second = sorted((partitions.own, partitions.nodes))
     return Finding(
-        f"{quoted(first)} and {quoted(second)} cannot hear each other: both run, and each shows the other as offline",
+        f"{quoted(first)} and {quoted(second)} cannot reach each other: both are running, and each"
+        " shows the other as offline",
         at=evidence("the lists of members"),
         why="the usual reasons are a firewall that blocks UDP port 5405, a name that resolves to a loopback"
-        " address in /etc/hosts, and different files /etc/corosync/authkey",
+        " address in /etc/hosts, and different keys in /etc/corosync/authkey",
         fix=guided(f"on {first[0]} and {second[0]}", sh("journalctl -u corosync -n 50")),
         layer="corosync",
         about=tuple(map(node, (*first, *second))),

@@ -174,7 +174,7 @@ def _faulty_ring_finding(ring_number: int, health: LinkHealth, unanswered: list[
         ),
         why="no ring works"
         if all(link.faulty for link in rings.links)
-        else "only the other ring still works: the cluster has no redundancy",
+        else "only the other ring still works, so the cluster has no redundancy",
         fix=guided(
             f"check the cables and switch ports of that ring at {', '.join(names)} and here"
             if names

@@ -64,6 +64,6 @@ def link_slow(running: RunningMap, knet: KnetLinks) -> Findings:
             f"the round trip to {name} on link {link.link} takes {latency / 1000:.0f} ms {when},"
             f" but the token timeout is only {token} ms",
             at=evidence(STATS, f"stats.knet.node{link.nodeid}.link{link.link}.latency_ave"),
-            why="it takes more than a tenth of the timeout: under load, members drop out",
+            why="the round trip takes more than a tenth of the timeout, so nodes may drop out under load",
             about=(*links(link.link), node(name)),
         )

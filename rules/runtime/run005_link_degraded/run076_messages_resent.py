@@ -52,7 +52,7 @@ MIN_RETRANSMITS = 2
 def messages_resent(ring: Ring) -> Findings:
     if ring.recently_retransmitted >= MIN_RETRANSMITS:
         yield Finding(
-            f"corosync repeated {ring.recently_retransmitted} messages within {ring.seconds:.1f} s",
+            f"corosync retransmitted {ring.recently_retransmitted} messages within {ring.seconds:.1f} s",
             at=evidence(STATS, f"stats.srp.mcast_retx = {ring.retransmitted}"),
-            why="packets between the nodes get lost right now",
+            why="packets between the nodes are being lost right now",
         )

@@ -56,7 +56,7 @@ from .._trouble_wording import trouble_finding
 def resource_blocked(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
         cause = explain_exit_code(trouble.failures[0]) if trouble.failures else ""
-        why = "the cluster does not touch it until its node is fenced or the failure is cleaned up"
+        why = "the cluster will not touch it until its node is fenced or the failure is cleaned up"
         finding = trouble_finding(
             trouble,
             f"resource '{trouble.instances.id}' is blocked",

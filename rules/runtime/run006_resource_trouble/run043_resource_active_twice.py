@@ -69,7 +69,8 @@ def resource_active_twice(cluster: ClusterState) -> Findings:
         if not trouble.instances.first.managed:
             probe = sh("crm_resource --refresh --resource={}", trouble.instances.id)
             advice = instruction(
-                "it is unmanaged, so one place may be out of date; before you stop a copy", probe
+                "it is unmanaged, so one location may be out of date; before you stop an instance",
+                probe,
             )
             finding = finding._replace(fix=guided(advice))
         yield finding

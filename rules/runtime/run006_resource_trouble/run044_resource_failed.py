@@ -121,7 +121,7 @@ def resource_failed(
         if banned and trouble.kind is not TroubleKind.FAILED:
             is_fatal = any(failure.code == NOT_CONFIGURED for failure in trouble.failures)
             where = "any node" if is_fatal else banned
-            retry = f"the cluster does not try it on {where} again until you clean up the failure"
+            retry = f"the cluster will not retry it on {where} until you clean up the failure"
             finding = finding._replace(why="; ".join(filter(None, (finding.why, retry))))
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
         yield with_agent_error(finding, trouble.failures)

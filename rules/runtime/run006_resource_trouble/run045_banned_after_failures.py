@@ -62,7 +62,7 @@ def banned_after_failures(cluster: ClusterState) -> Findings:
         nodes = listed(count.node for count in banned)
         finding = trouble_finding(
             trouble,
-            f"resource '{trouble.instances.id}' may not run on {nodes} any more{after}",
+            f"resource '{trouble.instances.id}' can no longer run on {nodes}{after}",
             "a failover to that node will not work",
             describe=partial(describe_failure, mentioned_nodes=nodes),
         )

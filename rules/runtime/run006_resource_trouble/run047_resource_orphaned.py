@@ -61,7 +61,7 @@ def resource_orphaned(cluster: ClusterState) -> Findings:
     for trouble in chain.from_iterable(orphans):
         yield trouble_finding(
             trouble,
-            f"resource '{trouble.instances.id}' runs on {listed(trouble.instances.nodes)} but is no"
+            f"resource '{trouble.instances.id}' is running on {listed(trouble.instances.nodes)} but is no"
             " longer configured",
             "the cluster will not monitor or stop it",
         )

@@ -73,7 +73,7 @@ from .._status_evidence import crm_mon_evidence, waiting_note
 from .._trouble_wording import failure_fix
 from ._standing_still import StoppedResource, confirmed_remedy, find_not_started
 
-INTENDED = "this may be on purpose"
+INTENDED = "this may be intended"
 
 
 @rule(

@@ -111,14 +111,15 @@ def floating_address_missing(
                 after_probe("let the cluster manage it again,"), prefixed("then ", step)
             )
         yield Finding(
-            f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the"
-            " resource runs",
+            f"address {vip.literal} of resource '{instances.id}' is missing on this node, where"
+            " the resource is running",
             at=evidence("ip -j addr", f"no {vip.literal}"),
-            why="clients get no answer, and the cluster does nothing: it does not manage the resource"
+            why="clients get no answer, and the cluster will not react because the resource is unmanaged"
             if not managed
             else "clients will get no answer until the next monitor notices the failure"
             if monitors
-            else "clients get no answer, and the cluster does not notice it: the resource has no monitor",
+            else "clients get no answer, and the cluster will not notice because the resource has"
+            " no monitor",
             fix=guided(step) if not (managed and monitors) else None,
             about=resources(instances.id),
             data=None if managed else AwaitsRecovery(),

@@ -164,7 +164,7 @@ def _with_way_out(
         _steps(name, kept, lost, clone, must_demote=not primaries.isdisjoint(lost))
         for kept, lost in (sides, sides[::-1])
     )
-    choice = "choose whose data to keep, and first save the other copy"
+    choice = "choose whose data to keep, and first back up the other copy"
     reconnect = []
     if not is_split:
         choice = f"if it is a split brain, {choice}"
@@ -174,19 +174,20 @@ def _with_way_out(
             )
         ]
     image = in_order(
-        "its files, or an image of the disk that this names", sh("drbdadm sh-ll-dev {}", name)
+        "its files, or an image of the disk that this command prints",
+        sh("drbdadm sh-ll-dev {}", name),
     )
     warning = "no node is the primary, and either may have the older data"
     if primaries:
         warning = f"the primary is {listed(sorted(primaries))}, but may have the older data"
     ways = (
         in_order(prefixed(f"{choice}: ", image), prefixed("then, ", first)),
-        prefixed("after saving, ", second),
+        prefixed("after the backup, ", second),
         *reconnect,
     )
     ending = f"{choice} ({warning})", "RUN051 above has the steps", *reconnect
     return finding._replace(
-        why=f"{warning}; a failover to {listed(sides[1])} would bring back other data",
+        why=f"{warning}; a failover to {listed(sides[1])} would switch to different data",
         fix=guided_choice(*ways),
         data=DestructiveFix(in_order(*ending)),
     )
@@ -222,5 +223,5 @@ def _steps(
             in_order(f"stop what uses it on {listed(lost)}, and", sh("drbdadm secondary {}", name)),
         )
     loss = f"which destroys the writes that are only on {listed(lost)}"
-    first = prefixed(f"to keep the data of {listed(kept)}, {loss}: ", steps[0])
+    first = prefixed(f"to keep the data on {listed(kept)}, {loss}: ", steps[0])
     return in_order(first, *(prefixed("then ", step) for step in steps[1:]))

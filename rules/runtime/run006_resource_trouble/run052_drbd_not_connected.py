@@ -94,7 +94,8 @@ def _closed(port: ClosedDrbdPort) -> Finding | Unchecked:
     return Finding(
         port.text,
         at,
-        why="while DRBD is not connected, a failover or a join can lose writes",
+        why="while DRBD is not connected, writes can be lost if the resource fails over or a node"
+        " rejoins",
         fix=guided(port.advice),
         layer="firewall",
         # Both together make it a cause, which no other fault explains.

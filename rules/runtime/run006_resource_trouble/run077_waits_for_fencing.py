@@ -76,6 +76,7 @@ def waits_for_fencing(cluster: ClusterState) -> Findings:
             yield Finding(
                 f"{listed(waiting)} {are} down until '{lost.name}' is fenced",
                 at=crm_mon_evidence(f'node name="{lost.name}" unclean="true"'),
-                why=f"'{lost.name}' may still be running {them}: the cluster must not start {them} elsewhere",
+                why=f"'{lost.name}' may still be running {them}, so the cluster must not start"
+                f" {them} elsewhere",
                 about=(node(lost.name), *resources(*waiting)),
             )

@@ -109,7 +109,8 @@ def _choice_of_copy(replications: Replications, name: str, cluster: ClusterState
         return None
     return guided(
         compare,
-        "then promote the NODE with the highest, as any other loses writes",
+        "then promote the NODE with the highest position, because promoting any other node would"
+        " lose writes",
         promotion_command(replication, "NODE"),
     )
 

@@ -57,9 +57,9 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
         # Shell.NONE gives the command for Pacemaker's own tools, without crmsh or pcs.
         command = Shell.NONE.delete_property(name)
         yield Finding(
-            "the cluster is in maintenance mode: nothing is started, stopped or recovered"
+            "the cluster is in maintenance mode: nothing will be started, stopped or recovered"
             if cluster.maintenance
-            else "stop-all-resources is set: all resources stay stopped",
+            else "stop-all-resources is set: all resources will stay stopped",
             at=crm_mon_evidence(f'{name}="true"'),
             fix=guided(after_probe("when the work is done, and"), "then", command)
             if cluster.maintenance

@@ -62,7 +62,7 @@ def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) ->
     for member in cluster.nodes:
         if member.unclean:
             yield _status_finding(f"node '{member.name}' is unclean")._replace(
-                why="" if cluster.quorate else "without quorum, the cluster does not fence it",
+                why="" if cluster.quorate else "without quorum, the cluster will not fence it",
                 about=(node(member.name),),
                 shows=Condition.NODE_UNCLEAN,
             )

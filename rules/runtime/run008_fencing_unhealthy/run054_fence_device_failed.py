@@ -79,7 +79,7 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             trouble,
             f"fence device '{trouble.instances.id}' "
             + ("failed earlier" if works else "has failed")
-            + (f" and may not run on {banned} any more" if banned else ""),
+            + (f" and can no longer run on {banned}" if banned else ""),
             "it may fail again when a node must be fenced"
             if works
             else "it will probably fail when a node must be fenced",
@@ -88,7 +88,7 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
         )
         if lost := [name for name, device in unfenceable.items() if device == trouble.instances.id]:
             finding = finding._replace(
-                why=f"{quoted(lost)} cannot be fenced, so the cluster does not recover its resources",
+                why=f"{quoted(lost)} cannot be fenced, so the cluster will not recover its resources",
                 severity=None,
                 causes=Condition.NODE_UNCLEAN | Condition.FENCING_PENDING,
             )

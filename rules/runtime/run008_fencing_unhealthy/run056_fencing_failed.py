@@ -102,7 +102,7 @@ def fencing_failed(
         finding = Finding(
             f"the last fencing of '{target}'{with_devices} failed ({last.action}{by}{when}){reason}",
             at=history_evidence(last),
-            why="its resources stay down until it is certain that the node is off"
+            why="its resources will stay down until it is certain that the node is off"
             if lost
             else "it is not a node of this cluster"
             if nodes and state is None
@@ -172,7 +172,7 @@ def _with_missing_device(finding: Finding, target: str, *, lost: bool) -> Findin
         notes=(Note(evidence(list_devices(target), "0 fence devices found"), "now"),),
         why=finding.why if lost else "its next fencing will fail too",
         fix=guided(
-            f"give {target} a fence device that is enabled, may run on the other nodes, and names"
+            f"give {target} a fence device that is enabled, can run on the other nodes, and lists"
             " it in pcmk_host_list or pcmk_host_map",
             prefixed("then: ", then),
         ),

@@ -78,7 +78,7 @@ def fenced_repeatedly(
             f"node '{target}' was fenced {MIN_FENCINGS} times or more within an hour",
             at=history_evidence(fencings[0]),
             notes=tuple(_reason_notes(log, target)),
-            why="each time it came back with the fault that it was fenced for",
+            why="each time, the node came back with the same fault that caused the fencing",
             severity=Severity.ERROR
             if is_ongoing and is_absent
             else Severity.INFO

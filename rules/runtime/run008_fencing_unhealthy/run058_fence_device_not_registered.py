@@ -75,7 +75,8 @@ def fence_device_not_registered(
         unsure = device.resource.meta_depends_on_rule("target-role") or device.resource.clone
         if not (names & located or device.disabled or unsure or device.id in devices.registered):
             yield Finding(
-                f"fence device '{device.id}' is configured, but the fencer of this node does not know it",
+                f"fence device '{device.id}' is configured, but is not registered with this node's"
+                " fencer",
                 at=evidence("stonith_admin --list-registered", device.id),
                 why="this node cannot use the device",
                 about=resources(device.id),

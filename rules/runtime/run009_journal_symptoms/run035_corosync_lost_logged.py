@@ -44,7 +44,7 @@ from . import log_findings
     layer="corosync",
     when=When.PAST,
     shows=Condition.COROSYNC_LOST,
-    advice=in_order("find out why corosync ended", sh("journalctl -u corosync -n 50")),
+    advice=in_order("find out why corosync exited", sh("journalctl -u corosync -n 50")),
 )
 def corosync_lost_logged(log: Log) -> Findings:
     yield from log_findings(log, "corosync-lost")

@@ -45,7 +45,7 @@ from . import log_findings
     when=When.PAST,
     shows=Condition.PACEMAKER_FAILING,
     advice=in_order(
-        "check space and permissions",
+        "check disk space and permissions",
         sh("df /var/lib/pacemaker/cib"),
         sh("ls -la /var/lib/pacemaker/cib"),
     ),

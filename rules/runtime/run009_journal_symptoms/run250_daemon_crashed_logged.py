@@ -51,7 +51,7 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
     layer="corosync",
     when=When.PAST,
     advice=in_order(
-        "read the journal of that time; after a crash, also see", sh("coredumpctl list")
+        "read the journal from that time. After a crash, also check", sh("coredumpctl list")
     ),
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
@@ -67,7 +67,7 @@ def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
     for unit, process in PROCESSES.items():
         if (kill := last_kills.get(unit)) and stack.process(process):
             yield Finding(
-                f"{unit} was ended by signal {kill.values.get('signal')} {ago(log.now - kill.time)},"
+                f"{unit} was terminated by signal {kill.values.get('signal')} {ago(log.now - kill.time)},"
                 " and has been restarted since",
                 at=evidence(kill.origin, kill.line),
                 why="it crashed or was killed, which may happen again",

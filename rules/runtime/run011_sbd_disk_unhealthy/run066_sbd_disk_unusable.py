@@ -53,7 +53,7 @@ def sbd_disk_unusable(disks: SbdDisks) -> Findings:
                 at=evidence(disk.path, disk.why_unusable),
                 why="more than half of the disks still work, so nodes can be fenced"
                 if disks.has_usable_majority
-                else "nodes cannot be fenced: that needs more than half of the disks",
+                else "nodes cannot be fenced, because fencing needs more than half of the disks",
                 severity=Severity.WARNING if disks.has_usable_majority else None,
                 data=disk,
             )

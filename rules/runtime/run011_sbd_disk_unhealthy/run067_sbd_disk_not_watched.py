@@ -89,7 +89,8 @@ def sbd_disk_not_watched(
             yield Finding(
                 f"'{disk.path}' has no slot for {names}",
                 at=sbd_list_evidence(disk),
-                why="sbd does not watch the disk there: it cannot be used to fence the node",
+                why="sbd on that node does not watch the disk, so the disk cannot be used to"
+                " fence the node",
                 fix=guided(
                     after_plan(
                         "compare SBD_DEVICE on all nodes; then restart the cluster on that node"

@@ -73,5 +73,6 @@ def sbd_message_unread(
             yield Finding(
                 f"'{disk.path}' has the request '{slot.message}' for this node, but sbd does not react",
                 at=sbd_list_evidence(disk, slot),
-                why=f"'{slot.sender}' cannot fence this node over that disk: sbd does not read it",
+                why=f"'{slot.sender}' cannot fence this node through that disk, because sbd does"
+                " not read it",
             )

@@ -97,10 +97,10 @@ def sbd_waits_for_clear(
         if slot is not None and slot.message not in CLEAN_STOP_MESSAGES:
             clear = sh("sbd -d {} -- message {} clear", disk.path, own_slot)
             yield Finding(
-                f"sbd does not start: '{disk.path}' still has the request '{slot.message}' for this node,"
+                f"sbd will not start: '{disk.path}' still has the request '{slot.message}' for this node,"
                 f" from '{slot.sender}'",
                 at=sbd_list_evidence(disk, slot),
-                why="SBD_STARTMODE is 'clean': an administrator has to clear it",
+                why="SBD_STARTMODE is 'clean', so an administrator has to clear the request",
                 fix=guided("find out why the node was fenced, then", clear),
             )
 
@@ -114,7 +114,8 @@ def _check_all_slots(slots: SbdSlots) -> Findings:
             yield Finding(
                 f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",
                 at=sbd_list_evidence(disk, slot),
-                why="with SBD_STARTMODE=clean, sbd and Pacemaker do not start there until it is cleared",
+                why="with SBD_STARTMODE=clean, sbd and Pacemaker will not start on that node"
+                " until the request is cleared",
                 fix=guided("find out why the node was fenced, then", clear),
                 severity=Severity.WARNING,
             )

@@ -103,7 +103,7 @@ def _advice(cluster: ClusterState, pacemaker: Pacemaker, node: NodeState, names:
     if not setters:
         return in_order(
             "no health agent is configured, so a person or a script has set it",
-            instruction("", reset, condition="if the node is well"),
+            instruction("", reset, condition="if the node is healthy"),
         )
     running = [
         item.id for item in by_resource(cluster) if item.id in setters and node.name in item.nodes
@@ -111,8 +111,8 @@ def _advice(cluster: ClusterState, pacemaker: Pacemaker, node: NodeState, names:
     if running:
         shown = sh("crm_resource --resource={} --query-xml", running[0])
         return in_order(
-            f"{listed(map(repr, running))} still measures {node.name}, and ends this when the node"
-            " is within its limits; to see them",
+            f"{listed(map(repr, running))} still measures {node.name}, and will reset the value"
+            " when the node is within its limits. To see the limits",
             shown,
         )
     return in_order(

@@ -87,4 +87,4 @@ def _fix(failures: list[Failure], cleanup: Command) -> Fix:
     state = "it is not known whether that would fail again"
     if is_corrected(failures):
         state = listed(item.text for item in seen)
-    return guided(f"{origin}; {state}; to end it", cleanup)
+    return guided(f"{origin}; {state}. To take the node out of standby", cleanup)

@@ -41,5 +41,5 @@ def sbd_disk_separator(file: SbdFile) -> Findings:
         yield Finding(
             f"the disks in SBD_DEVICE must be separated by ';': '{setting.value}'",
             setting.at,
-            why="SBD looks for one disk with that name, and does not start",
+            why="SBD looks for one disk with that name, and will not start",
         )

@@ -48,14 +48,14 @@ def sbd_disk_count(file: SbdFile) -> Findings:
         yield Finding(
             f"SBD_DEVICE contains '{repeated}' twice",
             setting.at,
-            why="it is still only one disk, and fails as one",
+            why="it is still only one disk, so it adds no redundancy",
             fix=guided("list each disk once"),
         )
     elif len(devices) > MAX_DISKS:
         yield Finding(
             f"SBD_DEVICE has {len(devices)} disks; the maximum is {MAX_DISKS}",
             setting.at,
-            why="SBD does not start",
+            why="SBD will not start",
             fix=guided("keep three of them"),
         )
     elif len(devices) == 2:

@@ -51,7 +51,7 @@ def sbd_disk_name_unstable(file: SbdFile) -> Findings:
     for device in file.sbd.devices[:3]:
         if re.fullmatch(UNSTABLE_NAME, device):
             yield Finding(
-                f"'{device}' in SBD_DEVICE can be another disk after a reboot",
+                f"'{device}' in SBD_DEVICE can refer to a different disk after a reboot",
                 setting.at,
-                why="SBD may not start, or write to a wrong disk; use a name in /dev/disk/by-id",
+                why="SBD might fail to start, or might write to the wrong disk; use a name in /dev/disk/by-id",
             )

@@ -68,6 +68,6 @@ def sbd_delay_exceeds_start_timeout(
             f"SBD_DELAY_START is '{delay.value}': SBD waits {wait} s, but systemd stops it after {limit:g} s",
             delay.at,
             (Note(evidence("systemctl show sbd", f"TimeoutStartUSec={limit:g}s"), "the limit"),),
-            why="SBD does not start, and Pacemaker needs it",
+            why="SBD will not start, and Pacemaker needs it",
             about=(thing.unit("sbd"),),
         )

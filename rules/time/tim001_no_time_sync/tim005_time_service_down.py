@@ -40,7 +40,8 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 WHY = (
-    "the clocks drift apart: logs don't match, and failures and certificates expire at wrong times"
+    "the clocks will drift apart, so logs will not match, and failures and certificates will"
+    " expire at the wrong times"
 )
 GUEST_AGENTS = ("qemu-ga", "vmtoolsd")
 """These run on most virtual machines, and by default do not keep the clock right."""
@@ -97,7 +98,9 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         reason = f"; {unit.name} {unit.blocker_phrase}"
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)
     elif unit and unit.unmet_condition:
-        reason = f"; systemd skips {unit.name}, as {unit.unmet_setting or 'a condition'} is not met"
+        reason = (
+            f"; systemd skips {unit.name}, because {unit.unmet_setting or 'a condition'} is not met"
+        )
         start = in_order("meet the condition or remove it; then", start)
     elif unit and first.failed:
         reason = f" ({unit.ending})" if unit.ending else ""

@@ -43,7 +43,7 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
     daemon = clock.running[0]
     if daemon.runs_outside_unit:
         yield Unchecked(
-            f"whether the time service starts at boot: it was not started by {daemon.unit}.service",
+            f"whether the NTP service starts at boot: it was not started by {daemon.unit}.service",
             evidence(sh("systemctl is-active -- {}", daemon.unit)),
         )
     elif daemon.enabled is False:

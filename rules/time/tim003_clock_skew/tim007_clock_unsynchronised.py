@@ -81,7 +81,7 @@ OBSTACLES = {
     "noselect": ("may not select any time source that answers", "remove noselect"),
     "ignore": (
         "drops the answers of its time sources",
-        "admit each with 'restrict ADDRESS nomodify noquery'",
+        "allow each source with 'restrict ADDRESS nomodify noquery'",
     ),
 }
 """The effect and the fix for each kind of setting that keeps sources from being used."""
@@ -198,16 +198,16 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
     if state.sources == 0:
         return f"{name} has no time source", REACH_ADVICE
     if state.offline:
-        return f"all time sources of {name} are set offline", sh("chronyc online")
+        return f"all of {name}'s time sources are set offline", sh("chronyc online")
     if disagreeing := sources_where(lambda source: source.mark == "x"):
         return (
-            f"the time sources of {name} disagree, and none has a majority: {disagreeing}",
+            f"{name}'s time sources disagree, and none has a majority: {disagreeing}",
             "correct or remove the server with the wrong time, and use at least three",
         )
     if lost := sources_where(lambda source: not source.synchronized):
         return (
             f"{name} only gets answers from servers that are not synchronised themselves: {lost}",
-            "repair the time service on those servers, or use others",
+            "repair the NTP service on those servers, or use others",
         )
     if imprecise := sources_where(lambda source: source.dispersion >= MAX_DISTANCE_SECONDS):
         return (
@@ -216,10 +216,10 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
         )
     if state.reachable == 0:
         servers = f": {listed(state.servers, 4)}" if state.servers else ""
-        return f"no time source of {name} answers{servers}", REACH_ADVICE
+        return f"none of {name}'s time sources answers{servers}", REACH_ADVICE
     if varying := sources_where(lambda source: source.mark == "~"):
         return (
-            f"the time of the sources of {name} varies too much: {varying}",
+            f"the time from {name}'s sources varies too much: {varying}",
             "use servers with a steadier connection, and check that nothing else sets this clock",
         )
     if state.reachable:

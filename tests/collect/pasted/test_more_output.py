@@ -12,7 +12,7 @@ from tests.collect.pasted.test_stated_state import paste
 
 __all__ = ["cli"]
 
-APART = "cannot hear each other"
+APART = "cannot reach each other"
 
 
 def status(own, members, offline):

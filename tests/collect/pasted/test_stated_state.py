@@ -38,13 +38,13 @@ CASES = {
         1,
     ),
     "corrected address": (LOOPBACK + LOOPBACK.replace("::1", "10.0.0.1"), "loopback", 0),
-    "one status": (FIRST, "cannot hear", 0),
+    "one status": (FIRST, "cannot reach each other", 0),
     "days apart": (
         f"{FIRST}[root@elm2{SECOND.replace('Tue Mar 10', 'Thu Mar 12')}",
-        "cannot hear",
+        "cannot reach each other",
         0,
     ),
-    "joined since": (APART + JOINED, "cannot hear", 0),
+    "joined since": (APART + JOINED, "cannot reach each other", 0),
     "HANA out of sync": (HANA.replace("SOK ", "SFAIL"), "SFAIL", 1),
 }
 

@@ -184,8 +184,8 @@ def test_an_address_that_is_with_the_replica_refuses_clients():
 @pytest.mark.parametrize(
     ("instances", "site", "replies", "why"),
     [
-        ((), SITE, {}, "does not run"),
-        (PROMOTED[1:], SITE, {}, "floating address 'vip' does not run"),
+        ((), SITE, {}, "is not running"),
+        (PROMOTED[1:], SITE, {}, "virtual IP 'vip' is not running"),
         (PROMOTED[::2], SITE, {}, "not promoted"),
         (PROMOTED, SITE.replace('"db"', '"bd"'), {}, "no such resource"),
         (

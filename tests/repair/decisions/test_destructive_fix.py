@@ -33,7 +33,7 @@ def split_brain(monkeypatch):
 def test_the_steps_are_shown_but_are_not_the_last_line(diagnose, options, typed):
     body, _, ending = diagnose(FakeCluster(), options, typed).stdout.rpartition("\nnext")
     assert DISCARD in body
-    assert "first save the other copy" in " ".join(ending.split())
+    assert "first back up the other copy" in " ".join(ending.split())
     assert DISCARD not in ending
 
 
