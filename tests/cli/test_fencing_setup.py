@@ -127,7 +127,7 @@ def test_the_variables_of_a_script_become_plain_words(fix):
 
 def test_an_unusual_name_is_quoted_or_left_out(fix):
     rows = fix(f'node 1: "a;b"\nnode 2: n2\n{WEB}{OFF}')
-    assert created(rows) == ["fence-a_b", "fence-n2"]
+    assert created(rows) == ["fence-1", "fence-n2"]
     assert rebooted(rows) == ["'a;b'", "n2"]
 
 

@@ -50,7 +50,10 @@ class FencingSetup(NamedTuple):
         return self.shell.new_fence_device(self._device_id(node), node)
 
     def _device_id(self, node: str) -> str:
-        id_ = re.sub(r"[^\w.-]", "_", f"fence-{node}", flags=re.ASCII)
+        id_ = f"fence-{node}"
+        if not re.fullmatch(r"[\w.-]+", id_, flags=re.ASCII):
+            # Replacing the other characters could give two nodes the same ID.
+            id_ = f"fence-{[*self._nodes, node].index(node) + 1}"
         while id_ in self.used_ids:
             id_ += "-new"
         return id_
