@@ -58,8 +58,8 @@ FIX = guided(
     ),
 )
 ONE_OF_TWO = (
-    "this node has no quorum: one node out of two needs two_node or a quorum device, and with"
-    " two_node it waits for the other node after starting (wait_for_all)"
+    "this node has no quorum: it is waiting for its peer (wait_for_all), or has neither two_node"
+    " nor a quorum device"
 )
 ONE_OF_TWO_FIX = guided("look for 'two_node: 1' in corosync.conf; it is only safe with fencing")
 
