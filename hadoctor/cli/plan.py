@@ -47,7 +47,7 @@ def plan(
             metavar="[CHANGE]...",
             show_default=False,
             help="A command in quotes, a script, or the files or directory with a cluster's new"
-            " configuration; - for standard input. Nothing is run.",
+            " configuration. Use - for standard input. The change is only simulated.",
         ),
     ] = None,
     stop: Annotated[
@@ -55,8 +55,8 @@ def plan(
         typer.Option(
             "--stop",
             metavar="NODE",
-            help="Say whether this node may be stopped or rebooted now. Repeat it for several at"
-            " once. Add --all to check the nodes that would take over.",
+            help="Check whether it is safe to stop or reboot this node now. Repeat the option for"
+            " several nodes at once. Add --all to check the nodes that would take over.",
         ),
     ] = None,
     fail_on: Annotated[
@@ -64,7 +64,9 @@ def plan(
         choice_option(
             "--fail-on",
             FAIL_ON_CHOICES,
-            "change: exit with 1 on drift. For a stop: the mildest answer that fails.",
+            "When to exit with 1. With --stop: moves (if resources will move, or the stop is"
+            " unsafe) or unsafe (only if it is unsafe). With files: change (if the cluster differs"
+            " from them).",
         ),
     ] = FAIL_ON_CHOICES[0],
     against: Annotated[
@@ -73,7 +75,7 @@ def plan(
             "--against",
             metavar="INPUT",
             help="Compare with this instead of the live cluster: the old file, a CIB, saved facts"
-            " or a bundle. Repeat it for several files.",
+            " or a bundle. Repeat the option for several files.",
         ),
     ] = None,
     all_: AllNodes = False,
@@ -85,8 +87,8 @@ def plan(
             "--load",
             metavar="|".join(LOAD_CHOICES),
             autocompletion=complete_from(LOAD_CHOICES),
-            help="Whether a configuration replaces the current one or is added to it"
-            " (default: by its content).",
+            help="Whether the new configuration replaces the current one or is added to it"
+            " (default: detected from its content).",
         ),
     ] = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
@@ -96,7 +98,8 @@ def plan(
     stdin_name: StdinName = DEFAULT_OPTIONS.stdin_name,
     color: Color = DEFAULT_OPTIONS.color,
     verbose: Annotated[
-        bool, typer.Option("-v", "--verbose", help="Also show info findings, and all long lists.")
+        bool,
+        typer.Option("-v", "--verbose", help="Also show info findings, and show lists in full."),
     ] = False,
 ) -> None:
     if bool(changes) == bool(stop):
@@ -118,7 +121,7 @@ def plan(
     if color not in COLOR_CHOICES:
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     if against and (all_ or on):
-        fail("--all and --on ask live nodes, and cannot be combined with --against", Exit.USAGE)
+        fail("--all and --on check live nodes, and cannot be combined with --against", Exit.USAGE)
     if probe_fencing and (against or not stop):
         fail("--probe-fencing needs --stop, and cannot be combined with --against", Exit.USAGE)
     if paths.count("-") > 1:

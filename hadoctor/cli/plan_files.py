@@ -68,7 +68,7 @@ def read_cluster_files(
         nothing = f"{', '.join(options.names)}: no whole configuration was found"
         fail([*(gap.text for gap in unused.values()), nothing], Exit.INPUT)
     if confs[1:] or cibs[1:] or len(list(pair_configurations((*confs, *cibs)))) > 1:
-        advice = "name one corosync.conf and one Pacemaker configuration of the same cluster"
+        advice = "specify one corosync.conf and one Pacemaker configuration of the same cluster"
         fail(f"found several clusters or versions: {', '.join(paths)}; {advice}", Exit.USAGE)
     return ClusterFiles(
         next(iter(confs), None),

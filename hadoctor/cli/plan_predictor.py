@@ -136,7 +136,7 @@ class Predictor:
             if not request.only_standby or holds_for_standby(answer):
                 return Forecast(name, self.name, {"stop": answer})
             stop = sh("hadoctor plan {}", [f"--stop={node}" for node in answer.nodes])
-            say(f"this is only about the standby; a stop may not be safe, see '{stop}'")
+            say(f"this only checks the standby. Before you stop a node, run '{stop}'")
             # The command may have named its node through ssh, or not at all.
             data = "".join(sh("crm node standby {}", node) + "\n" for node in answer.nodes).encode()
             inputs = list(subjects_in_text(COMMAND_NAME, data, self.targets))
@@ -154,7 +154,7 @@ class Predictor:
         change = read_change(source, texts, corosync_predicted_separately=bool(confs))
         if change is None and not confs and is_command:
             fail(
-                "the effect of this command is unknown; to ask about a reboot, use --stop NODE",
+                "the effect of this command is unknown; to check a reboot, use --stop NODE",
                 Exit.INPUT,
             )
         if change is None and not confs:

@@ -265,14 +265,14 @@ def steps_for(old, new, notation="crm", head='epoch="8"', mode=LoadMode.REPLACE)
 @pytest.mark.parametrize(
     ("old", "new", "ended"),
     [
-        ("batch-limit=7", "maintenance-mode=on", "the maintenance of the cluster"),
-        ("node 2: n2", "node 2: n2 attributes standby=on", "the standby of n2"),
-        ("node 2: n2", "node 2: n2 attributes maintenance=true", "the maintenance of n2"),
-        ("priority=5", "is-managed=false", "the maintenance of c"),
+        ("batch-limit=7", "maintenance-mode=on", "the cluster out of maintenance"),
+        ("node 2: n2", "node 2: n2 attributes standby=on", "n2 out of standby"),
+        ("node 2: n2", "node 2: n2 attributes maintenance=true", "n2 out of maintenance"),
+        ("priority=5", "is-managed=false", "c out of maintenance"),
     ],
 )
 def test_the_end_of_a_pause_is_announced(here, old, new, ended):
-    paused, warning = BASE.replace(old, new), f"The next command ends {ended}."
+    paused, warning = BASE.replace(old, new), f"The next command will take {ended}."
     assert steps_for(paused, BASE).steps[-2].text == warning
     assert steps_for(BASE, paused).way_back[0].text == warning
     assert all(step.commands for step in steps_for(paused, paused).steps)
@@ -283,7 +283,7 @@ def test_the_end_of_a_pause_is_announced(here, old, new, ended):
     [
         (BASE.replace("fake=one", 'password="******"'), {}, "masked values"),
         (BASE.replace("fake=one", 'url="db://me:***@host"'), {}, "masked values"),
-        (BASE.replace("node 2:", "node 7:"), {}, "another ID"),
+        (BASE.replace("node 2:", "node 7:"), {}, "different IDs"),
         ("node n2 utilization cpu=2\n", {"mode": LoadMode.UPDATE}, "Remove the node lines"),
         (BASE, {"head": ""}, "--all or --on"),
         ("Cluster Name: lab\nResources:\n", {"notation": "pcs-config"}, "can only load"),
@@ -312,7 +312,7 @@ def test_each_node_gets_a_backup_and_a_copy(cli, facts):
     for node, copy, restore in zip(("n1", "n2"), copies[1::2], restores, strict=True):
         assert shlex.split(copy)[2] == shlex.split(restore)[2] == node
         assert restore.split()[-2] in copy, "the backup"
-    assert "exit code is also 1" in steps["steps"][-1]["text"]
+    assert "exit with 1 even though the file is active" in steps["steps"][-1]["text"]
     assert activation == second_activation == "hadoctor diagnose --fix --on n1,n2"
 
 

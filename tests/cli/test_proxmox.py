@@ -43,7 +43,8 @@ def test_a_file_alone_may_belong_to_a_cluster_with_ha(cli):
 def test_the_same_version_is_applied(cli):
     done = cli(f"plan {SAME_VERSION} --against {WITH_HA}")
     assert_in_order(
-        done.out, ["Proxmox VE then reloads", "also applies a file with the same config_version"]
+        done.out,
+        ["Proxmox VE will then reload", "also applies a file with the same config_version"],
     )
     assert (done.code, "pve-ha" in done.out) == (0, False)
 
@@ -52,7 +53,7 @@ def test_without_quorum_the_local_file_comes_first(cli):
     text = json.loads((OUTAGES / "one-of-two-off/n1.json").read_text())["texts"]["corosync.conf"]
     Path("new.conf").write_text(text["text"].replace("secauth: on", "secauth: on\n  token: 5000"))
     out = cli(f"plan new.conf --against {OUTAGES / 'one-of-two-off'}").out
-    assert_in_order(out, ["/etc/pve is read-only", "writable again", "restores the old file"])
+    assert_in_order(out, ["/etc/pve is read-only", "writable again", "will restore the old file"])
 
 
 def test_an_outsider_stops_all_nodes_and_pauses_their_ha(cli, tmp_path):

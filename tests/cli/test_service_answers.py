@@ -24,8 +24,8 @@ def test_a_database_on_loopback_next_to_redis(cli):
 @pytest.mark.parametrize(
     ("command", "code", "text"),
     [
-        ("pcs node standby n3", 0, "nothing that runs is disturbed"),
-        ("ssh n3 crm_standby -v on", 0, "nothing that runs is disturbed"),
+        ("pcs node standby n3", 0, "no running resource will be interrupted"),
+        ("ssh n3 crm_standby -v on", 0, "no running resource will be interrupted"),
         ("crm node standby n1", 1, "move"),
         ("pcs cluster stop n3", 1, "would lose quorum"),
     ],
@@ -36,7 +36,7 @@ def test_a_node_on_standby_keeps_its_vote(cli, capsys, command, code, text):
         main(["plan", command, f"--against={FIXTURES}/services/one-of-four-offline.xml"])
     out = capsys.readouterr().out
     # The lines about the later loss of a node follow from the node that is already offline.
-    answer = out.partition("the cluster does not survive the loss of n1 (as before)")[0]
+    answer = out.partition("the cluster will not survive the loss of n1 (as before)")[0]
     assert (end.value.code, text in answer) == (code, True), out
     assert ("quorum" in answer) is ("stop" in command), out
 

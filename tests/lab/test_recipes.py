@@ -248,7 +248,7 @@ def add(cluster: Cluster, shell: str) -> None:
     conf = conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum")
     cluster.desk.write("/root/new.conf", conf)
     report = by_hand.type(1)
-    assert by_hand.shows("A reload applies the change.", report)
+    assert by_hand.shows("A reload will apply the change.", report)
     copies = commands_below("To apply the change", report)
     assert [type_in(cluster, command).code for command in copies] == [0] * 6
     first.run("corosync-cfgtool", "-R", timeout=LIMIT, check=True)

@@ -51,9 +51,9 @@ def _failure_sentences(forecast: Forecast, quote: Callable[[str], str]) -> Itera
     """Yields the reasons for the exit code 1 that the headline of a part does not give."""
     if Failure.BROKEN_FAILOVER in forecast.failures:
         nodes = either([quote(node) for node in forecast.broken_failovers])
-        yield f"This change breaks the failover: resources would stay down if {nodes} failed."
+        yield f"This change will break failover: resources would stay down if {nodes} failed."
     if Failure.NEW_ERROR in forecast.failures:
-        yield "This change introduces an error."
+        yield "This change will introduce an error."
 
 
 def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Reported]]]:

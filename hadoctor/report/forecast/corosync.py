@@ -26,8 +26,8 @@ from hadoctor.syntax.derived import original_span
 Quote = Callable[[str], str]
 """A function that formats a name or value from the configuration for the terminal, Markdown or JSON."""
 NEEDS = {
-    Requires.NOTHING: ("dim", "no effect", "The change has no effect on corosync."),
-    Requires.RELOAD: ("good", "reload", "A reload applies the change."),
+    Requires.NOTHING: ("dim", "no effect", "The change will have no effect on corosync."),
+    Requires.RELOAD: ("good", "reload", "A reload will apply the change."),
     Requires.DEVICE_RESTART: (
         "info",
         "restart qdevice",
@@ -35,22 +35,24 @@ NEEDS = {
     ),
     Requires.ROLLING_RESTART: (
         "warning",
-        "restart in turn",
-        "Corosync must be restarted on each node in turn. Services move or stop meanwhile.",
+        "rolling restart",
+        "Corosync must be restarted on one node at a time. Services will move or stop meanwhile.",
     ),
     Requires.FULL_STOP: (
         "error",
         "stop all nodes",
-        "Corosync must be stopped on all nodes at once. Do not reload, or restart them in turn.",
+        "Corosync must be stopped on all nodes at once. Do not use a reload or a rolling restart.",
     ),
 }
 """For each way of applying a change: the style, the label of an edit, and the summary."""
 STEPS = {
-    CorosyncAction.COPY_KEY: "Make sure that the same key is on {}.",
+    CorosyncAction.COPY_KEY: "Make sure that the same authkey is on {}.",
     CorosyncAction.COPY: "Copy the new file to {}.",
     CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
     CorosyncAction.RELOAD: instruction(
-        "reload {} from one node", sh("corosync-cfgtool -R"), condition="If the keys are equal"
+        "run this on one node to reload corosync on {}",
+        sh("corosync-cfgtool -R"),
+        condition="If all nodes have the same authkey",
     ),
     CorosyncAction.RESTART: after_plan(
         "Restart corosync and Pacemaker on {}, and wait for each to rejoin. Restart a node only"
@@ -62,9 +64,9 @@ STEPS = {
 PROXMOX_STEPS = {
     **STEPS,
     CorosyncAction.COPY: f"On one node, copy the new file to {PROXMOX_CONF}.new, and move that to"
-    f" {PROXMOX_CONF}. Proxmox VE passes it on to the members.",
-    CorosyncAction.STOP: "Stop corosync on {}. The guests keep running.",
-    CorosyncAction.RELOAD: "Proxmox VE then reloads corosync on {}.",
+    f" {PROXMOX_CONF}. Proxmox VE will distribute it to the members.",
+    CorosyncAction.STOP: "Stop corosync on {}. The guests will keep running.",
+    CorosyncAction.RELOAD: "Proxmox VE will then reload corosync on {}.",
     CorosyncAction.RESTART: "Restart corosync on {}. Wait for each to rejoin before the next.",
     CorosyncAction.START: "Start corosync on {}.",
 }
@@ -74,19 +76,20 @@ PROXMOX_STEPS_WITHOUT_QUORUM = {
     CorosyncAction.RELOAD: STEPS[CorosyncAction.RELOAD],
 }
 _PAUSE_HA = (
-    "Stop pve-ha-lrm on all nodes, and then pve-ha-crm. Otherwise the HA watchdog resets the nodes."
+    "Stop pve-ha-lrm on all nodes, and then pve-ha-crm."
+    " Otherwise the HA watchdog will reset the nodes."
 )
 _PAUSE_HA_WITHOUT_QUORUM = (
     "If other nodes have quorum, stop pve-ha-lrm on all of those, and then pve-ha-crm."
-    " Otherwise the HA watchdog resets them."
+    " Otherwise the HA watchdog will reset them."
 )
 _RESUME_HA = "When all nodes have quorum, start pve-ha-crm and pve-ha-lrm on them."
 _SHARE_FILE = (
     f"When /etc/pve is writable again, copy the file to {PROXMOX_CONF}.new, and move that to"
     f" {PROXMOX_CONF}."
 )
-RELOAD_FAILS = "corosync rejects a reload with this edit, and then applies none of the others"
-MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edit needs nothing"
+RELOAD_FAILS = "corosync will reject a reload with this edit, and will not apply the other edits"
+MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edit needs no action"
 
 
 def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
@@ -240,7 +243,7 @@ def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum |
         yield rewritten(texts[step.action], methodcaller("format", nodes)), step.quorum
         is_stop = step.action is CorosyncAction.STOP
         if plan.proxmox and is_stop and step.quorum and not step.quorum.holds:
-            text = f"Switch {nodes} off, and check that at the machine. Only then, on a node that stays"
+            text = f"Power off {nodes}, and confirm that at the machine. Only then, on a remaining node"
             yield instruction(text, sh("pvecm expected {}", step.quorum.votes)), None
     if is_read_only and plan.steps:
         yield _SHARE_FILE, None
@@ -260,7 +263,7 @@ def _format_votes(quorum: StepQuorum | None) -> str:
     if quorum is None:
         return ""
     votes, needed, holds = quorum
-    state = "No quorum" if not holds else "Quorum holds"
+    state = "There will be no quorum" if not holds else "Quorum will hold"
     tie = " through the tie breaker" if holds and votes < needed else ""
     return f" {state}{tie}: {plural(votes, 'vote')}, {needed} needed."
 
@@ -269,17 +272,17 @@ def _summary(plan: CorosyncPlan, quote: Quote) -> Iterator[str]:
     if plan.rejected:
         yield f"Corosync would not start with this file: {quote(plan.rejected)}"
     elif plan.proxmox and plan.required_action is Requires.ROLLING_RESTART:
-        yield "Corosync must be restarted on each node in turn."
+        yield "Corosync must be restarted on one node at a time."
     elif plan.edits:
         yield NEEDS[plan.required_action][2]
     elif not plan.unknown:
-        yield "No setting of corosync changes."
+        yield "No corosync setting will change."
     if plan.loses_quorum:
-        yield "The cluster is without quorum in between."
+        yield "The cluster will have no quorum during part of the change."
     elif (
         not plan.proxmox
         and plan.required_action < Requires.FULL_STOP
         and any(step.action is CorosyncAction.STOP for step in plan.steps)
     ):
-        yield "Services on the removed nodes move or stop."
+        yield "Services on the removed nodes will move or stop."
     yield from (f"Not predicted: {quote(why)}" for why in plan.unknown)

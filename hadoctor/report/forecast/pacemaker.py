@@ -25,16 +25,15 @@ MAX_SHOWN = 8
 """The maximum number of names and harmless edits shown without -v."""
 _NO_LIMIT = 1_000_000
 _MODES = {
-    LoadMode.REPLACE: "it replaces the whole configuration",
-    LoadMode.UPDATE: "it is added to the configuration; whatever it does not mention stays",
-    LoadMode.COMMANDS: "its commands are applied to the configuration, commit by commit",
+    LoadMode.REPLACE: "the change replaces the whole configuration",
+    LoadMode.UPDATE: "the change is added to the configuration, and everything else is kept",
+    LoadMode.COMMANDS: "the commands were simulated one commit at a time",
 }
-# The singular and plural for the actions that need the passive. The others use their name: `restarts`,
-# `restart`.
-_VERBS = {
-    ActionKind.FENCE: ("is fenced", "are fenced"),
-    ActionKind.DEMOTE: ("is demoted", "are demoted"),
-    ActionKind.PROMOTE: ("is promoted", "are promoted"),
+# The other actions use their name, as in `will restart`.
+_PASSIVE_VERBS = {
+    ActionKind.FENCE: "be fenced",
+    ActionKind.DEMOTE: "be demoted",
+    ActionKind.PROMOTE: "be promoted",
 }
 _DEFERRED = "when maintenance ends, or the resources are managed again"
 
@@ -77,17 +76,16 @@ def _rows(actions: Iterable[PredictedAction], cause: ActionCause | None, limit: 
 
 
 def _summarize_actions(actions: Sequence[PredictedAction]) -> str:
-    """Returns a summary such as `2 resources restart`. Actions on the same resources share one phrase."""
+    """Returns a summary such as `2 resources will restart`. Actions on the same resources share a phrase."""
     verbs: dict[tuple[str, frozenset[str]], list[str]] = {}
     for kind in ActionKind:
         if names := frozenset(
             action.resource or action.node for action in actions if action.kind is kind
         ):
-            forms = _VERBS.get(kind, (f"{kind.value}s", kind.value))
             noun = "node" if kind is ActionKind.FENCE else "resource"
-            verbs.setdefault((noun, names), []).append(forms[len(names) > 1])
+            verbs.setdefault((noun, names), []).append(_PASSIVE_VERBS.get(kind, kind.value))
     return ", ".join(
-        f"{plural(len(names), noun)} {listed(words)}" for (noun, names), words in verbs.items()
+        f"{plural(len(names), noun)} will {listed(words)}" for (noun, names), words in verbs.items()
     )
 
 
@@ -100,21 +98,21 @@ def _headline(prediction: PacemakerPrediction) -> Piece:
     number = len({edit for commit in prediction.commits for edit in _edits(commit)})
     summary = _summarize_actions(prediction.actions)
     if deferred := _summarize_actions(prediction.effects_after_maintenance.actions):
-        summary = f"{summary or 'nothing happens now'}; after maintenance {deferred}"
+        summary = f"{summary or 'nothing will happen now'}; after maintenance, {deferred}"
     if prediction.rejected or prediction.unknown:
         head = (
             "the change would be rejected"
             if prediction.rejected
             else "the prediction is incomplete"
         )
-        return "error", f"{head}; without those parts: {summary}" if summary else head
+        return "error", f"{head}; effect of the other parts: {summary}" if summary else head
     if not number and not summary and prediction.broken_failovers:
         return "error", "the new corosync.conf affects Pacemaker:"
     if not number and not summary:
-        return "good", "no edits: Pacemaker's configuration stays as it is"
+        return "good", "no edits: Pacemaker's configuration will not change"
     # The outcome HARMLESS is 0, and thus false.
     style = "error" if prediction.outcome else "good"
-    reassurance = "" if prediction.outcome else "nothing that runs is disturbed"
+    reassurance = "" if prediction.outcome else "no running resource will be interrupted"
     return style, f"{plural(number, 'edit')}: {'; '.join(filter(None, (summary, reassurance)))}"
 
 
@@ -131,8 +129,8 @@ def _cause_heading(cause: ActionCause) -> str:
     if cause.minimal:
         return "these edits together:" if cause.edits[1:] else ""
     if not cause.edits:
-        return "no single edit; the order of the objects may have changed:"
-    return "the search for causes reached its limit, and did not tell these edits apart:"
+        return "not caused by any one edit (the order of the objects may have changed):"
+    return "one or more of these edits (the search for the cause reached its limit):"
 
 
 def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[str, str]]:
@@ -144,7 +142,10 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
         yield "warning", f"loss of a node: not checked: {prediction.verdict.unchecked}"
     elif losses and all(loss.survived for loss in losses):
         doubts = list(dict.fromkeys(doubt for loss in losses for doubt in loss.unverified))
-        yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
+        yield (
+            "good",
+            "afterwards, the cluster will survive the loss of any one node (if all are online)",
+        )
         if doubts:
             more = f", and {len(doubts) - 1} more (-v shows them)" if doubts[1:] else ""
             shown = doubts if limit > MAX_SHOWN else [doubts[0] + more]
@@ -156,7 +157,7 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
             continue
         if loss.node in prediction.broken_failovers:
             as_before = ""
-        verb = "does not survive" if as_before else "no longer survives"
+        verb = "will not survive" if as_before else "will no longer survive"
         yield (
             "warning" if as_before else "error",
             f"the cluster {verb} the loss of {loss.node}{as_before}",
@@ -202,7 +203,7 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
     if harmless[limit:]:
         yield [("dim", f"  and {len(harmless) - limit} more (-v shows them)")]
     if prediction.pending:
-        yield from ([], [("warning", "the cluster would do this even without the change:")])
+        yield from ([], [("warning", "the cluster will do this even without the change:")])
         yield from _table(_rows(prediction.pending, None, limit))
     if prediction.program:
         yield []
@@ -227,7 +228,7 @@ def _harmless_heading(prediction: PacemakerPrediction) -> str:
 
     If other edits cause actions, it says "no further action", as an edit may only be harmless because of
     them: a new password would restart a resource, but adds nothing if that resource moves anyway."""
-    return f"these edits cause no {'further ' if prediction.actions else ''}action"
+    return f"these edits will cause no {'further ' if prediction.actions else ''}action"
 
 
 def _edit_line(edit: ConfigurationEdit, indent: str = "") -> list[Piece]:
@@ -280,7 +281,7 @@ def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
             f"* {code_span(format_location(edit.at))} {code_span(edit.text)}" for edit in harmless
         )
     if prediction.pending:
-        yield from ("", "The cluster would do this even without the change:", "")
+        yield from ("", "The cluster will do this even without the change:", "")
         for row in _rows(prediction.pending, None, _NO_LIMIT):
             yield f"* {row.kind.value} {code_span(f'{row.names} {row.where}'.strip())}"
     notes = (

@@ -152,7 +152,7 @@ def _compare_corosync(
             yield DriftDifference(Layer.CONF, node, PredictionNote("the file is missing"))
         elif isinstance(unparsed, CorosyncFile) and unparsed.source.data != source.data:
             yield DriftDifference(
-                Layer.CONF, node, PredictionNote(f"the present file is damaged: {actual.why}")
+                Layer.CONF, node, PredictionNote(f"the current file is damaged: {actual.why}")
             )
         else:
             yield NotCompared(f"corosync.conf: {actual.why}", node)
@@ -165,7 +165,7 @@ def _compare_corosync(
         yield NotCompared(f"corosync would not start with {source.name}: {wanted_fault}")
         return
     if actual_fault and not wanted_fault:
-        note = PredictionNote(f"corosync would not start with the present file: {actual_fault}")
+        note = PredictionNote(f"corosync would not start with the current file: {actual_fault}")
         yield DriftDifference(Layer.CONF, node, note)
     wanted = Corosync(parse(source, actual.target), actual.target)
     yield Compared(Layer.CONF, node)
@@ -258,7 +258,7 @@ def _temporary_modes(file: PacemakerFile) -> Iterator[PredictionNote]:
             node, name = state.get("uname") or "", pair.get("name")
             if name in ("standby", "maintenance") and boolean(pair.get("value") or ""):
                 command = sh("crm_attribute -N {} -n {} -l reboot -D", node, name)
-                yield PredictionNote(f"'{node}' leaves its temporary {name}, if you run: {command}")
+                yield PredictionNote(f"take '{node}' out of temporary {name} with: {command}")
 
 
 def _is_whole(wanted: ConfigurationText, actual: ConfigurationText, mode: LoadMode | None) -> bool:

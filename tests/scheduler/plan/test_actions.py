@@ -36,7 +36,7 @@ def test_a_parameter_of_a_database_restarts_every_copy(plan):
 
 def test_the_headline_counts_a_resource_once(plan):
     done = plan('pcs resource update books node_list="n1 n2 n3"\n', DATABASE, form="human")
-    assert "1 edit: 1 resource is demoted, restarts and is promoted" in done.out
+    assert "1 edit: 1 resource will be demoted, restart and be promoted" in done.out
 
 
 def test_each_action_has_the_line_that_causes_it(plan):

@@ -268,7 +268,7 @@ def test_what_the_shell_would_reject(plan):
     said = {
         "pcs resource disable apq": "unknown resource 'apq'; did you mean 'app'?",
         "crm node standby n9": "unknown node 'n9'",
-        "crm configure delete app": "does not delete 'app' while it runs",
+        "crm configure delete app": "will not delete 'app' while it is running",
         "crm configure primitive app Dummy": "'app' already exists",
         "crm configure order o Mandatory: app other": "'other'",
         "pcs constraint delete other": "is not in the configuration",
@@ -300,7 +300,7 @@ def test_passwords_are_not_printed(plan, form, value):
     assert done.code == 1
     assert "password changes" in done.out
     assert "-secret" not in done.out
-    assert ("the stars would be stored" in done.out) == ("*" in value)
+    assert ("the asterisks would be stored" in done.out) == ("*" in value)
 
 
 @pytest.mark.real

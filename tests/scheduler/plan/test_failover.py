@@ -117,5 +117,5 @@ def test_a_disconnected_replica_cannot_take_over(case, survives, capsys):
         main(["plan", "pcs property set batch-limit=10", "--against", str(DRBD / case)])
     out = capsys.readouterr().out
     assert end.value.code == 0
-    assert ("survives the loss of each node" in out) is survives
-    assert ("does not survive the loss of n1 (as before)" in out) is not survives
+    assert ("will survive the loss of any one node" in out) is survives
+    assert ("will not survive the loss of n1 (as before)" in out) is not survives

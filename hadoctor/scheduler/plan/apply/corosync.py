@@ -19,7 +19,7 @@ from hadoctor.scheduler.plan import ApplySteps, CurrentConfiguration, Rejection
 from hadoctor.scheduler.plan.apply import Terminal, is_plain_file, no_commands, time_stamp
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
 
-_OTHER_FINDINGS = "Its exit code is also 1 if the file is active and other findings remain"
+_OTHER_FINDINGS = "If other findings remain, it will exit with 1 even though the file is active"
 
 
 class _Host(NamedTuple):
@@ -82,7 +82,7 @@ def copy_steps(
     steps = [
         Instruction("Back up corosync.conf on each node, and replace it", tuple(copies)),
         Instruction(
-            f"Activate corosync.conf. hadoctor asks before it changes anything. {_OTHER_FINDINGS}",
+            f"Activate corosync.conf. hadoctor will ask before it changes anything. {_OTHER_FINDINGS}",
             activation,
         ),
     ]
@@ -131,9 +131,9 @@ def _why_not_copied(
     new: Corosync, names: Sequence[str], leaving: Sequence[str], hosts: Sequence[_Host]
 ) -> str:
     if has_mask(new.text("totem.key") or ""):
-        return "totem.key is masked, and the stars would become the key"
+        return "totem.key is masked, and the asterisks would become the key"
     if not is_plain_file(new.source):
-        return "they need a file that has nothing but the configuration"
+        return "they need a file that contains only the configuration"
     if leaving:
         return (
             f"the change removes {listed(leaving)}. Check each removed node with hadoctor plan --stop,"

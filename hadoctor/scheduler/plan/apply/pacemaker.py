@@ -85,7 +85,7 @@ def load_steps(
         ),
         (
             *map(Instruction, _ended_pauses(result.after, result.before)),
-            Instruction("Revert the change of the CIB", push("new.xml", "old.xml"), node=node),
+            Instruction("Revert the change to the CIB", push("new.xml", "old.xml"), node=node),
         ),
     )
 
@@ -104,22 +104,22 @@ def _epoch(text: ConfigurationText) -> str:
 def _why_not_loadable(new: ConfigurationText, old: ConfigurationText, mode: LoadMode) -> str:
     elements = new.pacemaker.configuration.walk()
     if any(has_mask(value.text) for element in elements for value in element.attributes.values()):
-        return "the file has masked values, and the stars would be stored"
+        return "the file has masked values, and the asterisks would be stored"
     if not _epoch(old).isdecimal():
         return "they depend on the cluster's CIB. Use --all or --on in place of --against"
     if new.file.notation != CRM and (new.file.notation, mode) != (CIB, LoadMode.REPLACE):
         return "they can only load crm text, or a whole configuration in XML"
     if not is_plain_file(new.file.source):
-        return "they need a file that has nothing but the configuration"
+        return "they need a file that contains only the configuration"
     if mode is LoadMode.UPDATE and new.pacemaker.nodes:
         return (
-            "crm can replace a node in an update, which ends its standby and deletes its attributes."
+            "crm can replace a node in an update, which takes it out of standby and deletes its attributes."
             " Remove the node lines, or plan a whole configuration with --load replace"
         )
     ids = {node.name: node.id for node in old.pacemaker.nodes}
     for node in new.pacemaker.nodes:
         if node.id and ids.get(node.name, node.id) != node.id:
-            return f"{node.name} has another ID in the file than in the cluster"
+            return f"{node.name} has different IDs in the file and in the cluster"
     return ""
 
 
@@ -185,14 +185,14 @@ def _removal_warnings(result: PredictionResult, loaded: Element) -> Iterator[str
     wanted = _nodes(loaded)
     members = (name for name, node in _nodes(result.after).items() if node.get("type") != "remote")
     if wanted and (kept := [name for name in members if name not in wanted]):
-        yield f"The CIB keeps {listed(kept)}. Remove a node only after it has left the cluster."
+        yield f"The CIB will keep {listed(kept)}. Remove a node only after it has left the cluster."
     remaining = {key.name for key in config_objects(result.after) if key.section == "resources"}
     stops = (action for action in result.prediction.actions if action.kind is ActionKind.STOP)
     stopped = dict.fromkeys(without_instance_number(action.resource) for action in stops)
     removed = [name for name in stopped if name not in remaining]
     if removed[1:]:
         yield (
-            f"Pacemaker stops the removed resources {listed(removed)} in any order."
+            f"Pacemaker will stop the removed resources {listed(removed)} in any order."
             " If the order matters, stop them first, and plan again."
         )
 
@@ -200,14 +200,14 @@ def _removal_warnings(result: PredictionResult, loaded: Element) -> Iterator[str
 def _ended_pauses(before: Element, after: Element) -> Iterator[str]:
     remaining = set(_pauses(after))
     if ended := [pause for pause in dict.fromkeys(_pauses(before)) if pause not in remaining]:
-        yield f"The next command ends {listed(ended, len(ended))}."
+        yield f"The next command will take {listed(ended, len(ended))}."
 
 
 def _pauses(configuration: Element) -> Iterator[str]:
-    """Yields a description of each standby and maintenance, such as `the standby of n2`."""
+    """Yields a phrase for the end of each standby and maintenance, such as `n2 out of standby`."""
     for key, owner in config_objects(configuration).items():
         for pair in (pair for nvset in owner.all(*NVSET_TAGS) for pair in nvset.all("nvpair")):
             name = pair.get("name") or ""
             if name in _PAUSES and values.boolean(pair.get("value") or "") is _PAUSES[name]:
                 kind = "standby" if name == "standby" else "maintenance"
-                yield f"the {kind} of {key.name or 'the cluster'}"
+                yield f"{key.name or 'the cluster'} out of {kind}"

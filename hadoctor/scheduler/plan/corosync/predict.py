@@ -59,7 +59,7 @@ def predict(new: Subject, current: CurrentConfiguration, rejection: Rejection) -
     # The input shows the old key as asterisks, which differ from any new key.
     if key_edit and key_edit.old and key_edit.new and not key_edit.old.text.strip("*"):
         del edit_by_key[key_edit.key, ""]
-        hidden = "whether totem.key changes, as the old one is hidden"
+        hidden = "whether totem.key changes, because the old key is hidden"
         plan = plan._replace(unknown=(*plan.unknown, hidden))
     if not edit_by_key:
         return plan

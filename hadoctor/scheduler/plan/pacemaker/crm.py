@@ -210,7 +210,7 @@ class CrmInterpreter:
 
     def _refuse_running(self, element: Element, verb: str) -> None:
         if self._is_running(element):
-            raise RejectedError(f"the crm shell does not {verb} '{element.id}' while it runs")
+            raise RejectedError(f"the crm shell will not {verb} '{element.id}' while it is running")
 
     def _delete(self, names: Sequence[str], force: bool, at: Span) -> None:
         force |= self.force
@@ -235,7 +235,7 @@ class CrmInterpreter:
         if (cib.parent(member) is group) == (verb == "add") or (
             neighbour and cib.parent(neighbour) is not group
         ):
-            raise RejectedError(f"this does not fit the members of group '{name}'")
+            raise RejectedError(f"this does not match the members of group '{name}'")
         index = group.children.index(neighbour) + (where != "before") if neighbour else None
         cib.move(member, group if verb == "add" else cib.section("resources"), index)
 
@@ -274,7 +274,7 @@ class CrmInterpreter:
                 others = (child for child in group_members if child is not resource)
                 if any(resources.setting_value(child, resources.META, name) for child in others):
                     raise UnpredictableError(
-                        f"the shell asks whether to override {name} of the members"
+                        f"the crm shell will ask whether to override {name} of the members"
                     )
         self.draft.commit(at)
 

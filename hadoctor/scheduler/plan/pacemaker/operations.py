@@ -91,7 +91,7 @@ def ban_resource(
             running_nodes(draft, resource, promoted=True) if current_nodes[1:] else current_nodes
         )
         if len(current_nodes) != 1:
-            raise RejectedError(f"name a node: '{name}' does not run on exactly one")
+            raise RejectedError(f"specify a node, because '{name}' is not running on exactly one")
         node = current_nodes[0]
     with draft.command(at):
         _add_location(draft, f"cli-ban-{name}-on-{node}", name, node, "-INFINITY", promoted, at)
@@ -141,7 +141,9 @@ def set_resource_attribute(
     with draft.command(at) as cib:
         resource = draft.resource(name)
         if cib.parent(resource).tag in resources.CLONES and kind == "meta":
-            raise UnpredictableError("name the clone: crm_resource may change either of the two")
+            raise UnpredictableError(
+                "specify the clone, because crm_resource may change either the clone or its child"
+            )
         cib.set_list(resource, SET_TAGS[kind], [implied_setting(key, value, at)])
     draft.commit(at)
 
@@ -156,7 +158,9 @@ def set_node_attribute(
 ) -> None:
     """Sets an attribute of nodes. An empty value removes the attribute, even a transient one."""
     if not nodes:
-        raise UnpredictableError("name the node: the command acts on the one where it is run")
+        raise UnpredictableError(
+            "specify the node, because the command acts on the node where it is run"
+        )
     with draft.command(at) as cib:
         for node in nodes:
             if draft.node(node) is None:
@@ -200,4 +204,4 @@ def clean_up(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
     what = f"cleanup of '{name}'" if name else "cleanup of all resources"
     simulation.commit(draft.cib.configuration, {}, ConfigurationEdit(what, original_span(at)))
     if not state_known:
-        raise UnpredictableError("the last action failed, so only a probe can tell what runs")
+        raise UnpredictableError("the last action failed, so only a probe can tell what is running")

@@ -185,7 +185,7 @@ class PcsInterpreter:
                 raise UnpredictableError(_UNKNOWN_EFFECT)
             removes = not {"delete", "remove"}.isdisjoint(words[1:3])
             if cib.notices.undefined_names or (removes and canonical(cib.configuration) == before):
-                raise RejectedError("what it removes is not in the configuration")
+                raise RejectedError("the object to remove is not in the configuration")
 
     def _operate(self, invocation: Invocation, words: list[str]) -> bool:
         """Applies a command that operates the cluster, such as a move or a cleanup.
@@ -257,7 +257,7 @@ class PcsInterpreter:
         target-role."""
         resource = self.draft.resource(name)
         if not running_nodes(self.draft, resource):
-            raise RejectedError(f"'{name}' does not run")
+            raise RejectedError(f"'{name}' is not running")
         ancestors = resources.enclosing_resources(self.draft.cib, resource)
         restarted = ancestors[-1] if ancestors and ancestors[-1].tag != "group" else resource
         role = resources.setting_value(restarted, resources.META, "target-role") or ""

@@ -234,7 +234,7 @@ def _start_simulation(
     simulation = SimulatedCluster(scheduler, pacemaker, status)
     simulation.assumed += (*initial.assumed, *assumed)
     if initial.assumed:
-        simulation.assumed.insert(1, "resources run where they would first start")
+        simulation.assumed.insert(1, "resources are running where they would first start")
     return simulation
 
 
@@ -256,7 +256,7 @@ def _adapt_to_scheduler(status: SimulatedStatus, version: str) -> Iterator[str]:
         status.attributes["validate-with"] = supported
         status.schema_is_current = True
         if schema_version(schema) > schema_version(supported):
-            yield f"the cluster's later release decides as {CRM_SIMULATE} {version} does"
+            yield f"the cluster's newer Pacemaker makes the same decisions as {CRM_SIMULATE} {version}"
 
 
 def _add_nodes_and_fencing(
@@ -347,7 +347,7 @@ def _switchover_warnings(
             if why := old.objections.get((resource.id, node)):
                 yield PredictionNote(f"'{resource.id}' may lose data if promoted on {node}: {why}")
         if demoted and promoted.keys() - demoted and (why := why_not_rejoining(resource)):
-            text = f"'{resource.id}' does not come back on {listed(demoted)} automatically: {why}"
+            text = f"'{resource.id}' will not come back on {listed(demoted)} automatically: {why}"
             yield PredictionNote(text)
 
 
@@ -368,7 +368,7 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
     for pair in _masked_pairs(simulation.pacemaker.configuration):
         # Only a value from the change counts; the others come from the file of the current configuration.
         if pair.source.file is not current.source.file:
-            text = f"'{pair.get('name')}' is masked: the stars would be stored as its value"
+            text = f"'{pair.get('name')}' is masked: the asterisks would be stored as its value"
             unknown = old.live and (pair.get("name"), pair.get("value")) in masked
             (simulation.unknown if unknown else simulation.warnings).append(
                 PredictionNote(text, original_span(pair.span))

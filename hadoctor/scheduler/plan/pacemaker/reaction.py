@@ -153,7 +153,7 @@ def _assume_promotion_score(status: SimulatedStatus, name: str, node: str) -> It
         status.set_attribute(node, f"master-{name}", NEW_PROMOTION_SCORE)
         yield (
             f"the agent of '{without_instance_number(name)}' lets each new"
-            " copy be promoted, and prefers none"
+            " instance be promoted, and prefers none"
         )
 
 

@@ -155,7 +155,7 @@ class ScriptInterpreter:
             # A command with a condition or an `||` does not always run: the script expects that it may not
             # apply. Its refusal is therefore only a warning.
             notes = self.simulation.rejected if certain else self.simulation.warnings
-            text = str(error) if certain else f"left out, as it would fail: {error}"
+            text = str(error) if certain else f"skipped, because it would fail: {error}"
             notes.append(PredictionNote(text, original_span(at)))
 
     def _run_crm_line(self, line: OtherLine, source: Source) -> None:
@@ -206,7 +206,9 @@ class ScriptInterpreter:
                 "a condition decides whether this runs instead of an earlier command"
             )
         if not call.always_runs:
-            self.simulation.assumed.append("commands run whatever their conditions are")
+            self.simulation.assumed.append(
+                "conditional commands will run, regardless of their conditions"
+            )
         if name == "pcs":
             text = DerivedSource(
                 source,
@@ -257,7 +259,9 @@ def non_corosync_notes(commands: Commands | Source | None) -> Iterator[Predictio
                 at = original_span(
                     commands.source.span(step.text_with_prompt.start, step.text_with_prompt.end)
                 )
-                yield PredictionNote("a corosync.conf does not tell what this command does", at)
+                yield PredictionNote(
+                    "the effect of this command cannot be predicted from a corosync.conf", at
+                )
 
 
 def _known_arguments(call: Call) -> Iterator[bool]:
@@ -302,7 +306,7 @@ def _inline_command_notes(source: Source) -> Iterator[PredictionNote]:
         if not _is_read_only(match[1], words := match[2].split()) and (
             words[1:] or match[1] != "crm"
         ):
-            text = "a command in a sentence; if it is a step, put it in a code block"
+            text = "this command is inside a sentence. If it is a step, put it in a code block"
             yield PredictionNote(text, source.span(*match.span()))
 
 

@@ -159,7 +159,9 @@ class SimulatedCluster:
         self.assumed += reaction.assumed
         if not reaction.settled:
             self.unknown.append(
-                PredictionNote("the cluster never settles: there are always new actions")
+                PredictionNote(
+                    "the cluster will never settle: the scheduler keeps planning new actions"
+                )
             )
         actions = tuple(action for action in reaction.actions if action not in pending)
         before, after = config_objects(old.configuration), config_objects(new.configuration)
@@ -234,7 +236,7 @@ def _rename_warnings(
                 after.agent,
                 instance_parameters(after, new),
             ):
-                text = f"'{after.id}' may start before '{before.id}' has stopped: stop that first"
+                text = f"'{after.id}' may start before '{before.id}' has stopped, so stop '{before.id}' first"
                 yield PredictionNote(text, original_span(after.span))
 
 
