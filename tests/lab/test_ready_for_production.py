@@ -114,7 +114,7 @@ def follow_the_checklist(cluster: Cluster, names: Sequence[str], shell: str) -> 
 
     assert [result.code for result in (fencing, *drills, crash, waited, saved) if result.code] == []
     assert {result.code for result in (probe, *stops)} <= {0, 1}
-    assert all(re.search(r"(?m)^\S+ may be stopped", result.out) for result in stops)
+    assert all(re.search(r"(?m)^yes: stopping \S+ will", result.out) for result in stops)
     assert reader.shows("drill passed", drills)
     assert reader.shows("ready", [waited])
     assert cluster.sound() == []
