@@ -33,7 +33,7 @@ WITHOUT_SCHEDULER = {
         services: nginx is down; nginx-ip is running on n2
         'nginx' is stopped…
         the start of 'nginx' failed on n2 (it logged "unknown directive "worker_conections" in …")
-        the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed
+        no simulation was run, so reasons may be missing: crm_simulate … is not installed
         …unknown directive "worker_conections" in /etc/nginx/nginx.conf:8…
         next: hadoctor diagnose facts/
     """,

@@ -77,8 +77,8 @@ def why(
         typer.Argument(
             metavar="[FILE]...",
             show_default=False,
-            help="Use these instead of the live cluster: a CIB, a scheduler input, a"
-            " configuration, saved facts, bundles, logs, a status, or - to paste them.",
+            help="Read these instead of the live cluster: a CIB, a scheduler input, a"
+            " configuration, saved facts, bundles, logs or status output. Use - to paste them.",
         ),
     ] = None,
     not_on: Annotated[
@@ -109,10 +109,10 @@ def why(
 
 
 SCHEDULER_TIMEOUT = 60.0
-_NO_STATUS = "the input does not have the status of the CIB"
+_NO_STATUS = "the input does not have the CIB's status section"
 _DAMAGED_LOGS = "some log lines were not understood; 'hadoctor history' has the details"
 _PACEMAKER_DOWN = instruction(
-    "Pacemaker does not answer, so the state of the cluster is unknown; run",
+    "Pacemaker is not responding, so the state of the cluster is unknown; run",
     sh("hadoctor diagnose"),
 )
 

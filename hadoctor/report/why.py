@@ -75,7 +75,7 @@ def incident_lines(past: PastIncident) -> Iterator[Line]:
     if past.incident:
         yield []
         headline = words.headline(past.incident, past.history)
-        yield _line(0, f"the last incident that concerned it (more with -v): {headline}")
+        yield _line(0, f"last related incident (-v shows the timeline): {headline}")
 
 
 def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
@@ -92,15 +92,13 @@ def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
         yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
     elif incident is None and not history.complete:
         logs = words.describe_logs(history)
-        yield _line(0, f"found no incident about it, but did not understand all of {logs}", "dim")
+        yield _line(0, f"found no related incident, but did not understand all of {logs}", "dim")
     elif incident is None:
-        yield _line(0, f"no incident concerned it in {words.describe_logs(history)}", "dim")
+        yield _line(0, f"no related incident in {words.describe_logs(history)}", "dim")
     elif in_full:
         yield from full_incident(incident, history)
     else:
-        yield _line(
-            0, "the last incident that concerned it (more with 'hadoctor history'):", "note"
-        )
+        yield _line(0, "last related incident ('hadoctor history' shows more):", "note")
         yield from short_incident(incident, history)
 
 
@@ -110,7 +108,9 @@ def _claim_lines(explained_claim: ExplainedClaim, style: str) -> Iterator[Line]:
     if not reasons:
         yield _line(0, f"{claim}; no reason found", style)
     elif reasons[1:]:
-        yield _line(0, f"{claim} for {len(reasons)} reasons, each of which is enough", style)
+        yield _line(
+            0, f"{claim} for {len(reasons)} reasons, each of which is enough on its own", style
+        )
         for number, reason in enumerate(reasons, 1):
             yield []
             yield from _reason_lines(f"{number}. ", reason.summary, reason.factors, "code", 3)
@@ -143,7 +143,7 @@ def _reason_lines(
 
 def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> Iterator[Line]:
     for number, remedy in enumerate(explanation.remedies):
-        together = ", do all of this" if remedy.steps[1:] else ""
+        together = ", do all of these steps" if remedy.steps[1:] else ""
         title = (
             f"or{together}:"
             if number
@@ -167,7 +167,7 @@ def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> It
 def _result(remedy: Remedy) -> str:
     text = f"→ {remedy.result}"
     text += f", if {' and '.join(remedy.assumed)}" if remedy.assumed else ""
-    return text + (f"; this also {' and '.join(remedy.effects)}" if remedy.effects else "")
+    return text + (f"; this will also {' and '.join(remedy.effects)}" if remedy.effects else "")
 
 
 def write_json(

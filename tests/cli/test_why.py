@@ -27,8 +27,8 @@ def _scheduler():
     ("line", "code", "said"),
     [
         ("web {}", 1, "$ crm resource clear web"),
-        ("fence {}", 0, "'fence' runs on alpha"),
-        ("fence {} --not-on alpha", 0, "'fence' runs on alpha"),
+        ("fence {}", 0, "'fence' is running on alpha"),
+        ("fence {} --not-on alpha", 0, "'fence' is running on alpha"),
         ("fence {} --not-on BETA.example.com", 1, "beta is in standby"),
         ("beta {}", 1, "$ crm_standby --node beta --delete"),
         ("wbe {}", 2, "unknown resource or node 'wbe'; did you mean 'web'?"),
@@ -70,7 +70,7 @@ def test_without_the_scheduler(cli, monkeypatch):
     done = cli(f"why web {CIB}")
     assert done.code == 1
     assert "'cli-ban-web-on-alpha' bans it from alpha; beta is in standby" in done.out
-    assert "the scheduler was not asked" in done.out
+    assert "no simulation was run" in done.out
     assert "checked with" not in done.out
 
 
@@ -79,7 +79,7 @@ def test_without_the_scheduler(cli, monkeypatch):
     [
         ("node3 {}/corosync-paused", 1, "node3 was fenced because corosync there stood still"),
         ("db {}/parameter-change", 1, "pcs resource update vip nic=eth0"),
-        ("node1 {}/corosync-paused", 0, "no incident concerned it"),
+        ("node1 {}/corosync-paused", 0, "no related incident"),
         ("dbb {}/parameter-change", 2, "did you mean 'db'?"),
     ],
 )
@@ -104,8 +104,8 @@ def test_without_a_remedy_the_answer_ends_with_a_diagnosis(cli, monkeypatch):
 def test_an_incident_that_is_over_needs_verbose(cli, tmp_path):
     shutil.copy(FIXTURES / "pulled-away.xml", tmp_path / "cib.xml")
     line = f"why db cib.xml {INCIDENTS}/parameter-change"
-    assert "last incident" not in cli(line).out
-    present, past = cli(f"{line} -v").out.split("last incident")
+    assert "last related incident" not in cli(line).out
+    present, past = cli(f"{line} -v").out.split("last related incident")
     assert "cli-prefer-backup" in present
     assert "alice ran" in past
 
@@ -114,7 +114,7 @@ def test_the_incident_of_an_outage_has_a_time_line_only_with_verbose(cli):
     line = f"why nginx {FIXTURES.parent}/demo/facts {FIXTURES.parent}/demo/logs"
     said = cli(line).out
     assert said.count("worker_conections") == 1
-    assert said.index("last incident") < said.index("to change that")
+    assert said.index("last related incident") < said.index("to change that")
     assert ("13:44:24" in said, "13:44:24" in cli(f"{line} -v").out) == (False, True)
 
 

@@ -211,7 +211,7 @@ def test_diagnose_points_to_the_fencing(cluster, truths):
 @pytest.mark.debian13
 def test_why_has_the_incident(cluster, truths):
     ran = cluster["n1"].hadoctor("why", truths[-1].node, "--all", "-v")
-    assert truths[-1].says in " ".join(ran.out.partition("the last incident")[2].split()), ran
+    assert truths[-1].says in " ".join(ran.out.partition("last related incident")[2].split()), ran
 
 
 @pytest.mark.parametrize(

@@ -42,4 +42,4 @@ def test_the_printed_commands_start_a_resource(lab):  # noqa: F811 pytest passes
         assert [fact["kind"] for fact in reason["facts"]] == ["failure", "ban"]
         one.run("mkdir", "/run/why", check=True)
         follow(answer)
-        assert ask("running")["text"] == "'mail' runs on n1"
+        assert ask("running")["text"] == "'mail' is running on n1"

@@ -39,7 +39,9 @@ QUESTIONS = (
     Question("diagnose demo/facts", 1, "probable cause:\nerror FW001 "),
     Question("convert --to pcs demo/cluster.crm", 0, "resource create nginx-ip "),
     Question("history logs", 1, "node1 was fenced because it stopped responding"),
-    Question("why web why/ban-and-standby.xml", 1, "resource clear web\n  → 'web' runs on alpha"),
+    Question(
+        "why web why/ban-and-standby.xml", 1, "resource clear web\n  → 'web' will run on alpha"
+    ),
     Question("plan standby.sh --against why/ban-and-standby.xml", 1, "stop     fence  on alpha"),
     # The next answers come from data files: forms.txt, services.toml, install.sh, and the agents' pages.
     Question("check incomplete.sh", 1, "the pcs command is incomplete"),

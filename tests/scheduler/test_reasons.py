@@ -121,7 +121,7 @@ def test_the_terminal_shows_a_reason_once_and_names_an_attribute_in_another_case
     )
     out = " ".join(hadoctor("diagnose", "--select=RUN048", tmp_path / "cib.xml").stdout.split())
     assert out.count("location 'l' bans") == 1
-    assert "'site' on alice and bob does not count, as its case differs" in out
+    assert "'site' on alice and bob does not match, because its case differs" in out
 
 
 def test_a_consequence_does_not_repeat_the_reason_of_its_cause(tmp_path):

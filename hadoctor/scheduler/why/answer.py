@@ -116,7 +116,7 @@ class Remedy(NamedTuple):
 
     steps: tuple[Instruction, ...]
     result: str
-    """The state after the steps, such as `'web' runs on alpha`."""
+    """The state after the steps, such as `'web' will run on alpha`."""
     effects: tuple[str, ...] = ()
     """What else would be stopped, moved or restarted."""
     assumed: tuple[str, ...] = ()

@@ -79,7 +79,7 @@ def _format_remedy(remedy: Remedy) -> str:
     steps = from_steps(remedy.steps)
     return in_order(
         f"this assumes that {' and that '.join(remedy.assumed)}" if remedy.assumed else "",
-        f"this also {' and '.join(remedy.effects)}" if remedy.effects else "",
+        f"this will also {' and '.join(remedy.effects)}" if remedy.effects else "",
         under_condition(remedy.warning, steps) if remedy.conditions else steps,
     )
 

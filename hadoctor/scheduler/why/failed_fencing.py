@@ -44,7 +44,8 @@ def with_failed_fencing(
     if explanation.is_reached:
         after = simulator.outcome((), settled=True).after
         resource = simulator.cluster.pacemaker.resources[goal.resource]
-        remedies = [Remedy((step,), f"'{resource.id}' {describe_placement(resource, after)}")]
+        placement = describe_placement(resource, after, is_predicted=True)
+        remedies = [Remedy((step,), f"'{resource.id}' {placement}")]
     else:
         remedies = [remedy._replace(steps=(step, *remedy.steps)) for remedy in explanation.remedies]
     return explanation._replace(

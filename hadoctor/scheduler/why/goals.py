@@ -25,16 +25,19 @@ def nodes_of(
     )
 
 
-def describe_placement(resource: Resource, placement: NodesByResource) -> str:
-    """Returns the state of a resource as a phrase, such as `runs on alpha` or `is stopped`."""
+def describe_placement(
+    resource: Resource, placement: NodesByResource, *, is_predicted: bool = False
+) -> str:
+    """Returns the state of a resource as a phrase, such as `is stopped` or `will run on alpha`."""
+    be, run = ("will be", "will run") if is_predicted else ("is", "is running")
     nodes, promoted = nodes_of(resource, placement), nodes_of(resource, placement, promoted=True)
     others = [node for node in nodes if node not in promoted]
     if promoted:
-        return f"is promoted on {listed(promoted)}"
+        return f"{be} promoted on {listed(promoted)}"
     if not nodes:
-        return "is stopped"
-    partly = "" if all(id_ in placement for id_ in primitive_ids(resource)) else "partly "
-    return f"{partly}runs {'unpromoted ' if resource.promotable else ''}on {listed(others)}"
+        return f"{be} stopped"
+    partly = "" if all(id_ in placement for id_ in primitive_ids(resource)) else "only partly "
+    return f"{run} {partly}{'unpromoted ' if resource.promotable else ''}on {listed(others)}"
 
 
 def is_available(node: NodeState) -> bool:

@@ -13,7 +13,7 @@ from hadoctor.scheduler.why.search import Search
 
 _NODE_STATE_TEXTS = {
     "fencing": "is about to be fenced",
-    "unclean": "has to be fenced, but the cluster cannot do that",
+    "unclean": "has to be fenced, but the cluster cannot fence it",
     "maintenance": "is not managed",
 }
 
@@ -44,7 +44,7 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
             None,
         )
         if connection and not node.online:
-            goal, claim = Goal(Aim.RUNS, connection.id), f"'{connection.id}' does not run"
+            goal, claim = Goal(Aim.RUNS, connection.id), f"'{connection.id}' is not running"
             needed = cluster.describe_resource(connection.id)
             text = f"the remote node {name} is {unavailable_state(node)}; it needs {needed}"
         return complete_answer(
@@ -60,7 +60,7 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
         if not all(primitive.is_fencing for primitive in top.primitives())
     ]
     if running := [top.id for top in services if name in nodes_of(top, cluster.outcome.now)]:
-        text = f"{name} is online and runs {quoted(running, 8)}"
+        text = f"{name} is online and is running {quoted(running, 8)}"
         return complete_answer(
             search,
             WhyAnswer(
@@ -73,7 +73,9 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     ]
     # Explain the resources that run elsewhere before those that are stopped.
     others.sort(key=lambda top: not nodes_of(top, cluster.outcome.now))
-    goals = [(f"'{top.id}' is not there", Goal(Aim.RUNS, top.id, name)) for top in others]
+    goals = [
+        (f"'{top.id}' is not running on {name}", Goal(Aim.RUNS, top.id, name)) for top in others
+    ]
     notes += [
         format_planned(entry)
         for entry in cluster.outcome.planned
@@ -82,14 +84,15 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     if goals[1:]:
         notes.append(
             in_order(
-                "for one resource, with commands", sh("hadoctor why RESOURCE --not-on {}", name)
+                "to get the commands for one resource",
+                sh("hadoctor why RESOURCE --not-on {}", name),
             )
         )
     partial_answer = WhyAnswer(
         name=name,
         kind="node",
         state="idle",
-        text=f"{name} is online, but runs no service",
+        text=f"{name} is online, but is not running any service",
         well=True,
         notes=tuple(notes[-MAX_NOTES:]),
     )

@@ -130,5 +130,5 @@ def _summarize_factors(goal: Goal, factors: Sequence[Factor]) -> str:
     if goal.aim is Aim.PROMOTED or any(
         cause.kind is FactorKind.PROMOTION_SCORE for cause in causes
     ):
-        return f"no node is left on which {name} can be promoted"
-    return f"no node is left for {name}"
+        return f"{name} cannot be promoted on any node"
+    return f"no node can run {name}"

@@ -106,8 +106,8 @@ class _ResourceQuestion:
         aim = Aim.PROMOTED if self.promotable and self.holds_now(Aim.RUNS, node) else Aim.RUNS
         if self.holds_now(aim, node):
             return self.explain(compare=False)
-        role = "promoted " if aim is Aim.PROMOTED else ""
-        claim = f"{self.name} is not {role}on {node}"
+        role = "promoted" if aim is Aim.PROMOTED else "running"
+        claim = f"{self.name} is not {role} on {node}"
         answer = self.answer("elsewhere", self.state_text, (claim, self.goal(aim, node)))
         return answer if answer.topics else answer._replace(text=f"{claim} yet, but is about to be")
 
@@ -119,8 +119,8 @@ class _ResourceQuestion:
         if not self.resource.clone and any(
             len(self.outcome.now[id_]) > 1 for id_ in self.primitive_ids
         ):
-            text = f"{self.state_text}, although it may only run once"
-            claim_and_goal = f"the cluster leaves {self.name} alone", self.goal(Aim.MANAGED)
+            text = f"{self.state_text}, although only one instance is allowed"
+            claim_and_goal = f"the cluster takes no action on {self.name}", self.goal(Aim.MANAGED)
             return self.answer("multiple", text, claim_and_goal)
         if not self._holds_afterwards(Aim.RUNS):
             text = f"{self.name} is about to stop"
@@ -157,13 +157,16 @@ class _ResourceQuestion:
             text = f"{self.name} has failed on {listed(failed)}"
             claim = f"{self.name} is {'blocked' if state == 'blocked' else 'not recovered'}"
         elif lost:
-            state, text = "unclean", f"{self.name} may still run on the unclean node {listed(lost)}"
+            state, text = (
+                "unclean",
+                f"{self.name} may still be running on the unclean node {listed(lost)}",
+            )
             claim = f"{self.name} is not recovered"
         elif any(instance.role == "Starting" for instance in states):
             state, text = "starting", f"the start of {self.name} has not finished"
         elif nodes_of(self.resource, self.outcome.now):
             down = [id_ for id_ in primitive_ids(self.resource) if id_ not in self.outcome.now]
-            text = f"{self.name} runs without {quoted(down)}"
+            text = f"{self.name} is running without {quoted(down)}"
         answer = self.answer(state, text, (claim or text, self.goal(Aim.RUNS)))
         # Without a topic the goal is met, so the cluster is about to start the resource by itself.
         if answer.topics or state == "starting":
@@ -178,10 +181,10 @@ class _ResourceQuestion:
     def _delays(self) -> Iterator[str]:
         """Yields what keeps the cluster from doing what its scheduler plans."""
         if self.search.cluster.cib.root.get("dc-uuid", "0") == "0":
-            yield "the CIB names no designated controller: nothing starts until one is elected"
+            yield "the cluster has no designated controller (DC), so nothing will start until one is elected"
         delay = self.pacemaker.property("transition-delay")
         if delay and values.interval(delay.value or "", self.pacemaker.target):
-            yield f"the cluster waits for transition-delay={delay.value} before it acts"
+            yield f"the cluster will wait for transition-delay={delay.value} before it acts"
 
     def _explain_unpromoted(self) -> WhyAnswer:
         predicate = "is about to be demoted" if self.holds_now(Aim.PROMOTED) else "is not promoted"
@@ -230,7 +233,7 @@ class _ResourceQuestion:
             for node in self.search.cluster.candidates():
                 if not self.holds_now(Aim.RUNS, node):
                     if not (needs_cluster_node and hosts[node].type == "remote"):
-                        goals.append((f"it is not on {node}", self.goal(Aim.RUNS, node)))
+                        goals.append((f"it is not running on {node}", self.goal(Aim.RUNS, node)))
                 elif self.promotable and not self.holds_now(Aim.PROMOTED, node):
                     goals.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
         state = "promoted" if self.promotable else "running"
@@ -238,4 +241,4 @@ class _ResourceQuestion:
         if len(goals) <= 1:
             return answer
         command = sh("hadoctor why {} --not-on NODE", self.resource.id)
-        return answer._replace(notes=(in_order("for one node, with commands", command),))
+        return answer._replace(notes=(in_order("to get the commands for one node", command),))

@@ -335,12 +335,12 @@ class _GoalSearch:
             self.simulator.outcome(edits, settled=settled) for settled in (False, self._must_last)
         )
         if goal.aim is Aim.AVAILABLE:
-            result = f"{goal.node} can run resources"
+            result = f"{goal.node} will be able to run resources"
         elif goal.aim is Aim.MANAGED:
-            result = f"the cluster manages '{goal.resource}'"
+            result = f"the cluster will manage '{goal.resource}'"
         else:
             result = listed(
-                f"'{resource.id}' {describe_placement(resource, last.after)}"
+                f"'{resource.id}' {describe_placement(resource, last.after, is_predicted=True)}"
                 for resource in self._started_resources(last)
             )
         steps = tuple(option.step for option in options)
@@ -389,4 +389,4 @@ class _GoalSearch:
                 and (entry.resource or entry.node in outcome.fenced)
             ):
                 by_task.setdefault(entry.task, {})[entry.resource or entry.node] = None
-        return (f"{task}s {quoted([*names], 5)}" for task, names in by_task.items())
+        return (f"{task} {quoted([*names], 5)}" for task, names in by_task.items())

@@ -81,7 +81,7 @@ class CibSimulator:
             root.set("validate-with", "none")
         if first_release_with_schema(schema)[:2] > series[:2]:
             self.assumed += (
-                f"{CRM_SIMULATE} {self.version} decides like the later release of the cluster",
+                f"{CRM_SIMULATE} {self.version} makes the same decisions as the cluster's newer Pacemaker",
             )
 
     def assumptions_for(self, outcome: TransitionOutcome) -> tuple[str, ...]:

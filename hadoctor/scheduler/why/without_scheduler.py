@@ -14,7 +14,7 @@ from hadoctor.scheduler.why.node import unavailable_state
 
 
 def _fallback_notes(error: str) -> tuple[str, ...]:
-    return (f"the scheduler was not asked, so reasons may be missing: {error}",)
+    return (f"no simulation was run, so reasons may be missing: {error}",)
 
 
 def explain_resource_without_scheduler(
@@ -26,7 +26,7 @@ def explain_resource_without_scheduler(
     if down:
         state_word = "stopped"
     elif not is_placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
-        text, state_word = f"{text}; no reason found why it is not on {not_on}", "elsewhere"
+        text, state_word = f"{text}; no reason found why it is not running on {not_on}", "elsewhere"
     elif resource.promotable:
         state_word = (
             "promoted"

@@ -197,7 +197,7 @@ def test_a_start_that_is_only_delayed(tmp_path):
     configuration = f"{WEB}; property transition-delay=10min"
     answer = ask(cib(tmp_path, configuration, failed("alice", "stop_0", 0), settled=False), "web")
     assert answer.state == "starting"
-    assert "waits for transition-delay=10min" in text(answer)
+    assert "will wait for transition-delay=10min" in text(answer)
 
 
 def test_without_quorum(tmp_path):
@@ -226,7 +226,7 @@ def test_the_limit_is_reported():
 def test_a_dependency_is_not_the_remedy_if_there_is_another():
     answer = ask(FIXTURES / "chain-to-attribute.xml", "app")
     assert commands(answer) == ["crm node attribute alpha set san_path VALUE"]
-    assert "'fs' runs on alpha and 'app' runs on" in text(answer)
+    assert "'fs' will run on alpha and 'app' will run on" in text(answer)
     assert "delete o-" not in text(answer)
 
 

@@ -89,11 +89,11 @@ class ClusterView:
         """Returns the name of a resource with its state, such as `'db', which is stopped`."""
         if (resource := self.pacemaker.resources.get(name)) is None:
             return f"'{name}'"
-        current, after = (
-            describe_placement(resource, self.outcome.now),
-            describe_placement(resource, self.outcome.after),
-        )
-        return f"'{name}', which {current if current == after else f'{after} after the next transition'}"
+        current = describe_placement(resource, self.outcome.now)
+        if current == describe_placement(resource, self.outcome.after):
+            return f"'{name}', which {current}"
+        predicted = describe_placement(resource, self.outcome.after, is_predicted=True)
+        return f"'{name}', which {predicted} after the next transition"
 
 
 def mask_secret(name: str, value: str) -> str:

@@ -110,7 +110,7 @@ def _other_spellings(cluster: ClusterView, name: str) -> Iterator[str]:
             if other.lower() == name.lower():
                 nodes.setdefault(other, []).append(node)
     for other, names in nodes.items():
-        yield f"'{other}' on {listed(names)} does not count, as its case differs"
+        yield f"'{other}' on {listed(names)} does not match, because its case differs"
 
 
 def attribute_options(
@@ -191,6 +191,6 @@ def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | No
             )
     commands = tuple(cluster.shell.node_attribute(node, *change) for change in changes.items())
     return Instruction(
-        f"if {node} really qualifies, and no agent should set this, let it have {wanted}",
+        f"if {node} really qualifies, and no agent should set this, change it to have {wanted}",
         commands,
     )

@@ -82,7 +82,7 @@ def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
         )
         return [RemedyOption(Instruction(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
     command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
-    return [RemedyOption(Instruction(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
+    return [RemedyOption(Instruction(f"make '{moved.id}' prefer {goal.node}", (command,)), edit)]
 
 
 class LocationObstacle(Obstacle):
@@ -143,11 +143,13 @@ class LocationObstacle(Obstacle):
             )
         details = []
         if self.kind is FactorKind.LEFTOVER:
-            details.append("it is left over from a move or ban")
+            details.append("this constraint is left over from a move or ban")
         elif self._is_valid_fence:
             details.append(VALID_FENCE)
         elif location.id.startswith(DRBD_FENCE_PREFIX):
-            details.append("it is left over: DRBD is connected, and all disks are up to date")
+            details.append(
+                "this constraint is left over: DRBD is connected, and all disks are up to date"
+            )
         details += describe_attributes(self.cluster, relevant_rules)
         return self._factor(f"location '{location.id}' {text}", location.span, location.id, details)
 
@@ -179,7 +181,7 @@ class LocationObstacle(Obstacle):
 
 
 class OptIn(Obstacle):
-    """A resource in an opt-in cluster, which may only run where a location allows it."""
+    """A resource in an opt-in cluster, which may only run where a location constraint allows it."""
 
     kind = FactorKind.OPT_IN
 
@@ -211,7 +213,7 @@ class OptIn(Obstacle):
             cluster, [rule for location in allowing for rule in location.rules]
         )
         nodes = list(dict.fromkeys(location.node or "" for location in allowing))
-        text = f"'{id_}' may only run where a location allows it"
+        text = f"'{id_}' may only run where a location constraint allows it"
         if (
             nodes
             and all(nodes)

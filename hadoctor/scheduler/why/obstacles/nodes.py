@@ -121,7 +121,7 @@ class StandbyOrMaintenance(_UnavailableNode):
             )
         if self.cluster.has_transient(self.node, self.name):
             commands.append(shell.end_transient(self.node, self.name))
-        text = f"end the {self.name} of {self.node}{self._ping_condition}"
+        text = f"take {self.node} out of {self.name}{self._ping_condition}"
         if self.kind is not FactorKind.STANDBY:
             text = after_probe(f"{text},")
         yield self._lifting_option(text, *dict.fromkeys(commands))
@@ -154,7 +154,9 @@ class AbsentNode(_UnavailableNode):
         if self.cluster.attributes[self.node].get("terminate", "0") not in ("0", "false"):
             text = "is marked for fencing (node attribute 'terminate')"
         elif state.unclean:
-            text = "is unclean: it was lost without shutting down, and may still run resources"
+            text = (
+                "is unclean: it was lost without shutting down, and may still be running resources"
+            )
             if not element.get("in_ccm"):
                 text = "is unclean: it has not been seen since the cluster started"
         elif state.online and state.leaving:
@@ -164,20 +166,20 @@ class AbsentNode(_UnavailableNode):
         else:
             text = "is offline"
         if member and element.get("crmd") in ("offline", "0"):
-            details.append("its corosync is a member, but its Pacemaker does not run")
+            details.append("its corosync is a member, but its Pacemaker is not running")
         return self._factor(f"{self.node} {text}", details=details)
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         diagnose = sh("hadoctor diagnose --on {}", self.node)
         if self.state.unclean or self.state.pending or self.state.online:
             yield self._lifting_option(
-                f"find out why with '{diagnose}', and let {self.node} join again{self._ping_condition}"
+                f"find out why with '{diagnose}', and let {self.node} rejoin{self._ping_condition}"
             )
         else:
             # In the CIB, a node that was fenced and cannot join looks like one that is stopped.
             text = (
                 f"start the cluster on {self.node}{self._ping_condition}"
-                f" (if it already runs there: '{diagnose}')"
+                f" (if it is already running, run '{diagnose}' instead)"
             )
             yield self._lifting_option(text, sh("hadoctor diagnose --fix --on {}", self.node))
 
@@ -346,5 +348,5 @@ class LowCapacity(Obstacle):
         commands = tuple(
             shell.capacity(self.node, name, str(amount)) for name, amount in amounts.items()
         )
-        text = f"if {self.node} really has that much, raise its capacity; or make room there"
+        text = f"free some capacity on {self.node}, or raise its configured capacity if it really has more"
         return RemedyOption(Instruction(text, commands), partial(self._resize, amounts))

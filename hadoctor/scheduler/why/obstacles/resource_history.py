@@ -186,7 +186,7 @@ class ResourceFailure(Obstacle):
             if task == "stop" and self.cluster.pacemaker.is_fencing_enabled is False:
                 details.append("without fencing, a failed stop blocks the resource")
         if pause := self.resource.param("reconnect_interval"):
-            details.append(f"the cluster tries again after reconnect_interval={pause.value}")
+            details.append(f"the cluster will try again after reconnect_interval={pause.value}")
         elif expiry := self.resource.meta("failure-timeout"):
             details.append(f"failures expire after failure-timeout={expiry.value}")
         attributes = self.cluster.attributes[self.node].items()
@@ -198,7 +198,7 @@ class ResourceFailure(Obstacle):
         count = sum(values.score(value) or 0 for value in counts)
         limit = self.resource.meta("migration-threshold")
         if count >= INFINITY:
-            details.append("its fail count there is INFINITY")
+            details.append(f"its fail count on {self.node} is INFINITY")
         elif limit and 0 < (values.score(limit.value or "") or 0) <= count:
             details.append(
                 f"its fail count of {count} has reached migration-threshold={limit.value}"
@@ -394,7 +394,7 @@ class LowPromotionScore(Obstacle):
         if replication and (compare := how_to_find_newest(replication, self.cluster.outcome.state)):
             yield self._lifting_option(
                 in_order(
-                    compare, f"promote {self.node} only if none is higher, or you lose writes"
+                    compare, f"promote {self.node} only if none is higher, or you will lose writes"
                 ),
                 promotion_command(replication, self.node),
             )

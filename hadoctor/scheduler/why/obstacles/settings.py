@@ -247,4 +247,4 @@ class NoFenceDevice(Obstacle):
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         setup = fencing_setup(self.cluster.shell, self.cluster.pacemaker, None)
         example = setup.new_device(next(iter(self.cluster.hosts), "NODE"))
-        yield self._lifting_option("add a fence device for each node, such as", example)
+        yield self._lifting_option("add a fence device for each node, for example", example)
