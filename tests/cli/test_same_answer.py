@@ -136,7 +136,7 @@ def test_a_byte_order_mark_does_not_hide_the_status_of_a_cib(cli):
         cli(f"plan --no-config --stop alpha --against {path}") for path in ("cib.xml", marked)
     )
     assert done == plain
-    assert "beta is on standby" in done.out
+    assert "beta is in standby" in done.out
 
 
 def test_a_second_version_of_a_configuration_is_named(cli):
