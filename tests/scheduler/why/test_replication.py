@@ -1,5 +1,7 @@
 """No advice overrides an agent's veto, or overwrites the only current copy. The real scheduler judges."""
 
+import re
+
 import pytest
 
 from hadoctor.cli.cluster_input import read_cluster
@@ -84,7 +86,7 @@ def test_the_only_current_copy_is_kept(tmp_path):
     assert "on alice: rm -f /srv/tmp/PGSQL.lock && crm_resource --cleanup" in " ".join(out.split())
     why = hadoctor("why", "db", str(path)).stdout
     assert "the newest data is on alice" in why
-    assert "is promoted on bob" not in why
+    assert not re.search("(is|will be) promoted on bob", why)
 
 
 def test_a_pasted_line_names_the_node_that_failed(tmp_path):
