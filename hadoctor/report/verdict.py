@@ -80,18 +80,18 @@ def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]
     for loss in verdict.losses:
         yield from _loss_lines(loss, limit)
     if not verdict.losses:
-        yield [("plain", "  nothing is running that could fail with a node")]
+        yield [("plain", "  no resource is running, so the loss of a node will affect nothing")]
     for assumed in verdict.assumed:
         yield [("dim", f"  assumes: {printable(assumed)}")]
 
 
 def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
-    head: Piece = ("code", f"  without {printable(loss.node)}")
+    head: Piece = ("code", f"  if {printable(loss.node)} fails")
     if loss.unchecked:
         yield [head, ("plain", ": "), ("warning", "not checked")]
         yield [("plain", f"    {printable(loss.unchecked)}")]
         return
-    yield [head, ("plain", ": "), loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
+    yield [head, ("plain", ": "), _loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
     for down in down_reasons(loss.down, limit):
         yield [("plain", f"    down: {printable(down)}")]
     for note in loss.notes:
@@ -102,28 +102,28 @@ def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
         yield [("dim", f"    not checked: {len(more)} more (-v shows them)")]
 
 
-def loss_outcome(loss: Loss) -> Piece:
-    """Returns the styled result of losing a node, in a few words."""
+def _loss_outcome(loss: Loss) -> Piece:
     if loss.survived:
-        return "good", "survives, as far as checked" if loss.unverified else "survives"
+        caveat = ", as far as checked" if loss.unverified else ""
+        return "good", f"the cluster will survive{caveat}"
     if not loss.down:
-        return "error", "outage"
+        return "error", "there will be an outage"
     if not loss.running:
-        return "error", "everything stops"
-    return "error", f"{plural(len(loss.down), 'resource')} down"
+        return "error", "everything will stop"
+    return "error", f"{plural(len(loss.down), 'resource')} will be down"
 
 
 def describe_moves(moves: tuple[Move, ...], limit: int) -> str:
-    """Returns a suffix that says where the resources move, such as `; web, db to beta`."""
+    """Returns a suffix that says where the resources move, such as `; web, db will move to beta`."""
     by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
     for move in moves:
         by_target.setdefault((move.to, move.promoted), []).append(move.resource)
     words = [
-        f"{_format_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
+        f"{_format_names(names, limit)} will {'be promoted on' if promoted else 'move to'} {', '.join(to)}"
         for (to, promoted), names in by_target.items()
     ]
     if words[limit:]:
-        words[limit:] = [f"and to {len(words) - limit} more places"]
+        words[limit:] = [f"and moves to {len(words) - limit} more places"]
     return printable(f"; {'; '.join(words)}" if words else "")
 
 

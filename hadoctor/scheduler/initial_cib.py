@@ -303,14 +303,14 @@ def _assumptions(
         if f"master-{primitive.id}" in defaults and primitive.clone is not None
     ]
     if promoted:
-        yield f"every copy of {_format_names(list(dict.fromkeys(promoted)))} can be promoted"
+        yield f"every instance of {_format_names(list(dict.fromkeys(promoted)))} can be promoted"
     pings = [name for name in ping_resources(pacemaker) if name in defaults]
     if pings:
         yield f"every node reaches all ping hosts ({_format_names(pings)})"
     if tickets:
         yield f"{'ticket' if len(tickets) == 1 else 'tickets'} {_format_names(tickets)} granted here"
     if recorded_names:
-        yield "the node attributes in the CIB's status"
+        yield "the node attributes are as in the CIB's status"
     simulated = {
         *defaults,
         *recorded_names,

@@ -80,7 +80,7 @@ def resource_never_starts(pacemaker: Pacemaker, simulation: Simulation) -> Findi
             yield Finding(
                 f"{claim}: {why}",
                 at,
-                why="the scheduler finds no node for it, even with all nodes online",
+                why="the scheduler finds no node that can run it, even with all nodes online",
                 about=resources(banned_member or name),
                 data=Outage("", (name,), why),
             )

@@ -56,7 +56,7 @@ def down_after_node_loss(pacemaker: Pacemaker, simulation: Simulation) -> Findin
     for outage in simulation.outages:
         lost, names, why = outage
         yield Finding(
-            f"{quoted(names)} {'are' if names[1:] else 'is'} down after the loss of '{lost}': {why}",
+            f"{quoted(names)} will be down after the loss of '{lost}': {why}",
             pacemaker.resources[names[0]].id_at,
             why="the failure of a single node will cause an outage",
             about=(*resources(*names), node(lost)),

@@ -72,7 +72,7 @@ def test_the_page_of_a_diagnosis():
 def test_a_node_that_was_not_examined():
     page = html("diagnose", BROKEN_STANDBY / "n1.json")
     assert "Survives the loss of any one node, as far as checked" in page
-    assert "would move to n2, which was not examined" in page
+    assert "would move to n2, which was not checked" in page
 
 
 @pytest.mark.parametrize(
@@ -99,7 +99,7 @@ def test_the_status_of_a_cib_counts(cib, tmp_path, edit, reason):
 def test_a_healthy_status_is_survived_as_far_as_checked(cib, tmp_path):
     active, _ = verdict_on(cib(), tmp_path)[1]["losses"]
     assert active["survived"]
-    assert "'app' would move to n2, which was not examined" in active["unverified"]
+    assert "'app' would move to n2, which was not checked" in active["unverified"]
 
 
 def test_a_plain_configuration_has_no_caveat(cib, tmp_path):

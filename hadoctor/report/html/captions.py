@@ -6,7 +6,7 @@ from hadoctor.report.html.clusters import DrawnCluster
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
 from hadoctor.report.html.views import Mark, View
 from hadoctor.report.text import Piece, plural
-from hadoctor.report.verdict import describe_moves, down_reasons, loss_outcome
+from hadoctor.report.verdict import describe_moves, down_reasons
 from hadoctor.scheduler.stopped import DownResource
 from hadoctor.scheduler.verdict import Loss
 
@@ -21,9 +21,11 @@ CHANGES = {
 def loss_result(loss: Loss) -> Piece:
     if loss.unchecked:
         return "warning", "not checked"
-    # `loss_outcome` would give the number of resources that are down. The verdict counts a group once, while
-    # the table shows each member, so the number would not match the rows.
-    return ("error", "outage") if loss.down and loss.running else loss_outcome(loss)
+    if loss.survived:
+        return "good", "survives, as far as checked" if loss.unverified else "survives"
+    # The number of resources that are down is left out. The verdict counts a group once, while the table
+    # shows each member, so the number would not match the rows.
+    return "error", "everything stops" if loss.down and not loss.running else "outage"
 
 
 def caption(view: View, cluster: DrawnCluster) -> Html:

@@ -283,7 +283,7 @@ class LossSimulator:
         fencings = [action.node for action in after.actions if action.task == "fence"]
         settles = after.finished or len(fencings) > len(set(fencings))
         if not settles:
-            notes.append("the cluster never settles: there are always new actions")
+            notes.append("the cluster will never settle: the scheduler keeps planning new actions")
         objections = self.judge(self.configuration, node, before, after.state) if self.judge else ()
         for objection in objections:
             after = after._replace(state=self._state_after_harm(objection, after.state))
@@ -333,16 +333,16 @@ class LossSimulator:
             yield assumption
         if not self.fencing.is_enabled and len(self.nodes) > 1:
             yield (
-                "a lost node is really down: without fencing that is uncertain,"
-                " and its resources may run twice"
+                "a lost node is really down (without fencing, that is not certain,"
+                " and its resources may run on two nodes)"
             )
         if self.fencing.uses_watchdog and is_sbd_running(self.pacemaker) is None:
-            yield "SBD runs on every node"
+            yield "SBD is running on every node"
         if self.running:
-            yield "resources other than clones begin where they run now"
+            yield "resources other than clones are initially on their current nodes"
         yield from initial.assumed
         if not before.finished:
             yield (
                 "an initial state that never settles:"
-                " even with all nodes online, there are always new actions"
+                " even with all nodes online, the scheduler keeps planning new actions"
             )

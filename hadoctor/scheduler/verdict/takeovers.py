@@ -125,7 +125,7 @@ class _TakeoverChecker:
                 obstacles += self._serving_obstacles(resource, node, lost, promotes=True)
                 unchecked += self._untried_servers(resource, node, lost)
             elif node not in self.readiness or resource not in self.readiness[node].needs:
-                unchecked.append(f"'{resource}' would move to {node}, which was not examined")
+                unchecked.append(f"'{resource}' would move to {node}, which was not checked")
             else:
                 for obstacle in self._obstacles(resource, node):
                     if obstacle.need.why_unchecked:

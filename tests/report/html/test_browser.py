@@ -119,5 +119,5 @@ def test_without_javascript(page):
     assert not visible(page, "input")
     assert web(page) == ["runs", "", ""]
     one(page, ".cluster > details summary").click()
-    assert "site to carol" in one(page, ".cluster > details").text
+    assert "site will move to carol" in one(page, ".cluster > details").text
     assert visible(page, "article pre")

@@ -71,7 +71,7 @@ def compare(path, folder):
     first = build_initial_cib(text.pacemaker, None, text.cib)
     cib = folder / "online.xml"
     cib.write_bytes(first.cib(text.schema))
-    options = ["--watchdog=true"] * ("SBD runs on every node" in page)
+    options = ["--watchdog=true"] * ("SBD is running on every node" in page)
     online = settled(cib, cib, options)
     captions = body.find(".//div[@class='captions']")
     for (key, rows), caption in zip(views(page).items(), captions, strict=True):

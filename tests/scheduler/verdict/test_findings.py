@@ -154,7 +154,7 @@ def test_an_outage_after_a_loss_does_not_fail(check):
     require()
     done = check(CLUSTER + APP + ONLY_ON_ALICE, "--verdict", "--select=PCM28", "-v")
     assert done.returncode == 0
-    assert "info PCM282 'app' is down after the loss of 'alice'" in done.stdout
+    assert "info PCM282 'app' will be down after the loss of 'alice'" in done.stdout
 
 
 @pytest.mark.real

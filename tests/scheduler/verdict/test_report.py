@@ -46,11 +46,11 @@ def test_a_line_for_each_node() -> None:
     assert _shown(VERDICT)[-9:] == [
         "a.crm: verdict of crm_simulate 2.1.5, with 2 nodes online",
         "  never starts: x, y: banned",
-        "  without alice: survives; g to bob; db promoted on bob",
-        "  without bob: everything stops",
+        "  if alice fails: the cluster will survive; g will move to bob; db will be promoted on bob",
+        "  if bob fails: everything will stop",
         "    down: g: no quorum",
         "    more",
-        "  without carol: not checked",
+        "  if carol fails: not checked",
         "    the time is up",
         "  assumes: all is well",
     ]
@@ -76,7 +76,7 @@ def test_many_names_are_cut_unless_all_are_wanted() -> None:
 def test_very_many_places_are_cut_too() -> None:
     moves = tuple(Move(f"r{n}", ("a",), (f"n{n}",)) for n in range(20))
     (line,) = [one for one in _shown(VERDICT._replace(losses=(Loss("a", moves),))) if "r0" in one]
-    assert line.endswith("r7 to n7; and to 12 more places")
+    assert line.endswith("r7 will move to n7; and moves to 12 more places")
 
 
 def test_json_has_it_only_where_it_was_asked_for() -> None:
@@ -118,4 +118,4 @@ def test_the_option(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert codes[0] == codes[1]
     out = capsys.readouterr().out
     assert out.count("verdict of crm_simulate") == 1
-    assert "without alice: survives" in out
+    assert "if alice fails: the cluster will survive" in out

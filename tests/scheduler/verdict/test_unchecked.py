@@ -60,8 +60,14 @@ def test_the_time_is_bounded() -> None:
 @pytest.mark.parametrize(
     ("limits", "said"),
     [
-        pytest.param("-v 2000000 -f 10000", "without bob: survives", id="lower than ours"),
-        pytest.param("-v 2000000 -s 4000000", "without bob: survives", id="no room for a thread"),
+        pytest.param(
+            "-v 2000000 -f 10000", "if bob fails: the cluster will survive", id="lower than ours"
+        ),
+        pytest.param(
+            "-v 2000000 -s 4000000",
+            "if bob fails: the cluster will survive",
+            id="no room for a thread",
+        ),
         pytest.param("-f 1", "not checked: cannot run crm_simulate: File too large", id="files"),
     ],
 )
