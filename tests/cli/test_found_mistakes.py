@@ -82,7 +82,7 @@ def test_a_pause_is_not_blamed_on_the_cables(cli, write, command, count):
     )
     write({"n1.log": "".join(f"2026-03-10T07:02:{line}\n" for line in lines[:count])})
     out = cli(f"{command} n1.log").out
-    assert ("stood still" in out, "cable" in out) == (True, False)
+    assert ("stalled" in out, "cable" in out) == (True, False)
 
 
 @pytest.mark.parametrize("name", ["passwd_script", "run_opts"])

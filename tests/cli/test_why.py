@@ -77,7 +77,7 @@ def test_without_the_scheduler(cli, monkeypatch):
 @pytest.mark.parametrize(
     ("line", "code", "said"),
     [
-        ("node3 {}/corosync-paused", 1, "node3 was fenced because corosync there stood still"),
+        ("node3 {}/corosync-paused", 1, "node3 was fenced because corosync on node3 stalled"),
         ("db {}/parameter-change", 1, "pcs resource update vip nic=eth0"),
         ("node1 {}/corosync-paused", 0, "no related incident"),
         ("dbb {}/parameter-change", 2, "did you mean 'db'?"),

@@ -217,11 +217,11 @@ def test_why_has_the_incident(cluster, truths):
 @pytest.mark.parametrize(
     ("script", "trigger", "says"),
     [
-        ("kill -KILL $(pidof corosync)", "daemon-died", "corosync there was killed"),
+        ("kill -KILL $(pidof corosync)", "daemon-died", "corosync on {node} was killed"),
         (
             f"kill -STOP $(pidof corosync); {CHATTER}",
             "stood-still",
-            "corosync there probably stood still",
+            "corosync on {node} probably stalled",
         ),
         (f"{SUDO} ip link set eth0 down", "cut-off", "alice ran 'ip link set eth0 down'"),
         (f"{SUDO} iptables -I INPUT -p udp -j DROP", "cut-off", "alice ran 'iptables -I INPUT"),
@@ -240,4 +240,4 @@ def test_other_reasons_for_fencing(cluster, truths, script, trigger, says):
             node.power("off")
     found = incidents(cluster["n1"], "--all")
     new = [one for one in found if seconds(one["start"]) > began - TOLERANCE]
-    assert_told(new, [Truth(trigger, node.name, says, max(gaps))])
+    assert_told(new, [Truth(trigger, node.name, says.format(node=node.name), max(gaps))])

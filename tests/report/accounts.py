@@ -19,7 +19,7 @@ def fencing(start=NIGHT, node="node3", pause=9.9, resource="db"):
 
     return Incident(
         Trigger.STOOD_STILL,
-        f"{node} was fenced because corosync there stood still for {pause} s",
+        f"{node} was fenced because corosync on {node} stalled for {pause} s",
         node,
         start,
         start + 95,

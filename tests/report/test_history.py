@@ -21,7 +21,7 @@ NIGHTLY = [fencing(NIGHT + day * DAY + day * 20, pause=5.5 + day) for day in ran
 def test_one_incident():
     assert told("human", account(fencing())).splitlines()[3:-1] == [
         "",
-        "Dec 24 02:00:00: node3 was fenced because corosync there stood still for 9.9 s",
+        "Dec 24 02:00:00: node3 was fenced because corosync on node3 stalled for 9.9 s",
         "",
         "  02:00:00  node3  corosync stopped running",
         "  02:00:04  node1  the token timed out",
@@ -43,7 +43,7 @@ def test_one_incident():
 def test_no_incident_names_the_nodes_the_period_and_the_gaps():
     assert told("human", account(nodes=2, gaps=["node3: not read"])).splitlines() == [
         "no incident in the logs of node1 and node2 from 2026-12-24 01:59:00 to 2027-01-02 02:00:00",
-        "times are in UTC, by the clock of node2",
+        "times are in UTC, according to node2's clock",
         "node3: not read",
     ]
 
@@ -53,7 +53,7 @@ def test_times_are_in_the_zone_of_the_logs():
     found = found._replace(history=found.history._replace(zone=-5 * 3600))
     text = told("human", found)
     assert "times are in UTC-05:00" in text
-    assert "the clock of node1 was 47 s behind" in text
+    assert "node1's clock was 47 s behind" in text
     assert "Dec 23 21:00:00: node3" in text
     start = json.loads(told("json", found))["incidents"][0]["start"]
     assert start == "2026-12-23T21:00:00.000-05:00"
@@ -115,7 +115,7 @@ def test_the_length_of_an_outage(latest, end, expected):
 def test_several_outages_of_a_resource_are_added_up():
     outages = (Outage("db", 0, 10, 12), Outage("db", 20, 30, 31), Outage("db", NIGHT, NIGHT, None))
     text = told("human", account(fencing()._replace(outages=outages)))
-    assert "'db' 2 times, in all for 3 to 23 s and since 02:00:00, not started again" in text
+    assert "'db' 2 times, for 3 to 23 s in total and since 02:00:00, not started again" in text
 
 
 def test_logs_cannot_control_the_terminal():

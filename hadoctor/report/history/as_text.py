@@ -57,11 +57,11 @@ def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
         if incidents[1:]:
             yield [("plain", f"incident {number} of {len(incidents)}:")]
         yield from full_incident(incidents[number - 1], history, verbose=verbose)
-    more = ["--incident N (another one in full)"] if incidents[1:] else []
+    more = ["--incident N (details of another incident)"] if incidents[1:] else []
     if not verbose:
         more.append(f"-v ({'all incidents, with ' if incidents[1:] else ''}each step's log lines)")
     yield []
-    yield [HANG, ("dim", f"more: {', '.join([*more, '--open (a picture)'])}")]
+    yield [HANG, ("dim", f"more: {', '.join([*more, '--open (timeline in a browser)'])}")]
 
 
 def short_incident(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
@@ -71,7 +71,7 @@ def short_incident(incident: Incident, history: History, *, verbose: bool = Fals
     yield from _step_lines(incident, history, verbose)
     outages = list(words.describe_outages(incident, history))
     if not verbose and len(outages) > MAX_OUTAGES + 1:
-        outages[MAX_OUTAGES:] = ["-v shows those of the other resources"]
+        outages[MAX_OUTAGES:] = ["-v shows the outages of the other resources"]
     if outages:
         yield []
     yield from labelled_lines("outage", outages)

@@ -58,15 +58,15 @@ def describe_logs(history: History) -> str:
 def describe_clock(history: History) -> str:
     zone = f"in {to_datetime(0, history.zone):%Z}"
     if history.zone is None:
-        zone = "as logged (the logs name no time zone)"
+        zone = "as logged (the logs have no time zone)"
     several = history.clock_node and history.nodes[1:]
-    return f"times are {zone}" + (f", by the clock of {history.clock_node}" if several else "")
+    return f"times are {zone}" + (f", according to {history.clock_node}'s clock" if several else "")
 
 
 def describe_skew(clock_skew: Skew) -> str:
     side = "ahead" if clock_skew.seconds > 0 else "behind"
     return (
-        f"the clock of {clock_skew.node} was {format_duration(abs(clock_skew.seconds))} {side}; its times are"
+        f"{clock_skew.node}'s clock was {format_duration(abs(clock_skew.seconds))} {side}. Its times are"
         " corrected here, except in quoted lines. Check its time synchronisation"
     )
 
@@ -115,10 +115,10 @@ def describe_outages(incident: Incident, history: History) -> Iterator[str]:
     alike: dict[str, list[str]] = {}
     for name, periods in outages_by_resource(incident).items():
         ended = [outage for outage in periods if outage.end is not None]
-        parts = [f"{len(ended)} times, in all" if ended[1:] else ""]
+        parts = [f"{len(ended)} times," if ended[1:] else ""]
         if ended:
             before, after = ended[0].node_before, ended[-1].node_after
-            parts.append(f"for {format_downtime(*ended)}")
+            parts.append(f"for {format_downtime(*ended)}{' in total' if ended[1:] else ''}")
             parts.append(f"({before} → {after})" if before and after and before != after else "")
         if periods[-1].end is None:
             since = clock_time(periods[-1].latest_start, incident, history)

@@ -82,7 +82,7 @@ def test_a_restart_of_a_single_node_does_not_explain_a_later_drill(tmp_path):
     history = told(tmp_path, restart, operations(65, "ash", "start", "vip"), drill(70, "ash"))
     restarted, drilled = history.incidents
     assert (restarted.trigger.value, restarted.resources) == ("shut-down", ())
-    assert "because 'hadoctor drill' put ash on standby" in drilled.cause
+    assert "because 'hadoctor drill' put ash in standby" in drilled.cause
 
 
 def test_failed_starts_do_not_end_in_an_ordinary_move(tmp_path):

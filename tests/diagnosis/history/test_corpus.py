@@ -19,7 +19,7 @@ SAYS = {
     "address-removed": ["'vip' was found not running on node1"],
     "admin-move": ["from node1 to node2 because alice ran `crm resource move shop node2` on node3"],
     "clock-skew": ["node1 was fenced .*cut off"],
-    "corosync-paused": ["node3 was fenced .*stood still for 9.9 s"],
+    "corosync-paused": ["node3 was fenced .*stalled for 9.9 s"],
     "corosync-restart": ["corosync on node1 was restarted.*moved from node1 to node3"],
     "failed-stop": ["monitor of 'db' on node3 timed out.*stop of 'db'.*node3 was fenced"],
     "fence-device-failing": ["node3 was fenced .*power switch does not respond"],

@@ -29,17 +29,17 @@ filter added | cut-off oak | probably began when alice ran 'iptables -A INPUT -p
 filter listed | cut-off oak | from ash and elm on the network
 reset before its own ring | cut-off oak | alive but cut off from ash and elm on the network
 soft lockup | stood-still oak | a CPU was stuck for 22 s (soft lockup)
-pause without a message | stood-still oak | probably stood still: the node was running, but did not respond
+pause without a message | stood-still oak | probably stalled: the node was running, but did not respond
 short pause, then silence | went-silent oak | its log ends without a reason
-out of memory | daemon-died oak | corosync there was killed by the kernel, which was out of memory
+out of memory | daemon-died oak | corosync on oak was killed by the kernel, which was out of memory
 corosync killed | daemon-died oak | killed (signal KILL), after alice ran 'pkill -9 corosync'
-corosync killed, and started again by systemd | daemon-died oak | corosync there was killed (signal KILL)
-corosync crashed | daemon-died oak | corosync there crashed (signal ABRT)
-corosync stopped first | shut-down oak | corosync there was stopped while Pacemaker was running
-controller killed | daemon-died oak | fenced because pacemaker-controld there was killed (signal 9)
+corosync killed, and started again by systemd | daemon-died oak | corosync on oak was killed (signal KILL)
+corosync crashed | daemon-died oak | corosync on oak crashed (signal ABRT)
+corosync stopped first | shut-down oak | corosync on oak was stopped while Pacemaker was running
+controller killed | daemon-died oak | fenced because pacemaker-controld on oak was killed (signal 9)
 daemon respawned | daemon-died oak | pacemaker-attrd on oak crashed (signal 11)
 fatal error | daemon-died oak | shut itself down: "stonith-watchdog-timeout (20) too short"
-panic | crashed oak | the kernel there panicked ("Fatal exception")
+panic | crashed oak | the kernel on oak panicked ("Fatal exception")
 forced reboot | command oak | went down, just after alice ran 'reboot -f'
 reboot | shut-down oak | rebooted in an orderly way, after alice ran 'systemctl reboot'
 whole cluster stopped | shut-down None | in an orderly way, after alice ran: pcs cluster stop --all
@@ -47,19 +47,20 @@ fenced by a person | command oak | oak was fenced because alice ran 'pcs stonith
 asked for by DLM after a loss | cut-off oak | cut off from ash and elm on the network
 start-up fencing | unknown oak | it was missing when the cluster started
 no fence device | went-silent oak | ; fencing failed (no device can fence it)
-confirmed by hand | went-silent oak | until it was confirmed by hand after 7 min
-fencing disabled | went-silent oak | ; the cluster went on without fencing it
+confirmed by hand | went-silent oak | until it was confirmed manually after 7 min
+fencing disabled | went-silent oak | ; the cluster continued without fencing it
 back before the result | went-silent oak | back before the fencing was reported, and stopped Pacemaker again
 fenced each other | cut-off None | then reset, so they probably fenced each other
 split brain | cut-off None | both sides kept quorum, and neither was fenced (split brain)
 race after a firewall reload | cut-off ash | probably began when the firewall (nftables) on ash was reloaded
-switch failed | cut-off None | lost each other on the network while they were running; quorum was lost
+switch failed | cut-off None | lost contact with each other over the network \
+while they were running; quorum was lost
 power cut | went-silent None | elm and oak stopped at the same time, and their logs end without a reason
 two nodes down | went-silent None | their logs end without a reason; quorum was lost
 flapping | cut-off oak | and lost quorum; it was lost 3 times
-token ridden out | stood-still oak | corosync on oak stood still for 4 s; no node was lost
+token ridden out | stood-still oak | corosync on oak stalled for 4 s; no node was lost
 one of two links | cut-off oak | probably began when interface eth1 on oak went down; no node was lost
-corosync 2 and Pacemaker 1.1 | stood-still oak | oak was fenced because corosync there stood still for 12 s
+corosync 2 and Pacemaker 1.1 | stood-still oak | oak was fenced because corosync on oak stalled for 12 s
 SBD with a disk | cut-off oak | fenced because it was alive but cut off from ash and elm on the network
 SBD without disks | cut-off oak | cut off from ash and elm on the network, and lost quorum
 SBD lost its disk | crashed oak | sbd on oak lost its disk and reset the node

@@ -20,8 +20,8 @@ class Fault(NamedTuple):
 
 CONTROLLER = Fault("daemon-died", "n3", r"^pacemaker-controld on n3 was killed \(signal 9\)$")
 PACEMAKERD = Fault("daemon-died", "n3", r"^pacemakerd on n3 was killed \(signal KILL\)$")
-COROSYNC = Fault("daemon-died", "n3", "n3 was fenced because corosync there was killed", 0.8)
-LOSSY = "n1, n2 and n3 lost each other on the network .* quorum was lost"
+COROSYNC = Fault("daemon-died", "n3", "n3 was fenced because corosync on n3 was killed", 0.8)
+LOSSY = "n1, n2 and n3 lost contact with each other over the network .* quorum was lost"
 SESSIONS = {
     "lost-nodes-2.1": [
         COROSYNC,
@@ -58,7 +58,9 @@ SESSIONS = {
     "quorum-device": [
         Fault("cut-off", None, "n1 and n2 could not reach the quorum device; no node was lost"),
         Fault("cut-off", "n2", "n2 was fenced .* did not get the vote of the quorum device"),
-        Fault("went-silent", "n2", "n1 lost quorum, as the quorum device was out of reach", 25.5),
+        Fault(
+            "went-silent", "n2", "n1 lost quorum, because the quorum device was unreachable", 25.5
+        ),
     ],
     "sbd": [Fault("cut-off", "n3", "n3 was fenced because it was alive but cut off", 11.3)],
     "systemd-resource": [
@@ -107,4 +109,4 @@ def test_no_wrong_cause_from_a_part_of_the_logs(name, part):
 
 def test_daemons_that_exit_without_corosync_are_not_the_cause():
     found = build_history(only(logs("lost-nodes-2.1"), lambda _, origin, __: "pacemaker" in origin))
-    assert found.incidents[0].cause == "n3 was fenced because corosync there ended unexpectedly"
+    assert found.incidents[0].cause == "n3 was fenced because corosync on n3 exited unexpectedly"

@@ -11,7 +11,7 @@ from .test_corpus import logs, without_fractions
 SESSIONS = {
     "many-changes": [
         # Not incidents: the set-up, the end of the standby, a cleanup, new constraints, a ticket.
-        ("command", "n2", "'pg' was promoted on n1 instead of n2.* someone put n2 on standby"),
+        ("command", "n2", "'pg' was promoted on n1 instead of n2.* someone put n2 in standby"),
         ("command", "n1", "'www' was restarted on n1 because someone changed passwd on 'www'"),
         ("command", "n1", "'www' was restarted on n1 because someone changed passwd on 'www'"),
         ("failure", "n1", "not running on n1; then the start of 'www' on n1 failed.*disk is full"),

@@ -52,8 +52,7 @@ class AbsenceCase(NamedTuple):
 
     @property
     def where(self) -> str:
-        """Returns "on node1", or "there" if the sentence has already named the node."""
-        return f"on {self.node}" if self.name_or_it == self.node else "there"
+        return f"on {self.node}"
 
     @property
     def split(self) -> Split | None:

@@ -228,7 +228,7 @@ def _return_steps(case: AbsenceCase) -> Iterator[Step]:
                 node in (event.get("peer"), *case.events.node_names(event.get("joined")))
                 and event.node != node
             ):
-                yield event.step("rejoined, but its fencing was still under way", node)
+                yield event.step("rejoined, but its fencing was still in progress", node)
                 break
     if boot := _find_boot(case):
         # With rounded times, a boot can seem to come before the fencing that caused it.
@@ -239,7 +239,7 @@ def _return_steps(case: AbsenceCase) -> Iterator[Step]:
     elif case.restart and not absence.rejoin:
         yield case.restart.step("started its cluster services")
     if alive := absence.first("fenced-alive"):
-        yield alive.step("heard of its own fencing, and stopped Pacemaker", decisive=True)
+        yield alive.step("was notified of its own fencing, and stopped Pacemaker", decisive=True)
     if absence.rejoin and not alive:
         yield absence.rejoin.step("rejoined", node)
 
@@ -270,11 +270,13 @@ def _closing_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
         qdevice_lost = any(
             view.quorum_loss and find_qdevice_loss(case.events, view.quorum_loss) for view in views
         )
-        why = ", as the quorum device was out of reach" if qdevice_lost else ""
+        why = ", because the quorum device was unreachable" if qdevice_lost else ""
         return f"{text}; {listed(inquorate)} lost quorum{why}"
     if case.fencing.ordered_at and not (case.fencing.success or case.fencing.failures):
         return f"{text}; its fencing was ordered, but the logs show no result"
-    return f"{text}; the cluster went on without fencing it" if _is_unfenced(case, cause) else text
+    return (
+        f"{text}; the cluster continued without fencing it" if _is_unfenced(case, cause) else text
+    )
 
 
 def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
@@ -303,14 +305,14 @@ def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[st
         yield instruction(
             f"start the cluster on {case.node} with",
             FIX_COMMAND,
-            condition="if that has not been done",
+            condition="if you have not already done so",
         )
         if case.absence.first(*START_KINDS) or case.restart:
             yield "delay corosync's start at boot until fencing is over (with SBD: SBD_DELAY_START)"
         else:
-            yield f"check that the fence device really switches {case.node} off"
+            yield f"check that the fence device really powers off {case.node}"
     if _is_unfenced(case, cause):
-        yield "set up fencing, or enable it: without it, a resource can run on two nodes at once"
+        yield "set up or enable fencing. Without fencing, a resource can run on two nodes at once"
 
 
 class ExplainedAbsence(NamedTuple):

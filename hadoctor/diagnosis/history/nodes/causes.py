@@ -28,7 +28,7 @@ from hadoctor.phrase import listed
 
 HA_WATCHDOG_DELAY = 120.0
 """The maximum seconds from the loss of quorum to the reset by the HA watchdog, whose timeout is 60 s."""
-_SECOND_LINK_ADVICE = "give corosync a second link, on another switch"
+_SECOND_LINK_ADVICE = "add a second corosync link, on another switch"
 
 
 def explain_crash(case: AbsenceCase) -> AbsenceCause | None:
@@ -74,20 +74,22 @@ def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
             paused.time - stated_seconds(paused),
             format_duration(stated_seconds(paused)),
         )
-        text = f"corosync {case.where} stood still for {length}"
-        step = paused.step(f"corosync froze (logged {length} later)", decisive=True)
+        text = f"corosync {case.where} stalled for {length}"
+        step = paused.step(f"corosync stalled (logged {length} later)", decisive=True)
         # For a pause of less than 30 seconds, suggest a token timeout that is 20 % longer, in milliseconds.
         if stated_seconds(paused) < 30:
             token = ceil(stated_seconds(paused) * 1.2) * 1000
-            advice.append(f"'token: {token}' would ride this out, but slows every failover")
+            advice.append(
+                f"'token: {token}' would tolerate such a stall, but would slow down every failover"
+            )
     elif stuck:
         start, length = split.onset, format_duration(float(stuck.get("seconds")))
-        text = f"{case.name_or_it} stood still: a CPU was stuck for {length} (soft lockup)"
+        text = f"{case.name_or_it} stalled: a CPU was stuck for {length} (soft lockup)"
         step = stuck.step("a CPU got stuck", decisive=True)
         signs = [sign for sign in signs if sign.kind != stuck.kind]
     else:
         return None
-    unknown = ("why it stood still; typical causes are a snapshot, a live migration or swapping",)
+    unknown = ("why {node} stalled (typical causes are a snapshot, a live migration or swapping)",)
     steps = (step._replace(time=start), *signs)
     return AbsenceCause(
         trigger=Trigger.STOOD_STILL,
@@ -167,7 +169,9 @@ def _cut_off(
         )
     advice = _SECOND_LINK_ADVICE
     if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
-        advice = f"all links failed together: check what they share on {case.node} (firewall, card)"
+        advice = (
+            f"all links failed together, so check what they share on {case.node} (firewall, NIC)"
+        )
     return AbsenceCause(
         trigger=Trigger.CUT_OFF,
         text=text,
@@ -188,9 +192,7 @@ def _cut_off_steps(
         if sign.kind == "link"
     ][:1]
     if view:
-        text = (
-            "formed a ring without them" if len(peers) > 1 else f"formed a ring without {peers[0]}"
-        )
+        text = f"formed a new membership without {'them' if len(peers) > 1 else peers[0]}"
         text = text if steps else f"lost contact with {format_nodes(peers)}"
         steps.append(view.event.step(text + (", and lost quorum" if view.quorum_loss else "")))
     steps = steps or [signs[0].step("waited for the token")]
@@ -211,7 +213,7 @@ def _with_fence_race(
 ) -> AbsenceCause:
     text = cause.text
     if has_both_logs and not case.fencing.success:
-        text = f"{case.node} and {peer} lost each other on the network while both were running"
+        text = f"{case.node} and {peer} lost contact with each other over the network while both were running"
     question = "whose connection failed, and whether clients could reach the other node"
     advice = "add a quorum device, so that the node that still has a network wins"
     return cause._replace(text=text, open_questions=(question,), advice=(*cause.advice, advice))
@@ -221,10 +223,10 @@ def _with_suspect(
     cause: AbsenceCause, suspect: suspects.NetworkSuspect, node_at_fault: str
 ) -> AbsenceCause:
     return cause._replace(
-        text=f"{cause.text}; it probably began when {suspect.text}",
+        text=f"{cause.text}; the problem probably began when {suspect.text}",
         start=min(cause.start, suspect.steps[0].time),
         steps=(*cause.steps, *suspect.steps),
-        open_questions=("whether this was the cause: only the timing links it to the loss",),
+        open_questions=("whether that event was the cause (only the timing suggests it)",),
         advice=(suspect.advice,) if suspect.advice else cause.advice,
         node_at_fault=node_at_fault,
         suspect=suspect,
@@ -360,8 +362,8 @@ def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
     loss_due_at = split.token_event.time if split.token_event and has_corosync_log else split.time
     if last is None or last < loss_due_at + ROUNDING_ERROR:
         return None
-    text = f"corosync {case.where} probably stood still: the node was running, but did not respond"
-    unknown = ("why corosync logged nothing; it reports a pause only when the pause is over",)
+    text = f"corosync {case.where} probably stalled: the node was running, but did not respond"
+    unknown = ("why corosync logged nothing (it only reports a stall after the stall has ended)",)
     advice = (f"check the load and the memory of {case.node} at that time",)
     step = Step(
         last, case.node, "last-line", "logged its last line, but nothing about the loss", ()
@@ -390,7 +392,7 @@ def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
     rings = case.events.find("ring", on=case.node, since=since, until=min(until, case.onset))
     since = max([since, *(ring.time + 0.001 for ring in rings)])
     for kinds, trigger, description in (
-        (("paused", "kernel-stalled"), Trigger.STOOD_STILL, "stood still"),
+        (("paused", "kernel-stalled"), Trigger.STOOD_STILL, "stalled"),
         (("token",), Trigger.CUT_OFF, "lost contact with another node"),
     ):
         if sign := case.events.first(*kinds, on=case.node, since=since, until=until):
@@ -434,15 +436,15 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     if not case.split and case.name_or_it == node:
         text = f"{case.name_or_it} started again, but its log shows no shutdown and no reason"
     if restart and restart.kind != "boot":
-        possibilities = f"without a boot in the logs, a killed daemon, {possibilities}"
-    unknown = [f"why it stopped: {possibilities} look alike"]
+        possibilities = f"the logs show no boot, so a killed daemon, {possibilities}"
+    unknown = [f"why {node} stopped ({possibilities} all look the same)"]
     if not case.split:
-        unknown.append("when it stopped; the time shown is that of its last line")
+        unknown.append(f"when {node} stopped (the time shown is from its last log line)")
     else:
         unknown.append("whether the end of the log was lost, which can hide a network failure")
     if last is None:
-        unknown.append(f"what {node} logged before: its log begins after the loss")
-    advice = (f"look at the hardware log or the hypervisor of {node}, and set up kdump",)
+        unknown.append(f"what {node} logged earlier (its log begins after the node was lost)")
+    advice = (f"check the hardware log or the hypervisor of {node}, and set up kdump",)
     peers_without_logs = (
         [] if case.split else sorted(case.events.peers(node) - case.events.logs.keys())
     )
@@ -517,7 +519,7 @@ def unknown_cause(case: AbsenceCase) -> AbsenceCause:
         text = f'the scheduler declared {case.name_or_it} unclean: "{stated_reason.removeprefix("because ")}"'
         return AbsenceCause(Trigger.UNKNOWN, text, case.onset, logs_wanted_from=logs_wanted_from)
     text = f"{case.name_or_it} dropped out of the cluster; these logs do not show why"
-    unknown = (f"whether {case.node} crashed, stood still or was cut off",)
+    unknown = (f"whether {case.node} crashed, stalled or was cut off",)
     observers = sorted({view.node for view in split.views}) if split else []
     if observers and case.name_or_it == case.node:
         text = f"{listed(observers)} lost contact with {case.node}; these logs do not show why"

@@ -123,13 +123,13 @@ def _describe_split(group: Sequence[ExplainedAbsence], names: str) -> tuple[str,
     views = [view for view in split.views if view.node in nodes] if split else []
     lost = {node for view in views for node in view.lost}
     if lost & nodes:
-        text = f"{names} lost each other on the network while they were running"
+        text = f"{names} lost contact with each other over the network while they were running"
     else:
         text = f"{names} lost contact with {format_nodes(sorted(lost)) or 'the others'}"
     suspects = {item.cause.suspect for item in group if item.cause.suspect}
     if len(suspects) == 1:
         (suspect,) = suspects
-        return f"{text}; it probably began when {suspect.text}", suspect.node
+        return f"{text}; the problem probably began when {suspect.text}", suspect.node
     return text, None
 
 
@@ -178,11 +178,11 @@ def _with_fence_race(explained: ExplainedAbsence) -> Incident:
     steps = sorted((*incident.steps, (delay or attempts[0]).step(text)), key=lambda step: step.time)
     cause = (
         f"{node} was fenced because it lost the fence race against {opponent}: "
-        "the nodes lost each other on the network while both were running"
+        "the nodes lost contact with each other over the network while both were running"
         if incident.fenced
         else f"{node} lost contact with {opponent} and probably lost the fence race: "
         f"it was reset while it tried to fence {opponent}"
     )
     if suspect := explained.cause.suspect:
-        cause += f"; it probably began when {suspect.text}"
+        cause += f"; the problem probably began when {suspect.text}"
     return incident._replace(cause=cause, steps=tuple(steps))

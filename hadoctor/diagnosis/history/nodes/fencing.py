@@ -166,7 +166,7 @@ def fencing_steps(record: FencingRecord) -> Iterator[Step]:
     if waiting := record.detail("self-fence-awaited"):
         yield waiting.step(f"waited {waiting.get('wait')} for the watchdog of {target}")
     if confirmed := record.detail("fence-confirmed"):
-        yield confirmed.step(f"somebody confirmed by hand that {target} is off")
+        yield confirmed.step(f"someone confirmed manually that {target} is off")
     elif record.success and (waiting or record.success.kind == "ha-fenced"):
         yield record.success.step(f"considered {target} fenced by its watchdog")
     elif record.success:
@@ -191,7 +191,8 @@ def failure_clause(record: FencingRecord) -> str:
             record.success.time - (record.ordered_at or record.failures[0].time)
         )
         if record.detail("fence-confirmed"):
-            return f"; fencing failed{_failure_reason(record)} until it was confirmed by hand after {elapsed}"
+            confirmed = f"until it was confirmed manually after {elapsed}"
+            return f"; fencing failed{_failure_reason(record)} {confirmed}"
         return f"; fencing failed at first{_failure_reason(record)}"
     if record.failures:
         return f"; fencing failed{_failure_reason(record)}"
@@ -209,7 +210,7 @@ def failure_advice(record: FencingRecord, *, is_lost: bool) -> Iterator[str]:
     if is_lost and record.failures and not record.success:
         confirm = sh("stonith_admin --confirm {}", record.target)
         yield instruction(
-            f"switch {record.target} off, and only then run",
+            f"power off {record.target}, and only then run",
             confirm,
             condition="if recovery is still blocked",
         )

@@ -80,14 +80,14 @@ def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
     fencing. This applies if the node's own log does not say more."""
     if not case.fencing.reason_field("controller") or case.fencing.ordered_at is None:
         return None
-    text = f"Pacemaker's controller {case.where} ended unexpectedly"
+    text = f"Pacemaker's controller {case.where} exited unexpectedly"
     logs_wanted_from = () if case.node in case.events.logs else (case.node,)
     return AbsenceCause(
         trigger=Trigger.DAEMON_DIED,
         text=text,
         start=case.fencing.ordered_at,
         steps=(),
-        open_questions=("why the controller ended",),
+        open_questions=("why the controller exited",),
         advice=(),
         logs_wanted_from=logs_wanted_from,
     )

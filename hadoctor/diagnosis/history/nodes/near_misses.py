@@ -99,7 +99,7 @@ def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Inciden
     if main_sign.kind == "token":
         text = "corosync lost the token"
         trigger = Trigger.UNKNOWN
-        unknown = "whether the network or a node held it up"
+        unknown = "whether the network or a node delayed the token"
     elif main_sign.kind == "qdevice-lost":
         nodes = sorted({sign.node for sign in signs if sign.kind == main_sign.kind})
         text, node = f"{listed(nodes)} could not reach the quorum device", None
@@ -127,21 +127,24 @@ def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Inciden
             paused.node,
             paused.time - stated_seconds(paused),
         )
-        text = f"corosync on {node} stood still for {format_duration(stated_seconds(paused))}"
-        step = paused.step("corosync froze", decisive=True)
+        text = f"corosync on {node} stalled for {format_duration(stated_seconds(paused))}"
+        step = paused.step("corosync stalled", decisive=True)
         steps.append(step._replace(time=start))
-        advice, unknown = f"check the hypervisor and the memory of {node}", "why it stood still"
+        advice, unknown = f"check the hypervisor and the memory of {node}", "why corosync stalled"
     elif suspect := find_network_suspect(index, list(index.logs), start, main_sign.time + 1):
         trigger, node = Trigger.CUT_OFF, suspect.node
-        text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
-        unknown = "whether this was the cause: only the timing links it to the loss"
+        text, advice = (
+            f"{text}; the problem probably began when {suspect.text}",
+            suspect.advice or advice,
+        )
+        unknown = "whether that event was the cause (only the timing suggests it)"
         steps += suspect.steps
     all_advice = [advice]
     if not paused and (other := next((sign for sign in signs if sign.kind == "paused"), None)):
         length = format_duration(stated_seconds(other))
-        text += f", and corosync on {other.node} stood still for {length} at another moment"
+        text += f", and corosync on {other.node} stalled for {length} at another time"
         all_advice.insert(0, pause_advice(other.node))
-        steps.append(other.step(f"corosync had stood still for {length}"))
+        steps.append(other.step(f"corosync had stalled for {length}"))
     ups = index.find("link-up", on=main_sign.node, since=end, until=end + NEAR_MISS_GAP)
     if up := next((event for event in ups if event.get("link") == main_sign.get("link")), None):
         steps.append(up.step(f"link {up.get('link')} was up again"))

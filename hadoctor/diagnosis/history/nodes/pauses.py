@@ -54,9 +54,9 @@ def _with_steps(incident: Incident, pauses: Sequence[NodeEvent]) -> Incident:
 def _pause_step(pauses: Sequence[NodeEvent]) -> Step:
     """Returns one step for the pauses of a node, as an overloaded node can log hundreds."""
     longest = max(pauses, key=stated_seconds)
-    text = f"corosync had stood still for {format_duration(stated_seconds(longest))}"
+    text = f"corosync had stalled for {format_duration(stated_seconds(longest))}"
     if len(pauses) > 1:
-        text += f" (the longest of {len(pauses)} pauses)"
+        text += f" (the longest of {len(pauses)} stalls)"
     return longest.step(text)._replace(lines=tuple(pause.line for pause in pauses))
 
 
@@ -70,6 +70,6 @@ def _with_advice(incident: Incident) -> Incident:
         if pause_advice(node) not in incident.advice:
             incident = incident._replace(advice=(*incident.advice, pause_advice(node)))
         if incident.trigger is Trigger.UNKNOWN:
-            question = f"whether the pause of corosync on {node} played a part"
+            question = f"whether the corosync stall on {node} played a part"
             incident = incident._replace(open_questions=(*incident.open_questions, question))
     return incident

@@ -91,7 +91,7 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     host_stop, restart = absence.first("host-stopping", "ha-shutdown"), case.restart
     # A start within 30 seconds of the last sign of the stop makes it a restart.
     restarted_soon = restart and restart.time - absence.find(*STOP_KINDS)[-1].time < 30
-    advice = f"put {node} on standby, or use maintenance mode, before restarts and upgrades"
+    advice = f"put {node} in standby, or use maintenance mode, before restarts and upgrades"
     if case.early_events("corosync-lost") and first.kind == "corosync-ending":
         text = f"corosync {case.where} was stopped while Pacemaker was running"
         advice = "stop Pacemaker before corosync"
@@ -152,16 +152,16 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
     daemon, signal = death.get("daemon") or "corosync", death.get("signal")
     daemon = "pacemakerd" if daemon == "pacemaker" else daemon
     node, since = case.node, first.time - COMMAND_DELAY
-    unknown, advice = f"why {daemon} ended", f"read what {daemon} logged last on {node}"
+    unknown, advice = f"why {daemon} exited", f"read what {daemon} logged last on {node}"
     if death.kind == "out-of-memory":
         how, unknown = "was killed by the kernel, which was out of memory", ""
-        advice = f"find out what used the memory of {node}: the kernel lists it before that line"
+        advice = f"find out what used the memory on {node} (the kernel logs the processes before the kill)"
     elif death.kind == "corosync-expelled":
         how = f"was told to exit by {case.events.node_names(death.get('id'))[0]} (corosync-cfgtool -k)"
         unknown, advice = "who requested it", ""
     elif signal in _CRASH_SIGNALS:
         how, unknown = f"crashed (signal {signal})", f"why {daemon} crashed"
-        advice = f"look for a core dump on {node} (coredumpctl list), and for an update"
+        advice = f"look for a core dump on {node} (coredumpctl list), and check for an update"
     elif signal:
         how, unknown = f"was killed (signal {signal})", "who sent the signal"
         advice = f"find out who or what killed {daemon} on {node}"
@@ -179,7 +179,7 @@ def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> Ab
     ):
         how, death = "exited with an error", failed
     else:
-        how = "exited with an error" if death.get("status") else "ended unexpectedly"
+        how = "exited with an error" if death.get("status") else "exited unexpectedly"
     steps = [death.step(f"{daemon} {how}", decisive=True)]
     text = f"{daemon} {case.where} {how}"
     if command := last_command(

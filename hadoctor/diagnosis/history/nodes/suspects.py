@@ -123,5 +123,5 @@ def _describe_overload(event: NodeEvent) -> str:
         "kernel-stalled": f"a CPU was stuck for {time}",
         "task-hung": f"{event.get('process')} was blocked for more than {time}",
         "oom-kill": f"ran out of memory, and the kernel killed {event.get('process')}",
-        "retransmits": "had to send messages again",
+        "retransmits": "had to retransmit messages",
     }[event.kind]

@@ -70,30 +70,33 @@ class Adviser:
         if isinstance(root, LoggedOperation):
             agent_message = root.reason or root.explaining_line or root.agent_messages
             if any(clue.cause_text for clue in self.failure_evidence.preceding_events(root)):
-                yield "only the timing links the failure to what happened just before it"
+                yield "whether the preceding event caused the failure (only the timing suggests it)"
             elif root.stopped_by_hand:
-                yield f"who stopped '{root.resource}': no sudo line matches it"
+                yield f"who stopped '{root.resource}' (the logs have no matching sudo command)"
             # The service itself has logged why it failed, so no question is open.
             elif root.explaining_line and root.explaining_line.get("by_service"):
                 pass
             elif root.failure_text == TIMED_OUT:
-                yield f"why '{root.resource}' did not answer"
+                yield f"why '{root.resource}' did not respond"
             elif root.failure_text == NOT_RUNNING:
-                yield f"why '{root.resource}' was gone: it may have crashed, or someone stopped or removed it"
+                yield (
+                    f"why '{root.resource}' was not running"
+                    " (it may have crashed, or someone stopped or removed it)"
+                )
             elif not agent_message:
-                yield f"why '{root.resource}' failed: these logs have no message from its agent"
+                yield f"why '{root.resource}' failed (these logs have no message from its agent)"
             if root.task == "monitor" and (not root.interval or may_have_hung(root)):
                 setting = "timeout" if root.interval else "interval"
-                yield f"the {setting} of the monitor; the outage assumes at most {LONG_DELAY:g} s"
+                yield f"the monitor's {setting} (the outage time assumes at most {LONG_DELAY:g} s)"
         elif isinstance(root, LoggedChange) and root.kind is LoggedChangeKind.COMMAND:
-            yield "what the command changed; only pacemaker.log has the changes to the CIB"
+            yield "what the command changed (only pacemaker.log records changes to the CIB)"
         elif (
             isinstance(root, LoggedChange)
             and root.kind is LoggedChangeKind.CONFIGURATION
             and not root.command
         ):
             remark = "; pcs and crm also appear as cibadmin" if root.tool == "cibadmin" else ""
-            yield f"who made the change: no sudo line matches it{remark}"
+            yield f"who made the change (the logs have no matching sudo command{remark})"
 
     def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
         headline = failure.headline
@@ -109,7 +112,7 @@ class Adviser:
         elif failure.stopped_by_hand or any(
             clue.by_person for clue in self.failure_evidence.preceding_events(failure)
         ):
-            yield f"put '{failure.resource}' into maintenance before you stop or change it by hand"
+            yield f"put '{failure.resource}' into maintenance before you stop or change it manually"
         elif headline and headline.advice:
             yield headline.advice
         elif headline and headline.is_specific and failure.best_reason:
@@ -145,11 +148,11 @@ class Adviser:
             cleanup = self._cleanup_command(resource, node)
             if failure.task == "stop":
                 yield in_order(
-                    f"without fencing, '{resource}' is blocked: stop it by hand, then run", cleanup
+                    f"without fencing, '{resource}' is blocked: stop it manually, then run", cleanup
                 )
             elif (banned and banned.get("where") == node) or failure.fail_count == "INFINITY":
                 yield in_order(
-                    f"'{resource}' stays banned from {node} unless it has a failure-timeout; run",
+                    f"'{resource}' will stay banned from {node} unless it has a failure-timeout; run",
                     cleanup,
                 )
             else:
@@ -174,12 +177,12 @@ class Adviser:
                 )
             )
         elif any(action.due_to == "resource definition change" for action in chain.actions):
-            yield "preview changes of parameters with hadoctor plan, and make them in a maintenance window"
+            yield "preview parameter changes with hadoctor plan, and make them in a maintenance window"
         elif node := standby_node(change, chain):
             yield instruction(
                 "bring it back with:",
                 self._online_command(node),
-                condition=f"if {node} is still on standby",
+                condition=f"if {node} is still in standby",
             )
         elif "standby" in change.names or {"unstandby", "online"} & set(words):
             yield _STICKINESS_ADVICE

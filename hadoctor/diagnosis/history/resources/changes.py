@@ -257,10 +257,10 @@ def _describe_standby(event: NodeEvent, rollback_timers: Sequence[NodeEvent]) ->
     has started the timer that would undo that."""
     node = event.get("where")
     if event.get("value") not in _TRUE_WORDS:
-        return f"the standby of {node} was ended"
+        return f"{node} was taken out of standby"
     if events_between(rollback_timers, event.time - SHORT_DELAY, event.time + ROUNDING_ERROR):
-        return f"'hadoctor drill' put {node} on standby"
-    return f"{node} was put on standby"
+        return f"'hadoctor drill' put {node} in standby"
+    return f"{node} was put in standby"
 
 
 def _change_of_abort(event: NodeEvent) -> Iterator[LoggedChange]:

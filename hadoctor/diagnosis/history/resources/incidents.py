@@ -72,7 +72,7 @@ class IncidentFormatter:
         losses = [loss.incident for loss in chain.losses]
         unknown = [*incident.open_questions, *self.adviser.open_questions(chain)]
         if unknown_outages:
-            unknown.append(f"the outage of {quoted(unknown_outages)}: the log of the DC is missing")
+            unknown.append(f"the outage of {quoted(unknown_outages)}: the DC's log is missing")
         unfinished = any(plan.dc_announcement and not plan.finished_at for plan in chain.plans[-1:])
         if unfinished and any(outage.end is None for outage in outages):
             unknown.append("how it ended: the logs stop during the recovery")
@@ -237,7 +237,7 @@ def _incident_of_change(
     """Returns the incident, still without steps, for a chain that began with a change."""
     standby = standby_node(change, chain)
     if standby and change.kind is LoggedChangeKind.CONFIGURATION:
-        change = change._replace(text=f"put {standby} on standby")
+        change = change._replace(text=f"put {standby} in standby")
     cause = (effect or _DEFAULT_EFFECT) + _because_clause(change)
     by_person = change.command or change.kind in _MANUAL_CHANGES or "standby" in change.names
     if logs_are_complete and by_person and not chain.failures:
@@ -278,7 +278,7 @@ def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bo
     for action in disturbed.values():
         if action.due_to == "resource definition change":
             cause = f"{effect} because someone changed the definition of '{action.resource}'"
-            unknown = ("who changed what; pacemaker.log has the changes to the CIB",)
+            unknown = ("who changed what (pacemaker.log records changes to the CIB)",)
             return incident._replace(trigger=Trigger.COMMAND, cause=cause, open_questions=unknown)
         if action.due_to == "no quorum":
             return incident._replace(cause=f"{effect} because the cluster had no quorum")
@@ -292,5 +292,5 @@ def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bo
         )
     return incident._replace(
         cause=f"{effect}; these logs do not show why",
-        open_questions=("why Pacemaker did this: the reason is in the log of the DC",),
+        open_questions=("why Pacemaker did this: the reason is in the DC's log",),
     )

@@ -163,8 +163,8 @@ def describe_plan(actions: Sequence[SchedulerAction], devices: Container[str]) -
         (f"{verb} {quoted(names)} {place}" for (verb, place), names in by_action.items()), 3
     )
     if dependents and text:
-        follow = "follow" if dependents[1:] else "follows"
-        return f"{text}, and with it {quoted(dependents)}, which {follow} it"
+        depend = "depend" if dependents[1:] else "depends"
+        return f"{text}, and also {quoted(dependents)}, which {depend} on it"
     return text or (f"restart {quoted(dependents)}" if dependents else "")
 
 

@@ -41,7 +41,9 @@ def steps_of_chain(
         if any(failure.task == "start" for failure in chain.failures):
             why = "its start failed"
         steps.append(
-            banned.step(f"'{banned.get('resource')}' is banned here: {why}", banned.get("where"))
+            banned.step(
+                f"'{banned.get('resource')}' was banned from this node: {why}", banned.get("where")
+            )
         )
     described = set()
     for plan in chain.plans:
