@@ -211,7 +211,7 @@ def test_a_screen_that_names_the_constraint_says_whether_it_is_valid(cli, valid_
     assert "removing this constraint can lose writes" in words(valid)
     assert f"delete {FENCE}" not in valid
     leftover = cli(f"{command} {FIXTURES}/drbd/leftover-constraint").out
-    assert "it is left over" in words(leftover)
+    assert "this constraint is left over" in words(leftover)
     assert "lose writes" not in words(leftover)
     assert "outdated" not in valid + leftover
 

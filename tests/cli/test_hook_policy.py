@@ -443,7 +443,7 @@ def test_advice_for_pacemaker_2_does_not_fail_a_dump_of_pacemaker_1(write):
             "s3cr3t",
         ),
         ("a.sh", f"{ADDRESS} nic = eth0\n", (), "without blanks around '='", "***"),
-        ("a.sh", RESOURCES, ("--verdict",), "it has no 'pcs cluster setup'", "survives"),
+        ("a.sh", RESOURCES, ("--verdict",), "it has no 'pcs cluster setup'", "will survive"),
         ("a.sh", UNFENCED, ("--verdict",), "nor turns fencing off", "never starts"),
     ],
 )

@@ -173,7 +173,7 @@ def test_a_failed_test_of_the_fencing_loses_no_node(cli, client, is_lost):
     Path("post.txt").write_text(text.replace("stonith_admin", client))
     out = words(cli("history post.txt").out)
     assert "no device can fence it" in out
-    assert ("dropped out" in out, "switch elm2 off" in out) == (is_lost, is_lost)
+    assert ("dropped out" in out, "power off elm2" in out) == (is_lost, is_lost)
 
 
 @pytest.mark.parametrize(

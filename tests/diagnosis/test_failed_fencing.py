@@ -167,7 +167,7 @@ def test_nothing_is_about_to_start_or_to_be_fenced(node, tmp_path):
     vip, lost = (answer(without_ban(node), tmp_path, name) for name in ("vip", "n1"))
     assert (vip.state, lost.state) == ("unclean", "unclean")
     assert commands(vip) == [CONFIRM]
-    assert vip.topics[0].explanation.remedies[0].result == "'vip' runs on n2"
+    assert vip.topics[0].explanation.remedies[0].result == "'vip' will run on n2"
 
 
 @pytest.mark.real
@@ -182,7 +182,7 @@ def test_without_any_device_only_a_new_one_helps(node, tmp_path):
     (remedy,) = vip.topics[0].explanation.remedies
     (step,) = remedy.steps
     assert step.text.startswith("add a fence device")
-    assert remedy.result.startswith("'vip' runs on n2")
+    assert remedy.result.startswith("'vip' will run on n2")
 
 
 @pytest.mark.real

@@ -40,7 +40,7 @@ RESOURCES = (
             "colocation both inf: a b",
         ),
         "RUN048",
-        "'a' must run with 'b', which runs on n1",
+        "'a' must run with 'b', which is running on n1",
         PACEMAKER,
     ),
     Silent(

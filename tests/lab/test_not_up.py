@@ -78,5 +78,5 @@ def test_the_way_out_of_a_failed_fencing_works(lab: Lab) -> None:
             survivor.sh(command, timeout=60, check=True)
         assert (
             until(why, lambda answer: answer["state"] == "running", 60)["text"]
-            == "'vip' runs on n2"
+            == "'vip' is running on n2"
         )
