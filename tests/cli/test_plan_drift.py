@@ -139,7 +139,9 @@ def test_a_temporary_standby_or_maintenance_is_drift(drift, name, value, count):
     start = '<instance_attributes id="status-1">'
     edit_text("n1", "cib.xml", start, f'{start}<nvpair id="t" name="{name}" value="{value}"/>')
     code, result = drift()
-    command = f"crm_attribute -N n1 -n {name} -l reboot -D"
+    command = (
+        f"{name} applies to it, run this on a node: hadoctor diagnose --all --fix --select RUN014"
+    )
     assert code == count
     assert [command in entry["message"] for entry in result["differences"]] == [True] * count
 

@@ -257,8 +257,12 @@ def _temporary_modes(file: PacemakerFile) -> Iterator[PredictionNote]:
         for pair in (pair for owner in state.all("transient_attributes") for pair in owner.walk()):
             node, name = state.get("uname") or "", pair.get("name")
             if name in ("standby", "maintenance") and boolean(pair.get("value") or ""):
-                command = sh("crm_attribute -N {} -n {} -l reboot -D", node, name)
-                yield PredictionNote(f"take '{node}' out of temporary {name} with: {command}")
+                # The plain command would skip the repair's prediction and safety checks.
+                command = sh("hadoctor diagnose --all --fix --select RUN014")
+                yield PredictionNote(
+                    f"'{node}' is in temporary {name}. Once no configured {name} applies to it,"
+                    f" run this on a node: {command}"
+                )
 
 
 def _is_whole(wanted: ConfigurationText, actual: ConfigurationText, mode: LoadMode | None) -> bool:
