@@ -76,7 +76,7 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
         + (f", which leaves {remaining} to run resources" if pacemaker.is_complete else ""),
         in_standby[0][1].at,
         notes=repetition_notes([setting.at for _, setting in in_standby], "and here"),
-        why="standby survives reboots: it lasts until someone ends it",
+        why="the node will stay in standby, even after a reboot, until someone brings it back online",
         severity=Severity.ERROR if no_node_left else None,
         kind=FindingKind.ADVICE,
         fix=fix("end the standby", *(remove_pair(setting) for _, setting in in_standby)),

@@ -52,10 +52,13 @@ def schema_version(file: PacemakerFile) -> Findings:
     if schema is None:
         severity = Severity.ERROR if target.since("3.0") else Severity.WARNING
         yield Finding(
-            "the CIB does not name its schema (validate-with)", at, why=rejected, severity=severity
+            "the CIB does not specify its schema (validate-with)",
+            at,
+            why=rejected,
+            severity=severity,
         )
     elif schema == "none":
-        why = "Pacemaker stores invalid configuration, too, and cannot upgrade this CIB"
+        why = "Pacemaker will accept an invalid configuration, and cannot upgrade this CIB"
         yield Finding(
             "validation of the CIB is off: validate-with is 'none'",
             at,

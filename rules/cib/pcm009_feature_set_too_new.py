@@ -61,4 +61,6 @@ def feature_set_too_new(file: PacemakerFile) -> Findings:
             why=f"nodes with Pacemaker {target.words} cannot use this CIB",
         )
     elif newer_than_known:
-        yield Unchecked(f"feature set '{written}' is newer than that of any known release", at)
+        yield Unchecked(
+            f"feature set '{written}' is newer than any known Pacemaker version supports", at
+        )

@@ -98,7 +98,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         "no-quorum-policy is 'ignore'" + (f" {circumstance}" if circumstance else ""),
         setting.at,
         notes=(Note(entry.span, "here"),) if entry else (),
-        why="a node without quorum, such as one that starts alone, fences the healthy ones"
+        why="a node without quorum, such as one that starts alone, will fence the healthy nodes"
         if pacemaker.is_fencing_enabled and pacemaker.fence_devices
         else "after a network split, both halves will keep running and take over each other's resources",
         severity=severity,

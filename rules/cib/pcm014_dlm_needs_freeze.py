@@ -81,7 +81,7 @@ def dlm_needs_freeze(pacemaker: Pacemaker) -> Findings:
         f" no-quorum-policy 'freeze', not '{value}'{'' if policy else ' (the default)'}",
         policy.at if policy else dlm.id_at,
         notes=(note,) if note else (),
-        why="without quorum it cannot stop: the node hangs until it is fenced",
+        why="the file system cannot stop without quorum, so the node will hang until it is fenced",
         severity=None if gfs2 else Severity.INFO,
         fix=fix("set no-quorum-policy=freeze", edit),
     )

@@ -85,7 +85,7 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
                 Note(setting.at, "resources run only where a location constraint allows it"),
                 *repetition_notes([resource.id_at for resource in unplaced], "this one, too"),
             ),
-            why="without one, a resource never starts",
+            why="a resource without a location constraint will never start",
             about=resources(*(part.id for resource in unplaced for part in resource.walk())),
             fix=guided("add a location constraint for each node that may run it"),
         )

@@ -46,11 +46,15 @@ def recheck_interval(pacemaker: Pacemaker) -> Findings:
     if setting is None or interval_ms is None or interval_ms >= MINUTE_MS:
         return
     if interval_ms == 0:
-        message = f"cluster-recheck-interval is '{setting.value}', which turns the recheck off"
-        why = "failures expire and date rules take effect only when something else happens"
+        message = (
+            f"cluster-recheck-interval is '{setting.value}', which disables the periodic recheck"
+        )
+        why = "failures expire and date rules take effect only when another event triggers the scheduler"
     else:
         message = f"cluster-recheck-interval is '{setting.value}', less than a minute"
-        why = "needless load: failures expire on time without it"
+        why = (
+            "this adds unnecessary load, because failures expire on time without frequent rechecks"
+        )
     yield Finding(
         message,
         setting.at,

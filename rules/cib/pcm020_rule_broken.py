@@ -185,7 +185,7 @@ def _check_date_field(
         yield Finding(
             f"{name} is '{text}': the range ends before it starts",
             at,
-            why=f"it is never true; use two rules, {start}-{high} and {low}-{end}",
+            why=f"the expression is never true. Use two rules, {start}-{high} and {low}-{end}",
         )
     elif start > high or end < low:
         message = f"{name} is '{text}', outside the range {low}-{high}"

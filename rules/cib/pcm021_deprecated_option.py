@@ -99,7 +99,7 @@ def _check_new_names(
             yield Finding(
                 f"'{setting.name}' is '{setting.value}', but '{name}' is '{effective.value}'",
                 setting.span,
-                notes=(Note(effective.span, f"releases before {row.renamed_in} use this one"),),
+                notes=(Note(effective.span, f"versions before {row.renamed_in} use this one"),),
                 why=f"Pacemaker before {row.renamed_in} silently ignores the new name",
                 severity=Severity.ERROR,
                 fix=fix(f"remove {setting.name}", remove_pair(setting)),
@@ -156,7 +156,7 @@ def _check_old_names(
                 setting.span,
                 notes=(
                     Note(
-                        effective.span, "Pacemaker uses this one; older releases use the old name"
+                        effective.span, "Pacemaker uses this one; older versions use the old name"
                     ),
                 ),
                 severity=Severity.ERROR,

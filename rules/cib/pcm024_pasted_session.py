@@ -43,7 +43,7 @@ def pasted_session(file: PacemakerFile) -> Findings:
         yield Finding(
             "a batch for 'crm configure < FILE': only the statements in it are checked",
             at=file.pasted_session_at,
-            why="'crm configure load' does not take commands such as this one",
+            why="'crm configure load' does not accept commands such as this one",
         )
         return
     is_script = file.source.file.data.startswith(b"#!") or file.source.name.endswith(

@@ -61,7 +61,7 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     for element in pacemaker.elements:
         if element.tag == "nvpair" and (name := element.get("name") or "").startswith("--"):
             yield Finding(
-                f"the crm shell has no option '{name}'; it looks like one of pcs",
+                f"the crm shell has no option '{name}'; it looks like a pcs option",
                 element.place("name"),
                 why="the shell stores the word as a name, which has no effect",
                 fix=guided(f"remove it{INSTEAD_OF_PCS_OPTIONS.get(name, '')}"),

@@ -55,7 +55,7 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
     hint = ""
     if file.overruled_pcs:
         hint = (
-            f"; pcs {pcs.name} is installed here, so name the cluster's release with the setting 'target':"
+            f"; pcs {pcs.name} is installed here, so specify the cluster's pcs version with the setting 'target':"
             f" --target pcs={file.overruled_pcs} accepts this, and --target pcs={pcs.name} allows fixes"
         )
     for old_form in file.old_forms:
@@ -76,11 +76,11 @@ def _old_release_finding(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
     """Returns one finding for a file whose command forms show that it was written for an older pcs."""
     first, *others = sorted(forms, key=lambda form: (release(form.removed_in), form.at.start))
     return Finding(
-        f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",
+        f"written for pcs {pcs.name}: if that is your version, use --target pcs={pcs.name}",
         at=first.at,
         notes=tuple(Occurrence(form.at, f"now '{form.new_form}'") for form in (first, *others)),
         why=f"since {first.removed_in}, pcs does not accept {first.what}",
         severity=Severity.INFO,
-        fix=guided(f"for a newer release, --target pcs={first.removed_in} lists what to change"),
+        fix=guided(f"for a newer version, --target pcs={first.removed_in} lists what to change"),
         data=ForOlderRelease("pacemaker") if pcs.before("0.10") else None,
     )

@@ -50,7 +50,7 @@ from hadoctor.rule import Findings, Reach, rule
 def change_undone_by_push(file: PacemakerFile) -> Findings:
     for at, push in file.undone_commands:
         yield Finding(
-            "this change is lost: a copy of the configuration without it is pushed later",
+            "this change will be lost: a later command pushes a copy of the CIB that does not contain it",
             at=at,
             notes=(Note(push, "replaces the configuration"),),
             fix=guided("make the change in the same file with -f, or push with diff-against="),

@@ -86,7 +86,9 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
         f"{first.name} of '{resource.id}'{more} in a file that Git does not ignore",
         first.name_at,
         tuple(Occurrence(setting.name_at, "this one, too") for _, setting in secrets[1:4]),
-        why="anyone with a copy of the repository has it",
-        fix=guided("change it, remove it from the history, and add the file to .gitignore"),
+        why="anyone with a copy of the repository can read the password",
+        fix=guided(
+            "change the password, remove it from the Git history, and add the file to .gitignore"
+        ),
         data=Minor() if all(re.fullmatch(DEMO_PASSWORD, value) for value in passwords) else None,
     )

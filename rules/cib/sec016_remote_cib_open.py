@@ -43,12 +43,12 @@ PORT_RISKS = {
     "remote-clear-port": (
         Severity.WARNING,
         "unencrypted",
-        "anyone who reads the traffic gets the hacluster password, and with it root on all nodes",
+        "anyone who captures the traffic gets the hacluster password, which gives root access to all nodes",
     ),
     "remote-tls-port": (
         Severity.INFO,
         "without a certificate",
-        "anyone with the hacluster password becomes root on all nodes: open the port only to known hosts",
+        "anyone with the hacluster password can become root on all nodes, so open the port only to known hosts",
     ),
 }
 """For each attribute of <cib> that opens a port: the severity, the weakness, and its consequence."""

@@ -83,8 +83,9 @@ def diskless_sbd_quorum(
         yield Finding(
             f"two_node with diskless SBD as the only fencing ({setting.name} '{setting.value}')",
             two_node.span,
-            (Note(setting.at, "the time after which a lost node counts as reset"),),
-            why="if one node fails, SBD also resets the other; before 1.3.1 both run everything after a split",
+            (Note(setting.at, "the time after which a lost node is assumed to be reset"),),
+            why="if one node fails, SBD will also reset the other. With SBD before 1.3.1,"
+            " both will run all resources after a split",
         )
     elif not votes.two_node and not votes.tie_breaking:
         yield Finding(
@@ -92,6 +93,6 @@ def diskless_sbd_quorum(
             f" ({setting.name} '{setting.value}')",
             corosync.place("quorum"),
             (Note(setting.at, "the watchdog"),),
-            why="if the cluster splits into halves, every node loses quorum and resets itself",
+            why="if the cluster splits into halves, every node will lose quorum and reset itself",
             severity=Severity.WARNING,
         )

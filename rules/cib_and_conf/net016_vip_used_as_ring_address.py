@@ -102,5 +102,5 @@ def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findin
                 setting.at,
                 notes=(Note(entry.span, "the node's address"),),
                 why="after a failover, the node will lose its cluster address",
-                fix=guided("give the resource another address"),
+                fix=guided("give the resource a different address"),
             )

@@ -82,6 +82,6 @@ def two_node_without_fencing(
             f"two_node without fencing ({fencing_setting.name} '{fencing_setting.value}')",
             fencing_setting.at,
             notes=(Note(entry.span, "two_node is on"),),
-            why="after a network split both nodes keep quorum and run all resources",
+            why="after a network split, both nodes will keep quorum and run all resources",
             fix=guided(fencing_setup(shell_of(identity, pacemaker), pacemaker, corosync).steps),
         )

@@ -72,7 +72,7 @@ def colocated_with_any_instance(pacemaker: Pacemaker, understood: Understood) ->
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",
             pair.leader_member.at,
-            why="it can run on a secondary, and does not follow a takeover",
+            why="the resource can run on a secondary, and will not follow the primary after a takeover",
             fix=fix(f"use the role Promoted for '{pair.leader.id}'"),
             kind=FindingKind.MISTAKE if needs_primary else FindingKind.ADVICE,
         )

@@ -97,7 +97,7 @@ def _check_orders_after_start(pacemaker: Pacemaker, understood: Understood) -> I
             yield Finding(
                 f"'{follower.id}' waits for the start of '{clone.id}', not for its promotion",
                 pair.leader_member.at,
-                why="it can start before there is a primary on its node",
+                why="the resource can start before the instance on its node is promoted",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
                 kind=FindingKind.MISTAKE if _needs_order(follower, clone) else FindingKind.ADVICE,
             )
@@ -131,7 +131,7 @@ def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
                 f"'{follower.id}' runs with the promoted instance of '{clone.id}',"
                 " but does not wait for the promotion",
                 pair.constraint.span,
-                why="it can start before there is a primary on its node",
+                why="the resource can start before the instance on its node is promoted",
                 fix=fix(
                     f"add an order constraint: promote '{clone.id}', then start '{follower.id}'"
                 ),

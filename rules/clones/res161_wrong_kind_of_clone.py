@@ -73,7 +73,7 @@ def wrong_kind_of_clone(pacemaker: PacemakerResources, understood: Understood) -
                     (primitive.clone or primitive).id_at,
                     why="it runs on one node only"
                     if kind == "clone"
-                    else "no instance becomes the primary",
+                    else "no instance will be promoted",
                     fix=set_meta(top, "promotable", "true")
                     if top.kind == "clone"
                     else fix(f"put it in a {kind}"),

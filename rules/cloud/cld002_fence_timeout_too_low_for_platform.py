@@ -62,7 +62,7 @@ def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform)
         yield Finding(
             f"{key} {'is' if setting else 'defaults to'} {format_milliseconds(timeout_ms)}, but {platform.title} needs at least {minimum}s",
             setting.at if setting else device.resource.id_at,
-            why="slow fencing counts as failed, and the resources are not recovered",
+            why="slow fencing will time out, and the resources will not be recovered",
             fix=fix(
                 f"set {key}={recommended}",
                 set_value(setting.pair, "value", recommended) if setting else None,

@@ -83,7 +83,7 @@ def fence_delay_too_low_for_platform(
             next(
                 (device.delay.at for device in devices if device.delay), devices[0].resource.id_at
             ),
-            why="after a network split the nodes can fence each other",
+            why="after a network split, the nodes can fence each other",
             severity=Severity.INFO if delays_ms else None,
             fix=fix(f"set pcmk_delay_max={platform.fence_delay} on one device"),
         )

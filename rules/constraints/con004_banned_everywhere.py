@@ -85,7 +85,7 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
             f"constraints ban '{resource.id}' from all nodes: {names}",
             places[-1],
             tuple(Occurrence(at, "this one, too") for at in places[:-1]),
-            why="it will stay stopped as long as these constraints exist",
+            why="the resource will stay stopped as long as these constraints exist",
             fix=fix("remove the constraint for a node that may run it"),
             about=resources(*(part.id for part in resource.walk())),
             # This data tells repairs that the resource is not broken, but only prevented from running.

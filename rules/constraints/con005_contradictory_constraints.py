@@ -91,7 +91,7 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
     for cycle in pacemaker.cached(ConstraintGraphs).all_orders.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " before ".join(_cycle_names(cycle))
-            why = "if all of them have to start, none of them does"
+            why = "each resource waits for another, so if they all have to start, none will"
             yield _cycle_finding(cycle, f"circular order: {text}", why)
     one_way = {order for order in pacemaker.orders if not order.symmetrical}
     if one_way:
@@ -201,7 +201,7 @@ def _conflict_finding(
     `other` is None if a group or a chain of colocations keeps them together. `never_runs` says that
     `dependent` must both follow and avoid `primary`, so that it cannot run."""
     if never_runs:
-        why = f"'{dependent.name}' never runs"
+        why = f"'{dependent.name}' will never run"
     else:
         why = (
             "the resources do not stay together"

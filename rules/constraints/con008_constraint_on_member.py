@@ -67,7 +67,7 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                     (Note(clone.id_at, "defined after the constraint"),) if is_later else (),
                     why="pcs rejects the command without --force"
                     if pacemaker.notation == "pcs" and not is_later
-                    else "Pacemaker ignores it until an instance has run",
+                    else "Pacemaker ignores the constraint until an instance has run",
                     fix=fix(
                         f"use '{clone.id}'", set_value(member.element, member.attribute, clone.id)
                     ),
@@ -105,5 +105,5 @@ def _is_member_of_outside_group(
 
 def _describe_effect(member: ConstraintMember) -> str:
     if member.attribute == "with-rsc":
-        return "it does not cover the group members that come later"
+        return "the constraint does not apply to the group members that come later"
     return "if it cannot run, the group members before it run without it"

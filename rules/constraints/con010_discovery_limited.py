@@ -76,6 +76,6 @@ def discovery_limited(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"{subject} can run only on '{location.node}', but is banned there",
                 at,
-                why="it runs nowhere",
+                why="the resource cannot run on any node",
                 severity=Severity.ERROR,
             )

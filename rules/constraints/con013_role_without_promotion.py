@@ -123,7 +123,7 @@ def _describe_effect(constraint: Constraint, member: ConstraintMember, action: s
     if not isinstance(constraint, Order):
         return f"the {_short_kind(constraint)} has no effect"
     if action == "promote" and (member.attribute == "first"):
-        return "the resources after it never start"
+        return "the resources ordered after it will never start"
     return (
         f"the order does not delay '{member.name}'" if action == "promote" else "it has no effect"
     )

@@ -83,7 +83,7 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
             yield Finding(
                 f"'{name}' has no initial value on {quoted(nodes)}",
                 rule_element.place("score-attribute"),
-                why=f"'{location.id}' bans its resources from a node without it"
+                why=f"'{location.id}' bans its resources from any node that does not have this attribute"
                 if bans
                 else "Pacemaker before 3.0 would ban the resources from such a node",
                 severity=None if bans else Severity.INFO,

@@ -101,7 +101,7 @@ def _late_address_finding(service: Resource, address: Resource, *, certain: bool
         f"'{address.id}' starts after '{service.id}', which {'listens' if certain else 'may listen'} on it",
         address.id_at,
         (Note(service.id_at, "the service"),),
-        why="a service that needs the address fails to start without it",
+        why="a service that needs the address will fail to start without it",
         severity=None if certain else Severity.INFO,
         fix=fix(f"start '{address.id}' before '{service.id}'"),
         about=resources(service.id, address.id),

@@ -61,6 +61,6 @@ def pings_own_address(pacemaker: Pacemaker) -> Findings:
                 f"'{ping.id}' pings {host}, the cluster's own address '{cluster_addresses[host].id}'",
                 hosts.at,
                 (Note(cluster_addresses[host].id_at, "the address"),),
-                why="the node with the address reaches it even without a network",
+                why="the node that has this address can ping it even when its network is down",
                 fix=fix("ping hosts outside the cluster, such as the gateway"),
             )

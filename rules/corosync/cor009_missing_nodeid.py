@@ -80,7 +80,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
         )
     why = "knet never contacts a node without a nodeid"
     if not knet:
-        why = "corosync derives the id from the address, so a new address means a new node"
+        why = "corosync derives the id from the address, so a node with a new address becomes a different node"
     elif blocks:
         why = "knet requires a nodeid for every node"
     taken = {node.nodeid for node in corosync.nodes}

@@ -87,7 +87,7 @@ def duplicate_node(corosync: Corosync, corrections: NodelistCorrections) -> Find
                 f"two nodes with the same {kind} '{entry.text}'",
                 at=entry.span,
                 notes=tuple(notes),
-                why="each host uses the first node that matches, so two hosts may start as the same node",
+                why="each host uses the first matching nodelist entry, so two hosts may start as the same node",
                 fix=corrections.address_fix(entry, earlier)
                 or corrections.name_fix(entry, earlier)
                 or guided("give each node its own name and addresses"),

@@ -66,10 +66,10 @@ def second_nodelist(corosync: Corosync) -> Findings:
         lost = min(_count_nodes(later), _count_nodes(nodelists[0]))
         overwritten = f"the first {lost} nodes" if lost > 1 else "the first node"
         yield Finding(
-            f"the second nodelist overwrites {overwritten} of the first one",
+            f"the second nodelist overwrites {overwritten} of the first nodelist",
             at=later.head_span,
             notes=(Note(nodelists[0].head_span, "the first nodelist"),),
-            why="corosync counts the nodes of every nodelist from 0, so their keys overwrite each other",
+            why="corosync numbers the nodes of each nodelist from 0, so their keys overwrite each other",
             fix=guided("merge them into one nodelist"),
         )
 

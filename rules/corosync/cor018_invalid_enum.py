@@ -120,7 +120,11 @@ def _suggest_edit(word: InvalidWord) -> tuple[Edit | None, str, Applicability]:
     option, entry = word.option, word.entry
     if option.key == "knet_compression_model" and entry.text in ("none", "off", "no"):
         # This is the default, so removing a rejected word changes nothing.
-        return delete(entry.pair), "remove it: without it nothing is compressed", Applicability.SAFE
+        return (
+            delete(entry.pair),
+            "remove the key to disable compression",
+            Applicability.SAFE,
+        )
     meant = _SYNONYMS.get(entry.text.lower())
     if meant not in option.words:
         meant = suggest(entry.text, [word for word in option.words if word not in _WEAK_ALGORITHMS])

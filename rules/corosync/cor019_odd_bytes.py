@@ -182,7 +182,9 @@ def _look_alike_fault(part: OddText, at: Span, name: str, meant: str) -> LineFau
         applicability=Applicability.SAFE if part.blocks else Applicability.UNSAFE,
         blocks=part.blocks,
         severity=Severity.ERROR if part.blocks or in_name else None,
-        why=REJECTED if part.blocks else "corosync reads the character as part of it",
+        why=REJECTED
+        if part.blocks
+        else "corosync treats the character as part of the name or value",
     )
 
 

@@ -92,7 +92,7 @@ def node_without_address(corosync: Corosync) -> Findings:
         f"node '{lacking[0].label}' has no {key}",
         at=lacking[0].span,
         notes=repetition_notes([node.span for node in lacking], "here too"),
-        why="it counts towards quorum but is never contacted, and corosync does not start on it",
+        why="the node counts towards quorum but is never contacted, and corosync will not start on it",
         blocks=_failure_stage(corosync)
         if set(corosync.possible_local_nodes) <= set(lacking)
         else None,

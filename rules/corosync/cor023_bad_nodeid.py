@@ -134,7 +134,7 @@ def _check_duplicates(corosync: Corosync, free_ids: Iterator[int]) -> Iterator[F
             ),
             why=REJECTED
             if number in detected
-            else "corosync does not notice it, but the nodes cannot tell each other apart",
+            else "corosync does not detect this, but the nodes cannot tell each other apart",
             blocks=Blocks.LOAD if number in detected else None,
             fix=_renumber([node for node in nodes if node is not keeper], free_ids),
         )

@@ -55,7 +55,7 @@ def rrp_mode_on_corosync3(corosync: Corosync) -> Findings:
     yield Finding(
         "rrp_mode has no effect since corosync 3",
         at=entry.pair.span,
-        why="knet uses every address of a node as a link; link_mode sets how",
+        why="knet uses every address of a node as a link, and link_mode sets how the links are used",
         fix=fix,
         data=Obsolete("rrp_mode", "3"),
     )

@@ -55,7 +55,7 @@ def debug_left_on(corosync: Corosync) -> Findings:
             f"debug is {enabled[0].text}",
             at=enabled[0].span,
             notes=repetition_notes([entry.span for entry in enabled], "here too"),
-            why="it fills the log; you can turn it off while the cluster is running",
+            why="debug messages fill the log. You can disable them while the cluster is running",
             fix=Fix(
                 "set debug: off",
                 tuple(set_value(entry.pair, "off") for entry in enabled),

@@ -62,7 +62,7 @@ def cluster_name(corosync: Corosync) -> Findings:
         yield Finding(
             "no multicast address for udp: neither cluster_name nor mcastaddr is set",
             at=entry.span if entry else corosync.place("totem"),
-            why="corosync derives the address from the name, and rejects the whole file without it",
+            why="corosync derives the address from cluster_name, and rejects the whole file if neither is set",
             blocks=Blocks.LOAD,
             fix=guided("set cluster_name"),
         )

@@ -72,6 +72,8 @@ def packaged_stub_config(corosync: Corosync) -> Findings:
         yield Finding(
             "unchanged example from the package: the only node is 'node1' at 127.0.0.1",
             at=node.span,
-            why="this host forms a cluster of its own",
-            fix=guided("copy the file of another node; for a new cluster", sh("hadoctor generate")),
+            why="this host will form a separate one-node cluster",
+            fix=guided(
+                "copy the file from another node; for a new cluster", sh("hadoctor generate")
+            ),
         )

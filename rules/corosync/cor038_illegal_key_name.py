@@ -138,7 +138,7 @@ def _classify_name(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> Lin
         edit = Edit(source.span(at.start, at.start + len(sign)), "#")
         return LineFault("comment", f"comments start with #, not {sign}", at, edit, "change to #")
     if re.match(r"\+|-[ \t]", text):
-        return LineFault("diff", f"leftover line of a diff: it starts with '{text[0]}'", at)
+        return LineFault("diff", f"leftover line from a diff: it starts with '{text[0]}'", at)
     match = re.fullmatch(_KEY_EQUALS_VALUE, source.text[at.start : pair.value_start].rstrip(" \t:"))
     if match and corosync.schema.option(bad_name.path, match[1]):
         gap = source.span(at.start + match.end(1), at.start + match.end(2))

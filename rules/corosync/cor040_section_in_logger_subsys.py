@@ -71,9 +71,9 @@ def section_in_logger_subsys(corosync: Corosync) -> Findings:
                 f"nested section '{place.node.name_span.text}' in {place.parent_section.name}",
                 at=place.node.head_span,
                 notes=(Note(outer_head, "this section cannot contain others"),),
-                why="corosync crashes while reading the file"
+                why="corosync will crash while reading the file"
                 if crashes
-                else "corosync applies the outer section twice, and would crash if that had one more key",
+                else "corosync applies the outer section twice, and would crash if that section had one more key",
                 blocks=Blocks.LOAD if crashes else None,
             )
 

@@ -84,7 +84,7 @@ def fencing_disabled(
         f"fencing is off{remark}: {fencing_setting.name} is '{fencing_setting.value}'",
         fencing_setting.at,
         tuple(Note(device.resource.id_at, "unused fence device") for device in devices[:4]),
-        why="a node that only seems dead keeps running, and its resources are started a second time",
+        why="if a node is unreachable but still running, the cluster will start its resources a second time",
         severity=severity,
         fix=guided(fencing_setup(shell_of(identity, pacemaker), pacemaker, corosync).steps),
     )

@@ -85,9 +85,9 @@ def no_fence_device(
         f"{state}, but there is no fence device"
         + (f", and SBD runs without {timeout}" if sbd_runs else ""),
         fencing_setting.at if fencing_setting is not None else place,
-        why="a lost node cannot be fenced, so its resources are never started elsewhere"
+        why="a lost node cannot be fenced, so its resources will never be started on another node"
         if sbd_runs
-        else "the cluster does not start any resource",
+        else "the cluster will not start any resources",
         fix=guided(
             f"add a fence device, or set {timeout} to twice SBD_WATCHDOG_TIMEOUT (not with two_node)"
             if sbd_runs

@@ -63,7 +63,7 @@ def host_map_syntax(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"pcmk_host_list of '{device.id}' contains ports: '{host_list.value}'",
                 host_list.at,
-                why="the fencer ignores the ports and passes the names of the nodes to the agent",
+                why="the fencer ignores the ports and passes the node names to the agent",
                 fix=fix("rename it to pcmk_host_map", rename(host_list, "pcmk_host_map"))
                 if device.param("pcmk_host_map") is None
                 else None,
@@ -73,8 +73,8 @@ def host_map_syntax(pacemaker: Pacemaker) -> Findings:
         broken = parse_delay_base(delay_base.value or "").broken if delay_base is not None else ()
         if delay_base is not None and broken:
             yield Finding(
-                f"pcmk_delay_base of '{device.id}' contains '{broken[0]}', which is neither a time nor"
-                " a pair node:time",
+                f"pcmk_delay_base of '{device.id}' contains '{broken[0]}',"
+                " which is neither a time nor a node:time pair",
                 delay_base.at,
                 why="the fencer does not wait",
                 severity=Severity.WARNING,
@@ -113,9 +113,9 @@ def _check_host_map(device: FenceDevice) -> Findings:
     wrong = (*ignored, *(f"{node}:" for node in empty))
     if wrong:
         yield Finding(
-            f"pcmk_host_map of '{device.id}' contains '{wrong[0]}', which is not a pair node:port",
+            f"pcmk_host_map of '{device.id}' contains '{wrong[0]}', which is not a node:port pair",
             setting.at,
-            why="the fencer ignores it; a space ends a pair"
+            why="the fencer ignores this entry. Note that a space ends a pair"
             if ignored
             else "the agent gets an empty port for this node",
             about=resources(device.id),
@@ -139,7 +139,7 @@ def _line_break_finding(device: FenceDevice, setting: Setting, meant: str) -> Fi
     return Finding(
         f"pcmk_host_map of '{device.id}' {'contains' if inside else 'ends with'} a line break",
         setting.at,
-        why="it becomes part of a name or a port, so fencing that node fails",
+        why="the line break becomes part of a name or a port, so fencing that node will fail",
         fix=fix(
             "separate the pairs only with ';'" if inside else "remove the line break",
             set_value(setting.pair, "value", meant),

@@ -70,8 +70,8 @@ def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         "two nodes, but no fence device has a delay",
         devices[0].resource.id_at,
         tuple(Occurrence(device.resource.id_at, "this one, too") for device in devices[1:]),
-        why="after a network split the nodes fence each other, and both can go down"
-        + ("" if certain else ", unless a quorum device decides"),
+        why="after a network split, the nodes will fence each other and both can go down"
+        + ("" if certain else ", unless a quorum device breaks the tie"),
         severity=None if certain else Severity.INFO,
         fix=_delay_fix(devices),
     )

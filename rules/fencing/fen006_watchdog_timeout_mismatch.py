@@ -98,9 +98,9 @@ def watchdog_timeout_mismatch(
             f" {'not longer' if timeout_ms == sbd_ms else 'shorter'} than SBD_WATCHDOG_TIMEOUT '{variable.value}'",
             setting.at,
             (Note(variable.at, "the watchdog resets a node only after this time"),),
-            why="a lost node may still run when its resources are started elsewhere"
+            why="a lost node may still be running when its resources are started on another node"
             if timeout_ms == sbd_ms
-            else "Pacemaker notices this and shuts down",
+            else "Pacemaker detects the mismatch and shuts down",
             severity=Severity.WARNING if timeout_ms == sbd_ms else None,
             # Equal timeouts stop neither Pacemaker nor corosync. `about` limits the finding to SBD, so that
             # it is not taken for the cause if one of those two is down.

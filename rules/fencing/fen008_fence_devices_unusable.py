@@ -68,10 +68,10 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
     for board in fence_devices(pacemaker):
         if (level := board.read_only_level) and pacemaker.is_fencing_enabled is not False:
             yield Finding(
-                f"fence device '{board.id}' may not switch the power with privlvl={level.value}",
+                f"fence device '{board.id}' is not allowed to control power with privlvl={level.value}",
                 level.at,
-                why="every fencing with it fails, even if its monitor passes",
-                fix=guided("set privlvl=operator, and give the board's account that level"),
+                why="fencing with this device will always fail, even if its monitor succeeds",
+                fix=guided("set privlvl=operator, and give the BMC user that privilege level"),
                 about=(*resources(board.id), *map(node, sorted(board.targets or ()))),
             )
     conf = corosync if isinstance(corosync, Corosync) else None

@@ -92,6 +92,6 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
                     if device.targets
                 ),
             ),
-            why="a lost node that cannot be fenced keeps its resources: they are not started elsewhere",
+            why="if a lost node cannot be fenced, its resources will not be started on another node",
             about=tuple(map(node, missing)),
         )

@@ -88,9 +88,9 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         else f"'{devices[0].id}' has the same delay for both nodes",
         settings[0].at,
         tuple(Occurrence(setting.at, "the same delay") for setting in settings[1:]),
-        why="after a network split both nodes still fence each other at the same time, only later",
+        why="after a network split, both nodes will wait equally long and then fence each other at the same time",
         fix=fix(
-            "keep only the delay of the device that fences the more important node"
+            "keep the delay only on the device that fences the more important node"
             if len(devices) == 2
             else "use a random delay instead: pcmk_delay_max"
         ),

@@ -64,7 +64,7 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"priority-fencing-delay '{setting.value}' has no effect: no resource has a priority",
             setting.at,
-            why="all nodes have the same priority, so none of them waits",
+            why="all nodes have the same priority, so fencing will not be delayed for any of them",
         )
         return
     delay_ms = values.interval(setting.value or "", pacemaker.target) or 0
@@ -79,7 +79,7 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
                 f" '{delay.value}' of '{device.id}'",
                 setting.at,
                 (Note(delay.at, "the random delay"),),
-                why="by chance, the node with the lower priority can win",
+                why="the random delay can let the node with the lower priority win",
                 severity=Severity.INFO,
             )
             return

@@ -67,7 +67,7 @@ def test_fence_agent(pacemaker: Pacemaker) -> Findings:
     others = [device for device in devices if device.type != KDUMP_AGENT]
     if devices and pacemaker.is_complete and not others and watchdog_timeout(pacemaker) is None:
         yield Finding(
-            f"'{devices[0].id}' is the only fence device, but {KDUMP_AGENT} cannot switch off a node",
+            f"'{devices[0].id}' is the only fence device, but {KDUMP_AGENT} cannot power off a node",
             devices[0].resource.agent_at,
-            why="a node that does not write a crash dump is never fenced",
+            why="a node that does not write a crash dump will never be fenced",
         )

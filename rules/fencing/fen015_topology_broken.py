@@ -76,8 +76,8 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
             yield Finding(
                 f"fencing level for unknown node '{target}'{did_you_mean(meant)}",
                 level.place("target"),
-                why="the level is never used",
-                fix=guided("name the node as the cluster does, or delete the level"),
+                why="this fencing level will never be used",
+                fix=guided("use the node's name in the cluster, or delete the level"),
                 severity=Severity.WARNING if meant else Severity.INFO,
                 kind=FindingKind.MISTAKE if meant else FindingKind.ADVICE,
             )
@@ -134,7 +134,7 @@ def _check_devices(
             yield Finding(
                 f"fencing level with unknown device '{name}'{did_you_mean(meant)}",
                 level.place("devices"),
-                why="the level always fails",
+                why="this fencing level will always fail",
                 fix=guided("correct the name in the level, or create that fence device"),
             )
         elif resource is not None and resource.agent is not None and not resource.is_fencing:
@@ -142,7 +142,7 @@ def _check_devices(
             yield Finding(
                 f"fencing level with '{name}', which is not a fence device ({resource.agent.name})",
                 level.place("devices"),
-                why="the level always fails",
+                why="this fencing level will always fail",
                 fix=guided("replace it in the level with a fence device of that node"),
                 reach=Reach.REPORTED_STATEMENTS,
             )
@@ -151,7 +151,7 @@ def _check_devices(
             yield Finding(
                 f"'{name}' is in two fencing levels for the same target",
                 level.place("devices"),
-                why="if it fails in the first level, it is only tried again",
+                why="if the device fails in the first level, the later level will only retry the same device",
                 fix=guided("use another device in the later level, or delete that level"),
                 severity=Severity.INFO,
             )
@@ -188,7 +188,7 @@ def _check_device_targets(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
         yield Finding(
             f"fencing level for '{target}' with '{name}', which fences only {quoted(sorted(targets_of[name]))}",
             level.place("devices"),
-            why="the level always fails",
+            why="this fencing level will always fail",
             fix=guided(f"replace it in the level with a device that can fence '{target}'"),
             severity=Severity.INFO if target in usable else None,
             about=(node(target),),

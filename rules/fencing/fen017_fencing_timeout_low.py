@@ -84,7 +84,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             f"{state}, but {watchdog.name} is '{watchdog.value}'",
             setting.at if setting is not None else watchdog.at,
             (Note(watchdog.at, "the cluster waits that long"),) if setting is not None else (),
-            why="watchdog fencing counts as failed before the node has reset itself"
+            why="watchdog fencing will time out before the node has reset itself"
             if 6 * timeout_ms <= 5 * wait_ms
             else _describe_margin(wait_ms),
             severity=Severity.ERROR if 6 * timeout_ms <= 5 * wait_ms else None,
@@ -103,7 +103,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
                 f"{state}, but '{device.id}' waits up to {delay_ms // 1000}s before it fences",
                 setting.at if setting is not None else device.resource.id_at,
                 (Note(device.resource.id_at, "the device"),),
-                why="fencing counts as failed while the device still waits",
+                why="fencing will time out while the device is still waiting",
             )
 
 
@@ -132,7 +132,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
             f"{state}, but msgwait of '{disk.path}' is {disk.msgwait}s",
             setting.at if setting is not None else device.resource.id_at,
             (Note(device.resource.id_at, "the device waits that long"),),
-            why="fencing by disk counts as failed before it is complete"
+            why="disk-based fencing will time out before it is complete"
             if timeout_ms <= wait_ms
             else _describe_margin(wait_ms),
             severity=Severity.ERROR if timeout_ms <= wait_ms else None,
@@ -142,7 +142,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
 
 def _describe_margin(wait_ms: int) -> str:
     # The expression is 6/5 of the wait in seconds, rounded up.
-    return f"too little margin: it should be at least 20% longer ({-(-6 * wait_ms // 5000)}s)"
+    return f"the fencing timeout should be at least 20% longer ({-(-6 * wait_ms // 5000)}s)"
 
 
 def _longest_delay(device: FenceDevice) -> int | None:

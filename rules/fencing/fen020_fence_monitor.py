@@ -65,7 +65,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
                 yield Finding(
                     f"'{device.id}': monitor interval '{op.interval}' is very short for a fence device",
                     op.place("interval"),
-                    why="some boards and clouds block frequent logins; once a minute is enough",
+                    why="some BMCs and cloud APIs block frequent logins. Once a minute is enough",
                     severity=Severity.INFO,
                 )
     if unmonitored:
@@ -76,7 +76,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
             else f"fence device '{first.id}' has no monitor",
             first.resource.id_at,
             tuple(Occurrence(device.resource.id_at, "no monitor") for device in others),
-            why="nobody notices a broken device until it is needed",
+            why="a broken device will not be detected until it is needed",
             fix=guided("add op monitor interval=60s"),
         )
 

@@ -55,12 +55,12 @@ def fence_agent_platform(pacemaker: Pacemaker) -> Findings:
                 f"fence device '{device.id}' is in group '{group.id}' with '{services[0].id}'",
                 resource.id_at,
                 (Note(group.id_at, "the group"),),
-                why="the device cannot be used where the group cannot run",
+                why="the device cannot be used on nodes where the group cannot run",
             )
         elif resource.clone is not None:
             yield Finding(
                 f"fence device '{device.id}' is cloned",
                 resource.clone.id_at,
-                why="all nodes can use a single device: a clone only monitors it more often",
+                why="all nodes can already use a single device, so the clone only adds more monitor operations",
                 severity=Severity.INFO,
             )

@@ -68,9 +68,9 @@ def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     if settings:
         why = "a quorum device" if has_qdevice else f"{len(nodes.members)} nodes"
         yield Finding(
-            f"needless {settings[0].name} '{settings[0].value}': with {why}, quorum decides who fences",
+            f"unnecessary {settings[0].name} '{settings[0].value}': with {why}, quorum decides who fences",
             settings[0].at,
             tuple(Occurrence(setting.at, "this one, too") for setting in settings[1:]),
-            why="every fencing, and so every recovery, takes that much longer",
+            why="the delay slows down fencing, and therefore recovery",
             fix=fix("remove the delay", *(remove_pair(setting) for setting in settings)),
         )

@@ -72,8 +72,8 @@ def no_fencing_and_no_quorum(
         f" '{policy.value}'",
         fencing_setting.at,
         notes=(Note(policy.at, "quorum is ignored"),),
-        why="after a network split both halves run all resources: they write to the same data and use the"
-        " same IP addresses",
+        why="after a network split, both partitions will run all resources,"
+        " write to the same data and use the same IP addresses",
         fix=guided(
             fencing_setup(shell, pacemaker, corosync).steps,
             two_node,

@@ -64,7 +64,7 @@ def one_machine_for_two_nodes(pacemaker: Pacemaker) -> Findings:
             f"{subject} {what} for both '{first.node}' and '{second.node}'",
             second.setting.at,
             () if is_one_device else (Note(first.setting.at, f"for '{first.node}'"),),
-            why="fencing one of the nodes turns off the other, and the failed node keeps running",
+            why="fencing one of the nodes will power off the other, and the failed node will keep running",
             fix=guided("give each node the address or plug of its own machine"),
             about=(*resources(second.device.id), node(second.node)),
         )

@@ -91,7 +91,7 @@ def sbd_delay_exceeds_deadtime(
         yield Finding(
             f"SBD_DELAY_START '{delay.value}' delays Pacemaker by {duration}, but dc-deadtime is {deadtime} s",
             delay.at,
-            why="if the two nodes are not started together, the later one is fenced",
+            why="if the two nodes are not started together, the node that starts later will be fenced",
             severity=None if values.boolean(delay.value) else Severity.INFO,
             about=(option("dc-deadtime"),),
         )

@@ -79,7 +79,8 @@ from ._packets import (
 
 WHY = "this node and its peers cannot reach each other on this port"
 WHY_STILL_UP = (
-    "the link is still up, probably as the firewall remembers the connection; a restart will cut it"
+    "the link is still up, probably because the firewall still tracks the connection."
+    " It will go down after a restart"
 )
 WHY_ONLY_REPLIES = "this works only while connection tracking remembers the connection"
 WHY_DROPPED = "these packets arrive at the interface, but do not get through the firewall"

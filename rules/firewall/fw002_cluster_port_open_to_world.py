@@ -75,6 +75,6 @@ def cluster_port_open_to_world(corosync: Corosync, firewall: FirewallContext) ->
         yield Finding(
             f"the firewall accepts {opening.description} from {senders}",
             evidence(opening.rule.place, opening.rule.text),
-            why="encryption is off: anyone who can reach this port can impersonate a node",
+            why="encryption is off, so anyone who can reach this port can impersonate a node",
             data=opening,
         )

@@ -76,7 +76,7 @@ def _describe_collision(first: FirewallUnit, second: FirewallUnit) -> str:
     """Returns how the two units get in each other's way, or an empty string if they do not."""
     names = {first.name, second.name}
     if names == set(FIREWALL_MANAGERS):
-        return "a packet passes only if both accept it"
+        return "a packet only gets through if both firewalls accept it"
     flusher = next(
         (unit for unit in (first, second) if unit.name == "nftables" and unit.flushes_ruleset), None
     )

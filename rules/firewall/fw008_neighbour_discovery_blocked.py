@@ -94,6 +94,6 @@ def neighbour_discovery_blocked(
         yield Finding(
             f"the firewall blocks IPv6 neighbour discovery {preposition} {listed(blocked.peers)}",
             evidence(blocked.rule.place, blocked.rule.text),
-            why="the link will fail as soon as the kernel forgets the MAC address",
-            fix=guided("accept ICMPv6 before this rule, at least the types 135 and 136"),
+            why="the link will fail as soon as the MAC address expires from the kernel's neighbour cache",
+            fix=guided("accept ICMPv6 before this rule, at least types 135 and 136"),
         )

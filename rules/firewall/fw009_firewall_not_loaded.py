@@ -46,7 +46,7 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
                 evidence(sh("systemctl is-active -- {}", unit.name), "failed"),
                 why="this host accepts packets that the rules should block",
                 fix=guided(
-                    "read why",
+                    "find the error",
                     sh("journalctl -u {}", unit.name),
                     "correct the rules, then",
                     sh("systemctl restart -- {}", unit.name),

@@ -106,7 +106,7 @@ def ntp_blocked(clock: Clock, firewall: FirewallContext, interfaces: Interfaces)
     replies = [verdict(firewall.rules, answer) for answer in answers]
     if all(isinstance(reply, Blocked) for reply in replies) and (decisive := replies[0].rule):
         yield Finding(
-            f"the firewall blocks the replies of {listed(servers, 3)} (NTP)",
+            f"the firewall blocks the replies from {listed(servers, 3)} (NTP)",
             evidence(decisive.place, decisive.text),
             why=WHY,
             fix=guided("accept UDP packets from port 123 of these servers"),

@@ -71,7 +71,8 @@ def tcp_timestamps_on_azure(
         yield Finding(
             f"TCP timestamps are on, but '{responder.id}' answers the probes of an Azure load balancer",
             at=evidence(sh("sysctl {}", SYSCTL_NAME), f"{SYSCTL_NAME} = {value}"),
-            why="according to Microsoft the probes can then fail, and clients no longer reach the address",
+            why="according to Microsoft, timestamps can make the probes fail,"
+            " and clients then cannot reach the virtual IP",
             fix=guided(
                 "on all nodes, set it to 0 in /etc/sysctl.d and in saptune if you use it; for now",
                 sh("sysctl -w {}=0", SYSCTL_NAME),

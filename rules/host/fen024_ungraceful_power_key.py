@@ -66,7 +66,7 @@ def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker
             continue
         action = key.running_action if stale else key.action
         yield Finding(
-            f"'{device.id}' may fence this node by its power key, but HandlePowerKey is '{action}'"
+            f"'{device.id}' may fence this node through its power button, but HandlePowerKey is '{action}'"
             + (": systemd-logind hasn't loaded the new setting" if stale else ""),
             at=evidence(
                 key.origin or "/etc/systemd/logind.conf", key.line or "#HandlePowerKey=poweroff"

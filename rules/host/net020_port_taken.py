@@ -64,7 +64,7 @@ def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
                     f"'{socket.process}' (pid {socket.pid}) uses corosync's UDP port {port}",
                     at=evidence("ss -a -u -n -p", f"{socket.address}:{port} {socket.process}"),
                     why="corosync cannot open the port for its link",
-                    fix=guided("configure another port for the other program"),
+                    fix=guided("configure a different port for the other program"),
                     about=affected,
                     data=socket,
                 )

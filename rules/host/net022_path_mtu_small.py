@@ -116,7 +116,7 @@ def _narrow_link_finding(link: NarrowLink, name: str) -> Finding:
         at=evidence(link.symptom.origin, link.symptom.line)
         if link.symptom is not None
         else evidence("corosync-cmapctl -m stats", key),
-        why=f"the interface of {name} or the switch has a smaller MTU and silently drops larger packets",
+        why=f"{name}'s interface or the switch has a smaller MTU and silently drops larger packets",
         # ping's size excludes the 28 bytes of the IPv4 and ICMP headers.
         fix=guided(ADVICE, "to test", sh("ping -M do -s {} -- {}", interface.mtu - 28, name)),
     )

@@ -95,7 +95,7 @@ def arp_broken(
             yield Finding(
                 message,
                 at=evidence(sh("ip address show {}", interface.name)),
-                why=f"this node and {route.peer} do not find each other on link {link}",
+                why=f"this node and {route.peer} cannot reach each other on link {link}",
                 fix=guided(advice),
                 about=links(link),
                 data=interface,
@@ -116,7 +116,7 @@ def _find_interface_defect(
     # ARP is for IPv4 only. With arp_ignore=8 the kernel answers no request.
     if ":" not in route.source and sysctls.effective(name, "arp_ignore") == "8":
         settings = [f"net/ipv4/conf/{scope}/arp_ignore=0" for scope in ("all", name)]
-        return f"{name} answers no ARP request: arp_ignore is 8", in_order(
+        return f"{name} does not answer ARP requests: arp_ignore is 8", in_order(
             "reset it", sh("sysctl -- {}", settings)
         )
     # A port of a VRF keeps its addresses, unlike one of a bridge or bond. A VRF device has the flag NOARP.

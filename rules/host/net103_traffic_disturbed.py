@@ -79,7 +79,8 @@ def traffic_disturbed(
                 sh("del {}", place) if qdisc.parent == "root" else sh("replace {} pfifo", place)
             )
             yield Finding(
-                f"traffic control disturbs link {link_numbers[0]} on {qdisc.interface}: {qdisc.effect}",
+                f"traffic control (tc) interferes with link {link_numbers[0]} on {qdisc.interface}:"
+                f" {qdisc.effect}",
                 at=evidence("tc qdisc show", f"dev {qdisc.interface} {qdisc.parent}"),
                 why="packets to the other nodes arrive late or not at all",
                 severity=Severity.ERROR if qdisc.interface in dead else None,

@@ -73,7 +73,7 @@ def ipsec_drops_packets(
                     "ip xfrm policy",
                     f"src {policy.source} dst {policy.destination} dir {policy.direction}",
                 ),
-                why=f"the kernel drops them, so link {route.link} does not work",
+                why=f"the kernel drops these packets, so link {route.link} does not work",
                 fix=guided(
                     "remove the policy, in the service that has added it: see 'ip xfrm policy'"
                     if policy.blocks

@@ -68,7 +68,7 @@ def path_slow(measured: MeasuredPaths) -> Findings:
             why=why,
             severity=Severity.ERROR if fatal and measured.lacks_spare_link(worst) else None,
             fix=guided(
-                f"look for congestion or a detour at {describe_suspects(measured, bad, good)};"
+                f"check for congestion or an indirect route at {describe_suspects(measured, bad, good)};"
                 " if the delay is normal, raise totem.token"
             ),
             about=path_things(bad),
@@ -89,9 +89,9 @@ def _describe_limit(measured: MeasuredPaths, ping: Ping) -> tuple[str, str]:
     if 0 < timeout < ping.round_trip:
         return (
             f"more than knet's ping timeout of {timeout} ms (token: {measured.token} ms)",
-            "knet ignores late answers and considers the link down, although the packets arrive",
+            "knet ignores late replies and considers the link down, although the packets arrive",
         )
     return (
         f"{100 * ping.round_trip / measured.token:.0f} % of {token}",
-        "the token is late, and under load members drop out",
+        "the token is late, and nodes can drop out of the cluster under load",
     )

@@ -80,9 +80,9 @@ def path_loses_packets(measured: MeasuredPaths) -> Findings:
             evidence(
                 sh("ping -- {}", bad[0].peer), f"{bad[0].sent} sent, {bad[0].received} received"
             ),
-            why="with this much loss, links go down and members drop out"
+            why="with this much loss, links go down and nodes drop out of the cluster"
             if fatal
-            else "corosync has to repeat messages; with more loss, members drop out",
+            else "corosync has to retransmit messages. With more loss, nodes will drop out of the cluster",
             severity=Severity.ERROR if any(map(measured.lacks_spare_link, fatal)) else None,
             fix=guided(
                 f"check the cable, switch port and load of {describe_suspects(measured, bad, good)}"

@@ -46,7 +46,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 
 _RISK = "anyone with the key can impersonate a node, and run programs on all nodes"
-_BY_PVECM = "pvecm add writes this mode on each node that joins"
+_BY_PVECM = "pvecm add sets this mode on each node that joins"
 
 
 def _in_files(setup: HostSetup) -> Findings:
@@ -125,7 +125,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
             f"other users can replace the key: {folder.path} is {folder.permissions}"
             f" {folder.owner}:{folder.group}",
             at=evidence(sh("ls -ld -- {}", folder.path), folder.ls_line),
-            why="with a key of their own they can impersonate a node",
+            why="with their own key, they can impersonate a node",
             fix=guided(restrict if key.has_own_folder else move),
         )
 

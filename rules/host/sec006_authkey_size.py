@@ -71,11 +71,12 @@ def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
             at=at,
             why="corosync does not start"
             if used
-            else "corosync will not start if encryption is turned on",
+            else "corosync will not start if encryption is enabled",
             blocks=Blocks.LOAD if used and isinstance(corosync, Corosync) else None,
             severity=None if used else Severity.INFO,
             fix=guided(
-                "copy the key from another node, or create a new one for all", sh("corosync-keygen")
+                "copy the key from another node, or create a new key for all nodes",
+                sh("corosync-keygen"),
             ),
         )
     elif state.size > MAX_KEY_BYTES:

@@ -70,9 +70,9 @@ def end_of_life_stack(identity: Identity) -> Findings:
     end = identity.support_end or END_OF_SUPPORT.get((identity.os_id, version))
     if end and identity.probed_at and _has_passed(end, identity.probed_at):
         yield Finding(
-            f"{identity.os_name or identity.os_id} has had no support since {end}",
+            f"{identity.os_name or identity.os_id} has been unsupported since {end}",
             at=evidence("/etc/os-release", f'PRETTY_NAME="{identity.os_name}"'),
-            why="bugs and security holes of the system are no longer fixed",
+            why="bugs and vulnerabilities in the operating system are no longer fixed",
         )
 
 

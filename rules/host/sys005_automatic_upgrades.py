@@ -53,6 +53,8 @@ def automatic_upgrades(upgrades: Upgrades) -> Findings:
     yield Finding(
         f"{upgrades.program} automatically upgrades {listed(upgraded)}",
         at=evidence(upgrades.origin, upgrades.line),
-        why="this restarts the cluster's daemons, on all nodes at about the same time",
-        fix=guided(f"exclude {listed(upgraded)} from {upgrades.program}, and upgrade node by node"),
+        why="an upgrade will restart the cluster daemons on all nodes at about the same time",
+        fix=guided(
+            f"exclude {listed(upgraded)} from {upgrades.program}, and upgrade one node at a time"
+        ),
     )

@@ -128,7 +128,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
                     *((Occurrence(clash.claim.at, "the same here"),) if clash is not first else ()),
                 )
             ),
-            why="a host belongs to only one cluster",
+            why="a host can only belong to one cluster",
             severity=Severity.ERROR if same_port and certain else Severity.WARNING,
             kind=FindingKind.ADVICE,
         )

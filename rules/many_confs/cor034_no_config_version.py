@@ -87,6 +87,6 @@ def no_config_version(fleet: Fleet) -> Findings:
             else "the files of this cluster differ, but have no config_version",
             at=unversioned[0].place("totem"),
             notes=(Note(newest.span, "the other file"),) if newest else (),
-            why="corosync does not notice an outdated file when a node joins",
+            why="corosync will not detect an outdated file when a node joins",
             fix=FIX,
         )

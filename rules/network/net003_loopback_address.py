@@ -81,9 +81,9 @@ def loopback_address(corosync: Corosync, corrections: NodelistCorrections) -> Fi
             f"{entry.pair.key} '{entry.text}' is {kind}",
             at=entry.span,
             notes=repetition_notes([other.span for other, _ in unreachable], "here too"),
-            why="other nodes cannot reach it",
+            why="other nodes cannot reach this address",
             fix=corrections.address_fix(*(other for other, _ in unreachable))
-            or guided("use the address in the cluster network"),
+            or guided("use the node's address on the cluster network"),
         )
 
 

@@ -110,9 +110,9 @@ def name_resolves_to_loopback(
                 _hosts_line_note(line),
                 *repetition_notes([other.span for other, _ in loopback_names], "here too"),
             ),
-            why="other nodes cannot reach it"
+            why="other nodes cannot reach this address"
             if corosync.target.since("3.0")
-            else "corosync does not find itself, and other nodes cannot reach it",
+            else "corosync cannot find this host in the nodelist, and other nodes cannot reach this address",
             fix=_address_fix([other for other, _ in loopback_names], corosync, hosts, corrections),
             data=WrongHosts(tuple(other.text for other, _ in loopback_names)),
         )
@@ -127,7 +127,7 @@ def name_resolves_to_loopback(
             notes=(
                 Note(evidence(sh("getent hosts -- {}", resolved.text)), "not from the hosts file"),
             ),
-            why="other nodes cannot reach it",
+            why="other nodes cannot reach this address",
             fix=corrections.address_fix(resolved) or guided("use the IP address of the node"),
             data=WrongHosts((resolved.text,)),
         )

@@ -76,8 +76,8 @@ def local_node_not_in_nodelist(
                 yield Finding(
                     f"ring0_addr '{entry.text}' is a {kind} address, not a host address",
                     at=entry.span,
-                    why="the host does not recognise itself as this node",
-                    fix=corrections.address_fix(entry) or guided("use the address of the host"),
+                    why="corosync cannot match this nodelist entry to its host",
+                    fix=corrections.address_fix(entry) or guided("use the host's own address"),
                 )
     if (
         isinstance(interfaces, Interfaces)
@@ -128,9 +128,9 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder) -> Findings:
         yield Finding(
             f"no node has the name of this host, '{host.identity.hostname}'{addresses}",
             at=place,
-            why="corosync does not find itself in the nodelist and does not start",
+            why="corosync cannot find this host in the nodelist and will not start",
             blocks=Blocks.LOAD,
-            fix=guided("correct the name and address of this host in the nodelist"),
+            fix=guided("correct this host's name and address in the nodelist"),
             data=NotInNodelist(),
         )
 
@@ -165,12 +165,12 @@ def _no_local_address_finding(
     ):
         return None  # A name may be this host's; NET003 reports loopback addresses.
     return Finding(
-        f"no node has an address of this host: {', '.join(local_addresses[:3])}",
+        f"no node in the nodelist has one of this host's addresses: {', '.join(local_addresses[:3])}",
         at=entries[0].span,
         notes=repetition_notes(
             [entry.span for entry in entries], "not an address of this host either"
         ),
-        why="corosync does not start here, or finds itself by its host name but gets no link"
+        why="corosync will not start on this host, or will find its entry by host name but get no link"
         if corosync.target.since("3.0")
         else "corosync does not start here",
         fix=corrections.address_fix(*entries) or guided("use the current addresses"),

@@ -121,7 +121,7 @@ def _compare_with_host(
         return Finding(
             message,
             at=bind.at,
-            why="corosync binds to loopback, and this node forms a cluster of its own",
+            why="corosync binds to loopback, so this node forms a separate one-node cluster",
             fix=fix or guided("use a network of this host"),
             causes=bind.outage,
         )

@@ -93,7 +93,7 @@ def unresolvable_address(
                         else _other_family_remark(answer, corosync.families)
                     ),
                     at=use.entry.span,
-                    why="corosync does not start, or has no such link",
+                    why="corosync will not start, or will run without this link",
                     blocks=use.blocks,
                     notes=tuple(_resolver_notes(answer, resolver)),
                     fix=corrections.address_fix(use.entry)

@@ -130,7 +130,7 @@ def hosts_conflict(
                         f"'{text}' is {first.literal} in the hosts file, but {nodelist_address} in corosync.conf",
                         at=entry.span,
                         notes=(Note(first.address, "this line"),),
-                        why="one of them is wrong or outdated, unless the node has both",
+                        why="one of the addresses is wrong or outdated, unless the node has both",
                         severity=Severity.WARNING,
                         fix=guided(
                             "check which one answers",

@@ -125,7 +125,7 @@ def _check_ring_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
                 Note(line.name, "another node"),
                 *repetition_notes([other.span for other in missing], "here too"),
             ),
-            why="corosync can start only if a name server answers",
+            why="corosync can start only if a DNS server responds",
             fix=guided("add the names to the hosts file"),
             data=WrongHosts(tuple(entry.text for entry in missing)),
         )

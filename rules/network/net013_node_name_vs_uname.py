@@ -86,6 +86,6 @@ def node_name_vs_uname(
         yield Finding(
             f"node name is '{node.name.text}', but the host name is '{hostname}'",
             at=node.name.span,
-            why="agents and fence devices that use the host name get a different name",
+            why="agents and fence devices that use the host name will get a name that does not match the node",
             fix=corrections.name_fix(node.name),
         )

@@ -98,5 +98,5 @@ def address_is_network_or_broadcast(
                     at=entry.span,
                     why="the link to that node cannot come up",
                     severity=None if local else Severity.WARNING,
-                    fix=corrections.address_fix(entry) or guided("use the address of the host"),
+                    fix=corrections.address_fix(entry) or guided("use the host's own address"),
                 )

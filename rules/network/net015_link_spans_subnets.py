@@ -115,9 +115,9 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
                     Note(entry.span, f"{local} on this host"),
                     *repetition_notes([other.span for other in outside], "here too"),
                 ),
-                why="routers do not forward multicast and broadcast, so the nodes never see each other"
+                why="routers do not forward multicast and broadcast, so the nodes will never see each other"
                 if unroutable
-                else "this host has another address in that network: two links are mixed up"
+                else "this host uses that network for a different address, so two links are mixed up"
                 if swapped
                 else "the link depends on routers, which must be fast and allow its ports",
                 severity=None if unroutable else Severity.WARNING if swapped else Severity.INFO,

@@ -55,7 +55,7 @@ CLOUDS = ("amazon", "google")
 @rule(
     "NET017",
     severity=Severity.WARNING,
-    advice="configure it as a fixed address, or reserve it on the DHCP server",
+    advice="configure it as a static address, or reserve it on the DHCP server",
     finds=Condition.CHANGES_AT_BOOT,
 )
 def dhcp_on_cluster_link(
@@ -72,7 +72,7 @@ def dhcp_on_cluster_link(
                 yield Finding(
                     f"{entry.pair.key} '{entry.text}' was assigned by DHCP on {local.interface}",
                     at=entry.span,
-                    why="the node will be cut off if it gets another address",
+                    why="the node will be cut off if it gets a different address",
                     severity=Severity.INFO if reserved else Severity.WARNING,
                     data=local,
                 )

@@ -93,9 +93,9 @@ def address_of_another_node(
                 f" ({local.interface}), which is node '{own_node.label}'",
                 at=entry.span,
                 notes=(Note(own_node.span, "this host"),),
-                why="two hosts use this address, or the nodelist has swapped them",
+                why="two hosts use this address, or the addresses in the nodelist are swapped",
                 fix=corrections.address_fix(entry)
-                or guided("remove it from one of the hosts, or correct the nodelist"),
+                or guided("remove the address from one of the hosts, or correct the nodelist"),
                 about=links(link),
                 # In `about`, the address would keep this node's own missing address from explaining this.
                 data=address(str(literal)),

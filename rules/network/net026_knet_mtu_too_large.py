@@ -86,6 +86,6 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
     yield Finding(
         f"knet_mtu is {entry.number}, but {smallest.name} on this node supports only {smallest.mtu}",
         at=entry.span,
-        why="larger packets are silently lost: the nodes see each other, but the cluster hangs",
-        fix=guided("remove knet_mtu on all nodes: knet detects the MTU itself"),
+        why="larger packets are silently lost, so the cluster can hang although the nodes see each other",
+        fix=guided("remove knet_mtu on all nodes, because knet detects the MTU automatically"),
     )

@@ -66,6 +66,7 @@ def address_taken(corosync: Corosync, interfaces: Interfaces) -> Findings:
                 yield Finding(
                     f"another host has the address {local.literal} of this node",
                     at=entry.span,
-                    why=f"the kernel does not use it on {local.interface} (dadfailed)",
+                    why="the kernel has detected the duplicate and does not use the address on"
+                    f" {local.interface} (dadfailed)",
                     about=links(link),
                 )

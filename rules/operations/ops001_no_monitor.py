@@ -82,7 +82,7 @@ def no_monitor(pacemaker: PacemakerResources, understood: Understood) -> Finding
             yield Finding(
                 f"'{service.id}' has no monitor for the role Promoted",
                 service.id_at,
-                why="the cluster does not notice when the promoted instance fails",
+                why="the cluster will not notice when the promoted instance fails",
                 fix=fix("add 'op monitor role=Promoted' with a different interval"),
                 about=(*resources(service.id), option("op.monitor.role")),
             )

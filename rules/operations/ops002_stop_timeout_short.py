@@ -57,7 +57,7 @@ from hadoctor.model.pacemaker.timing import (
 from hadoctor.rule import Condition, Findings, rule
 
 UNIT_CLASSES = ("systemd", "upstart")
-WHY = "a slow stop counts as failed: the node is fenced, or without fencing the resource is blocked"
+WHY = "if a stop times out, the node will be fenced, or the resource will be blocked if fencing is disabled"
 
 
 @rule(

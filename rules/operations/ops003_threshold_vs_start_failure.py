@@ -65,5 +65,5 @@ def threshold_vs_start_failure(pacemaker: PacemakerResources) -> Findings:
             f"migration-threshold '{first.setting.value}' does not apply to failed starts: {PROPERTY} is true",
             first.setting.at,
             tuple(notes),
-            why="after one failed start the resource leaves the node",
+            why="the resource will move off the node after a single failed start",
         )

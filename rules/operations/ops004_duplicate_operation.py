@@ -85,7 +85,7 @@ def _duplicate_finding(
         f" '{first.interval}' and '{second.interval}'",
         second.place("interval"),
         notes,
-        why="Pacemaker runs neither of them",
+        why="Pacemaker will not run either of them",
         fix=fix(f"set interval={free}", set_value(second.element, "interval", free)),
     )
 

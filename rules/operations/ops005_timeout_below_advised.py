@@ -83,7 +83,7 @@ def timeout_below_advised(pacemaker: PacemakerResources, understood: Understood)
                 for short in short_timeouts
                 if short is not worst and short.configured.at != timeout.at
             ),
-            why=f"under load, a slow {timeout.action} counts as failed",
+            why=f"under load, a slow {timeout.action} will time out and be treated as a failure",
             severity=None if far_too_short else Severity.INFO,
             fix=fix("set the recommended timeout", *edits),
         )

@@ -176,7 +176,7 @@ def _check_times(pacemaker: Pacemaker, operation: ConfiguredOperation) -> Iterat
     interval_ms = cached_interval(interval_text, target)
     if interval_ms is None and name == "monitor":
         message = must_be(f"{name} interval", OptionType.INTERVAL.value, interval_text)
-        yield Mistake(message, "the monitor never runs", Severity.ERROR, "interval")
+        yield Mistake(message, "the monitor will never run", Severity.ERROR, "interval")
     elif interval_ms and name in NOT_RECURRING:
         yield Mistake(
             f"{name} has interval '{interval_text}' but cannot recur",
@@ -187,7 +187,7 @@ def _check_times(pacemaker: Pacemaker, operation: ConfiguredOperation) -> Iterat
         )
     elif interval_ms and _looks_like_milliseconds(interval_text):
         yield _missing_unit_mistake(
-            name, "interval", interval_text, "failures are noticed that much later"
+            name, "interval", interval_text, "a failure can go undetected for that long"
         )
     if timeout is None:
         return
@@ -196,7 +196,10 @@ def _check_times(pacemaker: Pacemaker, operation: ConfiguredOperation) -> Iterat
         yield Mistake(message, "Pacemaker uses 20s instead", Severity.WARNING, "timeout")
     elif _looks_like_milliseconds(timeout):
         yield _missing_unit_mistake(
-            name, "timeout", timeout, "the cluster waits that long before it gives up"
+            name,
+            "timeout",
+            timeout,
+            "the cluster will wait that long before the operation times out",
         )
 
 

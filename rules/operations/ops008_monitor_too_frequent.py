@@ -67,6 +67,6 @@ def monitor_too_frequent(pacemaker: PacemakerResources) -> Findings:
             tuple(
                 Occurrence(monitor.place("interval"), f"'{owner.id}'") for owner, monitor in others
             ),
-            why="under load, monitors time out although the service works",
+            why="under load, monitors can time out even though the service is working",
             severity=None if interval_ms < VERY_SHORT_INTERVAL else Severity.INFO,
         )

@@ -63,7 +63,7 @@ def threshold_never_reached(pacemaker: PacemakerResources) -> Findings:
                     Note(operation.place("interval"), "the monitor"),
                     Note(threshold.setting.at, f"migration-threshold '{threshold.setting.value}'"),
                 ),
-                why="each failure expires before the next one is noticed: the resource never moves",
+                why="each failure expires before the next one is detected, so the resource will never move",
                 about=resources(resource.id),
                 fix=fix("set failure-timeout=1h", set_value(expiry.setting.pair, "value", "1h")),
             )

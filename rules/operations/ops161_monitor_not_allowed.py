@@ -47,7 +47,7 @@ def monitor_not_allowed(pacemaker: PacemakerResources) -> Findings:
                 yield Finding(
                     f"'{service.id}' has a recurring monitor, but {service.agent_metadata.label} must not have one",
                     operation.span,
-                    why="if it fails, the cluster also restarts the resources after it in the group",
+                    why="if the monitor fails, the cluster will also restart the later resources in the group",
                     fix=fix(
                         "disable the monitor",
                         set_value(operation.element, "enabled", "false")

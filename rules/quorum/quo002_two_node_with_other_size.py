@@ -53,7 +53,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
         yield Finding(
             "two_node is on, but the nodelist has only 1 node",
             at=two_node.span,
-            why="the other node is missing, so each node forms a cluster of its own",
+            why="the other node is missing, so each node will form a separate cluster",
             severity=Severity.WARNING,
             fix=guided("add the other node to the nodelist, on both nodes"),
         )
@@ -62,7 +62,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
         yield Finding(
             f"two_node is on, but the cluster has {size} {noun if size != 1 else noun[:-1]}",
             at=two_node.span,
-            why="quorum is 1, so even an isolated node keeps running"
+            why="one vote is enough for quorum, so even an isolated node will keep running resources"
             if size > 2
             else "two_node is only for clusters of two nodes",
             severity=None if size > 2 else Severity.WARNING,

@@ -66,7 +66,7 @@ def two_node_with_qdevice(corosync: Corosync) -> Findings:
             f"two_node cannot be combined with a quorum device (model {model.text})",
             at=two_node.span,
             notes=(Note(model.span, "the quorum device"),),
-            why="corosync does not start with both",
+            why="corosync will not start if both are set",
             blocks=Blocks.START,
             fix=Fix("remove two_node", (delete(two_node.pair),), Applicability.UNSAFE),
         )

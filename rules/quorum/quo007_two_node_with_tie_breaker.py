@@ -62,7 +62,7 @@ def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
             "two_node cannot be combined with auto_tie_breaker",
             at=two_node.span,
             notes=(Note(breaker.span, "the tie breaker"),),
-            why="corosync turns two_node off, and reports it only in its log",
+            why="corosync disables two_node, and only reports that in its log",
             fix=Fix(
                 f"remove {keys[0]}",
                 remove_keys(corosync, *(f"quorum.{key}" for key in keys)),

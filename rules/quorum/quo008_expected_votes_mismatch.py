@@ -69,12 +69,15 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
     # The right quorum is more than half of all votes.
     severity, why = Severity.WARNING, f"quorum is {quorum} instead of {(total + 2) // 2}"
     if quorum > total or (votes.wait_for_all and expected > total):
-        severity, why = Severity.ERROR, "the cluster never becomes quorate"
+        severity, why = Severity.ERROR, "the cluster will never become quorate"
     elif 2 * quorum <= total and not votes.two_node_in_force:
         severity = Severity.ERROR
         why = f"quorum is {quorum}: partitions that start separately can each become quorate"
     elif votes.wait_for_all and expected < total:
-        severity, why = Severity.ERROR, "wait_for_all waits only for that many votes, not for all"
+        severity, why = (
+            Severity.ERROR,
+            "wait_for_all will only wait for that many votes, not for all nodes",
+        )
     yield Finding(
         f"expected_votes is {expected}, but the nodes{device} have {total} votes",
         at=entry.span,

@@ -59,9 +59,9 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
         # removing it is only safe if this host is known to be in the nodelist.
         is_safe = corosync.target.since("3.0") or corosync.assumed_local_node is not None
         yield Finding(
-            "expected_votes is redundant: corosync counts the nodelist",
+            "expected_votes is redundant: corosync adds up the votes in the nodelist",
             at=entry.span,
-            why="it will be wrong when a node is added or removed",
+            why="the value will be wrong when a node is added or removed",
             fix=Fix(
                 "remove expected_votes",
                 remove_keys(corosync, "quorum.expected_votes"),

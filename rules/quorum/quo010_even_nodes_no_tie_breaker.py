@@ -63,7 +63,7 @@ def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
         yield Finding(
             f"{votes.node_count} nodes without a quorum device or tie breaker",
             at=corosync.place("quorum"),
-            why=f"after a split into {half} and {half}, neither side has quorum",
+            why=f"after a split into {half} and {half}, neither side will have quorum",
             fix=guided(
                 QDEVICE_SETUP if proxmox.present else "add a quorum device or a tie breaker"
             ),

@@ -65,10 +65,10 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
         fix = Fix("set wait_for_all: 1", edits, Applicability.UNSAFE) if edits else None
         yield Finding(
             f"auto_tie_breaker{' with last_man_standing' if lms else ''} requires wait_for_all,"
-            f" as the number of votes is odd ({votes.node_votes})",
+            f" because the number of votes is odd ({votes.node_votes})",
             at=breaker.span,
             notes=(Note(lms.span, "last_man_standing"),) if lms else (),
-            why="corosync does not start" if lms else "corosync turns the tie breaker off",
+            why="corosync does not start" if lms else "corosync disables the tie breaker",
             blocks=Blocks.START if lms else None,
             severity=Severity.ERROR if lms else None,
             # With a quorum device, the tie breaker must be removed, not repaired.
@@ -92,7 +92,7 @@ def _check_tie_breaker_node(corosync: Corosync, entry: Entry) -> Findings:
         yield Finding(
             must_be(key, "lowest, highest or node ids separated by spaces", entry.text),
             at=entry.span if entry.text else entry.pair.span,
-            why="corosync turns the tie breaker off",
+            why="corosync disables the tie breaker",
         )
         return
     if entry.value in ("lowest", "highest"):

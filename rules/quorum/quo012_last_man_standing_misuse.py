@@ -72,7 +72,7 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
             notes=tuple(
                 Occurrence(entry.span, f"{entry.text} votes") for entry in multiple_votes[:3]
             ),
-            why="corosync turns it off when it sees a node with more than one vote",
+            why="corosync disables last_man_standing when it sees a node with more than one vote",
             kind=FindingKind.MISTAKE,
         )
     # With a tie breaker and an odd number of votes, this is worse. QUO011 reports it.
@@ -81,6 +81,6 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         yield Finding(
             "last_man_standing without wait_for_all",
             at=lms.span,
-            why="nodes that boot separately from the running ones can become quorate too",
+            why="nodes that boot while cut off from the running nodes can become quorate too",
             fix=Fix("set wait_for_all: 1", edits, Applicability.UNSAFE),
         )

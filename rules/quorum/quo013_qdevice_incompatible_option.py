@@ -82,7 +82,7 @@ def qdevice_incompatible_option(corosync: Corosync) -> Findings:
                 f"{key} cannot be combined with a quorum device (model {model.text})",
                 at=entry.span,
                 notes=(Note(model.span, "the quorum device"),),
-                why="corosync does not start with both",
+                why="corosync will not start if both are set",
                 blocks=Blocks.START,
                 fix=Fix(f"remove {key}", edits, Applicability.UNSAFE),
             )

@@ -101,7 +101,10 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
             continue
         expected, why = _expected_value(option, entry.text), WHY
         if option.key == "host" and not entry.text:
-            expected, why = "the address of the server", "corosync-qdevice never finds its server"
+            expected, why = (
+                "the address of the server",
+                "corosync-qdevice will never find its server",
+            )
         if expected:
             yield Finding(
                 must_be(option.path, expected, entry.text),
@@ -123,7 +126,7 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         yield Finding(
             f"heuristics.mode is '{mode.text}', but no exec_NAME is set",
             at=mode.span,
-            why="corosync-qdevice turns the heuristics off",
+            why="corosync-qdevice disables the heuristics",
             severity=Severity.WARNING,
         )
 

@@ -67,18 +67,18 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
     local = host.text.lower() in ("localhost", "localhost.localdomain")
     if local or (isinstance(server, address.IpLiteral) and server.loopback):
         yield Finding(
-            f"the server of the quorum device is '{host.text}', so each node asks itself",
+            f"the quorum device server is '{host.text}', so each node asks itself",
             at=host.span,
-            why="after a split, every partition gets the vote of its own server",
+            why="after a split, each partition will get a vote from its own server",
             fix=MOVE_SERVER_FIX,
         )
         return
     if found := qnetd_node(corosync):
         node, entry = found
         yield Finding(
-            f"the server of the quorum device is cluster node '{node.label}'",
+            f"the quorum device server is cluster node '{node.label}'",
             at=host.span,
             notes=(Note(entry.span, "the same host"),),
-            why="if that node fails, the cluster will lose both its vote and the quorum device's",
+            why="if that node fails, the cluster will lose both the node's vote and the quorum device's vote",
             fix=MOVE_SERVER_FIX,
         )

@@ -85,7 +85,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             "no node has a vote",
             at=zero_votes[0].span,
             notes=tuple(Occurrence(entry.span, "") for entry in zero_votes[1:4]),
-            why="the cluster never becomes quorate",
+            why="the cluster will never become quorate",
             fix=ONE_VOTE_FIX,
             severity=Severity.ERROR,
         )
@@ -108,7 +108,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             yield Finding(
                 f"node '{heaviest.label}' has {heaviest.votes} of {total} votes",
                 at=entry.span,
-                why="it has quorum alone, and the other nodes cannot get quorum without it"
+                why="this node has quorum on its own, and the other nodes cannot get quorum without it"
                 if quorate_alone
                 else "the other nodes are never quorate without it",
                 fix=ONE_VOTE_FIX,

@@ -124,5 +124,6 @@ def qdevice_timeouts(corosync: Corosync) -> Findings:
             notes=(Note(sync_entry.span, "corosync waits this long for the vote"),)
             if sync_entry
             else (),
-            why="the vote waits for the heuristics: if one hangs, it arrives too late",
+            why="the device only votes after the heuristics finish, so if one hangs,"
+            " the vote will arrive too late",
         )

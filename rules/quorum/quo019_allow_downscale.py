@@ -49,7 +49,7 @@ def allow_downscale(corosync: Corosync) -> Findings:
     if not votes.uses_votequorum or (votes.device and votes.allow_downscale):
         return
     for key, why in (
-        ("allow_downscale", "its manual page calls it incomplete and unsupported"),
+        ("allow_downscale", "votequorum(5) describes this option as incomplete and unsupported"),
         (
             "expected_votes_tracking",
             "corosync uses the highest number of votes ever seen, not expected_votes",

@@ -151,7 +151,7 @@ def _not_installed_finding(resource: str, agent: str, at: Span) -> Finding:
     return Finding(
         f"'{resource}': agent {agent} is not installed on this node",
         at,
-        why="this node can neither run the resource nor check whether it runs here",
+        why="this node can neither run the resource nor check whether it is running here",
         severity=Severity.WARNING,
         fix=fix("install it on every node"),
         about=resources(resource),

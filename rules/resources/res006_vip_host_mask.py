@@ -50,5 +50,5 @@ def vip_host_mask(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"'{address.resource.id}': {address.mask.name} '{address.mask.value}' without nic",
                 address.mask.at,
-                why="the agent finds an interface only if the node has another address in that network",
+                why="the agent can only find an interface if the node has another address in that network",
             )

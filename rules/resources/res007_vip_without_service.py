@@ -85,11 +85,11 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         else f"the cluster manages only the virtual IP {names}, not the service behind it",
         lone_vips[0].id_at,
         tuple(Occurrence(vip.id_at, "this one, too") for vip in lone_vips[1:]),
-        why="the address will not move when the service fails",
+        why="the virtual IP will not move when the service fails",
         fix=fix(
-            "put the address and its service in one group"
+            "put the virtual IP and its service in one group"
             if has_services
-            else "let the cluster manage the service, too, in one group with the address"
+            else "let the cluster manage the service too, in one group with the virtual IP"
         ),
         kind=FindingKind.MISTAKE if _starts_with_a_service(pacemaker, lone_vips) else None,
     )

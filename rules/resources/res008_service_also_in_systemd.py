@@ -85,7 +85,7 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
                 )
                 for starter in starters
             ),
-            why="after a reboot, it will start here even if the cluster is running it on another node",
+            why="after a reboot, the service will start here even if the cluster is running it on another node",
             severity=Severity.WARNING if resource.clone else None,
             fix=guided("on every node", sh("systemctl disable -- {}", starters), "(without --now)"),
             about=resources(resource.id),

@@ -106,7 +106,7 @@ def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str)
         )
     if (agent.name, name) in PATH_PARAMETERS and value and not value.startswith("/"):
         message = f"'{resource.id}': {must_be(name, 'an absolute path', value)}"
-        return Finding(message, setting.at, why="the agent does not find it")
+        return Finding(message, setting.at, why="the agent will not find the path")
     if parameter.type == "select" and parameter.words and agent.name.startswith("stonith:"):
         # The library of the fence agents compares all choices without case.
         if value and value.upper() not in map(str.upper, parameter.words):
@@ -123,7 +123,7 @@ def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str)
         and _looks_like_yes(value)
     ):
         return Finding(
-            f"'{resource.id}': {name} '{value}' counts as no",
+            f"'{resource.id}': {name} '{value}' is treated as no",
             setting.at,
             why="for the agent, everything except yes, true, on and 1 means no",
             severity=Severity.WARNING,

@@ -129,7 +129,7 @@ def vip_outside_subnets(
             f"'{vip.resource.id}': {problem.message}",
             vip.ip.at if vip.nic is None else vip.nic.at,
             (Note(evidence(origin, problem.line), f"on {identity.hostname}"),),
-            why="the agent finds no interface: the address cannot start here",
+            why="the agent cannot find an interface, so the virtual IP cannot start on this node",
             fix=_advice(vip, interfaces),
             about=resources(vip.resource.id),
         )
@@ -143,7 +143,7 @@ def _advice(vip: FloatingAddress, interfaces: Interfaces) -> Fix:
     if not is_plain(vip.resource.id):
         return guided(advice)  # XML changes the white space in such an ID.
     remove = sh("crm_resource --resource={} --delete-parameter=nic", vip.resource.id)
-    return guided(advice, "this restarts the address if it runs", remove)
+    return guided(advice, "this will restart the virtual IP if it is running", remove)
 
 
 def _networks_of(interfaces: Interfaces) -> NetworkRoutes:

@@ -62,8 +62,8 @@ CLOUD_AGENTS = re.compile(
 """Agents and units that tell the cloud where the address is, or that answer the health probes of its
 load balancer."""
 REMEDY = {
-    "aws": "add ocf:heartbeat:aws-vpc-move-ip or awsvip to the group of the address",
-    "azure": "add an Azure load balancer, and ocf:heartbeat:azure-lb to the group of the address",
+    "aws": "add ocf:heartbeat:aws-vpc-move-ip or awsvip to the virtual IP's group",
+    "azure": "add an Azure load balancer, and ocf:heartbeat:azure-lb to the virtual IP's group",
     "gcp": "add ocf:heartbeat:gcp-vpc-move-vip to the group, or a Google Cloud load balancer",
 }
 

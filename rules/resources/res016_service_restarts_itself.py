@@ -69,7 +69,7 @@ def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Finding
                         "the unit",
                     ),
                 ),
-                why="systemd restarts the service without the cluster's knowledge",
+                why="systemd will restart the service without the cluster's knowledge",
                 fix=guided(f"add a drop-in for {unit}: [Service] Restart=no"),
                 about=(thing.unit(unit), *thing.resources(resource.id)),
             )

@@ -54,5 +54,5 @@ def fragile_class(pacemaker: Pacemaker) -> Findings:
                 for other in others
                 if other.agent
             ),
-            why="a wrong exit code of status or stop causes needless restarts, failovers or fencing",
+            why="a wrong exit code from status or stop can cause unnecessary restarts, failovers or fencing",
         )

@@ -68,7 +68,7 @@ class InactiveState(NamedTuple):
     why: str
 
 
-STOPPED = InactiveState("stopped", "the cluster does not start a resource with this role")
+STOPPED = InactiveState("stopped", "the cluster will not start a resource with this target-role")
 DEMOTED = InactiveState("never promoted", "the cluster only runs unpromoted instances")
 UNMANAGED = InactiveState(
     "unmanaged", "the cluster does not start, stop or recover unmanaged resources"
@@ -113,7 +113,7 @@ def left_stopped_or_unmanaged(
         if affected and all(resource.children for resource in affected):
             verb, possessive = ("are", "their") if affected[1:] else ("is", "its")
             message = f"{quoted([resource.id for resource in affected])} {verb} {state.text}, unlike {possessive} members"
-            why = "the members depend on their group or clone: they cannot start, recover or fail over"
+            why = "the members depend on their group or clone, so they cannot start, recover or fail over"
         if state is STOPPED:
             # The scheduler may show that the resource would stay stopped even without its target-role.
             other_reasons = (

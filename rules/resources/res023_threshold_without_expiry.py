@@ -71,7 +71,8 @@ def threshold_without_expiry(pacemaker: PacemakerResources) -> Findings:
                 Occurrence(other_setting.at, f"'{other_resources[0].id}'")
                 for other_setting, other_resources in others
             ),
-            why="failures never expire: after too many, a node stays excluded until someone cleans up",
+            why="failures never expire, so a node that reaches the threshold will stay banned until"
+            " someone runs a cleanup",
             fix=fix("add failure-timeout=1h", *edits),
         )
 

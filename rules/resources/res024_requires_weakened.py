@@ -36,7 +36,7 @@ from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-WHY_UNSAFE = "it may start while a lost node still runs it"
+WHY_UNSAFE = "the resource may start while it is still running on a lost node"
 
 
 @rule("RES024", severity=Severity.WARNING)
@@ -64,6 +64,6 @@ def requires_weakened(pacemaker: Pacemaker) -> Findings:
                 message,
                 setting.at,
                 (Note(fencing_setting.at, "fencing is off"),),
-                why="it starts without waiting for fencing",
+                why="the resource starts without waiting for fencing",
                 severity=Severity.INFO,
             )

@@ -72,7 +72,7 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
                 service if clone is None else clone,
                 None if clone is None else clone.own_meta.get("promotable"),
                 f"DRBD resource '{service.id}' is not in a promotable clone",
-                "it is never promoted, so no node can write to the device",
+                "the resource will never be promoted, so no node can write to the device",
                 missing="promotable" if clone is not None and clone.kind == "clone" else "",
             )
         elif clone is not None and clone.kind in ("clone", "master"):

@@ -57,6 +57,6 @@ def stickiness_unset(pacemaker: Pacemaker) -> Findings:
     yield Finding(
         f"{STICKINESS} is not set",
         movable[0].id_at,
-        why="resources may move again when a node returns, which interrupts them needlessly",
+        why="resources may move again when a node rejoins, which causes unnecessary downtime",
         fix=fix(f"set {STICKINESS}=1", add_default(pacemaker, "rsc_defaults", STICKINESS, "1")),
     )

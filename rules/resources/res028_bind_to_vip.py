@@ -121,7 +121,7 @@ def bind_to_vip(
                     f" it: {why}",
                     at=evidence(bind.path, bind.line),
                     notes=(Note(at, "the service"),) if at is not None else (),
-                    why=f"without the address the start fails, as {sysctl} is 0",
+                    why=f"without the address, the service will fail to start because {sysctl} is 0",
                     fix=guided(f"set {sysctl}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
                     severity=Severity.ERROR if at is not None and not has_address else None,
                     about=(

@@ -67,7 +67,7 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
             f"'{first.id}': {DISTRIBUTIONS[name].title} does not support the {feature}",
             at,
             tuple(Note(place, f"'{other.id}'") for other, place in others),
-            why="the resource cannot be expected to start after the upgrade",
+            why="the resource will probably not start after the upgrade",
             fix=guided(f"use {successor}" if successor else "move the data to other storage"),
             about=resources(first.id, *(other.id for other, _ in others)),
         )

@@ -97,7 +97,7 @@ def guest_agent_keeps_address(
             at=evidence(GUEST_AGENT_FILE, "ip_forwarding is not false")
             if guest_agent.forwards
             else evidence("ip route show table local", f"local {routes[0].network} proto 66"),
-            why=f"'{ascs.id}' and '{ers.id}' cannot reach each other, so the locks have no copy",
+            why=f"'{ascs.id}' and '{ers.id}' cannot reach each other, so the locks are not replicated",
             fix=guided(*steps),
             about=resources(ascs.id, ers.id),
         )

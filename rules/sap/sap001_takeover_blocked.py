@@ -129,7 +129,7 @@ def _takeover_finding(pair: ConstraintPair) -> Finding:
         f"'{pair.follower.id}' delays a takeover of '{pair.leader.id}':"
         f" stickiness {' + '.join(map(str, scores))} with colocation score {pair.constraint.score_text}",
         element.place("score"),
-        why="when the database fails, its node still scores higher than the secondary, so the cluster"
-        " first tries to restart it there",
+        why="when the database fails, its node still scores higher than the secondary,"
+        " so the cluster will first try to restart it there",
         fix=remedy,
     )

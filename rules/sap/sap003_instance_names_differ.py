@@ -41,7 +41,7 @@ from hadoctor.rule import Condition, Findings, Reach, rule
 
 from ._instances import Instance, enqueue_pairs, sap_instances
 
-WHY = "the agent manages the wrong instance, or fails to start"
+WHY = "the agent will manage the wrong instance, or fail to start it"
 
 
 @rule(
@@ -86,7 +86,7 @@ def _check_parameters(instance: Instance) -> Findings:
     if profile and match and not setting_text(instance.name).startswith(match[0]):
         yield _mismatch_finding(instance, profile, f"START_PROFILE is for '{match[0][:-1]}'")
     if is_ers and values.boolean(setting_text(is_ers)) and instance.kind != "ERS":
-        why = "the agent marks the wrong node as the one with the copy of the locks"
+        why = "the agent marks the wrong node as the one with the replicated locks"
         yield _mismatch_finding(instance, is_ers, f"IS_ERS is '{is_ers.value}'", why)
 
 

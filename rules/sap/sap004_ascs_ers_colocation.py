@@ -48,7 +48,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 from ._instances import enqueue_pairs, ties_between
 
-WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
+WHY_TOGETHER = "if their node fails, both the locks and their replica will be lost"
 
 
 @rule(
@@ -73,7 +73,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 kind=FindingKind.MISTAKE,
             )
         elif not pairs and pacemaker.cached(ColocatedResources).roles(ascs, ers):
-            message = f"{pair_text} never separate: a chain of colocations keeps them together"
+            message = f"{pair_text} always run on the same node: a chain of colocations keeps them together"
             yield Finding(
                 message, ers.id_at, why=WHY_TOGETHER, fix=colocation_fix, kind=FindingKind.MISTAKE
             )
@@ -85,7 +85,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"no colocation keeps {pair_text} apart",
                 ers.id_at,
-                why="after a failover, both stay on one node",
+                why="after a failover, both will stay on the same node",
                 fix=colocation_fix,
             )
         for pair in pairs:
@@ -95,7 +95,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 fix("use the score -5000", set_value(element, "score", "-5000")),
             )
             if pair.score == -INFINITY:
-                why = "if only the node of the ERS is left, the ASCS stays down or loses its locks"
+                why = "if only the ERS node is left, the ASCS will stay down or lose its locks"
                 yield Finding(
                     f"{pair_text} can never share a node: the score is {score}",
                     at,
@@ -105,7 +105,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 )
             elif pair.score >= 0:
                 yield Finding(
-                    f"{pair_text} never separate: the score is {score}",
+                    f"{pair_text} are not kept apart: the score is {score}",
                     at,
                     why=WHY_TOGETHER,
                     fix=score_fix,
@@ -117,7 +117,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 and pacemaker.target.before("3.0")
             ):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"
-                why = "after a failed start, the ASCS does not move to the node of the ERS"
+                why = "after a failed start, the ASCS will not move to the ERS node"
                 yield Finding(message, pair.follower_member.at, why=why, fix=colocation_fix)
 
 

@@ -68,7 +68,7 @@ def ascs_ers_order(pacemaker: Pacemaker, understood: Understood) -> Findings:
                 yield Finding(
                     f"order '{order.id}' of ASCS and ERS is symmetrical",
                     order.id_at,
-                    why="when both have to swap nodes, each waits for the other",
+                    why="when both have to swap nodes, each will wait for the other",
                     fix=fix("set symmetrical=false", edit),
                     kind=FindingKind.MISTAKE,
                 )
@@ -78,9 +78,9 @@ def ascs_ers_order(pacemaker: Pacemaker, understood: Understood) -> Findings:
             and (pairs or has_all_constraints(pacemaker))
         ):
             yield Finding(
-                f"no order starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
+                f"no order constraint starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
                 pairs[0].follower_member.at if pairs else ers.id_at,
-                why="in a failover the ERS can stop first, and the locks are lost",
+                why="during a failover, the ERS can stop first, and the locks will then be lost",
                 fix=fix(
                     f"use an optional order with symmetrical=false: start '{ascs.id}', then stop '{ers.id}'"
                 ),

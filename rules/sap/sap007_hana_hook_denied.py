@@ -75,7 +75,7 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
         elif database.refused_commands:
             sid = database.sid.lower()
             yield Finding(
-                f"sudo does not let {database.user} run the command of the replication hook without a"
+                f"sudo does not let {database.user} run the replication hook's command without a"
                 " password",
                 at=evidence(
                     sh("sudo -ll -U {}", database.user), f"refused: {database.refused_commands[0]}"

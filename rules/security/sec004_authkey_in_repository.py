@@ -63,10 +63,10 @@ def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) ->
     if isinstance(authkey, Unknown) or authkey.is_encrypted or not authkey.size:
         return
     if authkey.in_git is None:
-        yield Unchecked("whether Git has the key file or would add it", authkey.source.whole)
+        yield Unchecked("whether Git tracks the key file or would add it", authkey.source.whole)
     elif authkey.in_git:
         yield Finding(
-            "Git has the authkey or would add it",
+            "Git tracks the authkey or would add it",
             at=authkey.source.whole,
             why="anyone with access to the repository can read cluster traffic and join the cluster",
             fix=guided(

@@ -59,6 +59,6 @@ def inline_key(corosync: CorosyncFile) -> Findings:
         yield Finding(
             f"line {key.span.line} contains the cluster key itself",
             at=key.section.head_span,
-            why="corosync.conf is usually world-readable, and gets copied",
+            why="corosync.conf is usually world-readable, and is often copied",
             fix=guided("create a new key", sh("corosync-keygen"), "then remove the line"),
         )

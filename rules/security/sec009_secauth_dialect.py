@@ -84,7 +84,7 @@ def secauth_dialect(corosync: Corosync) -> Findings:
     yield Finding(
         f"{must_be('secauth', 'on or off', secauth.text)}; corosync {corosync.target.name} reads it as {read_as}",
         at=secauth.span if secauth.text else secauth.pair.span,
-        why="corosync 2 reads such a word as on, corosync 3 as off",
+        why="corosync 2 reads an invalid value as on, but corosync 3 reads it as off",
         fix=fix
         if as_intended or (corosync.transport == "knet" and not any(crypto_entries))
         else None,

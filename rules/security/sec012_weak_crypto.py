@@ -65,7 +65,7 @@ def weak_crypto(corosync: Corosync) -> Findings:
     if crypto.hash in ("md5", "sha1"):
         is_default = crypto.hash == "sha1" and corosync.target.before("3.0")
         yield Finding(
-            f"weak hash {crypto.hash}" + ("" if hash_ else ", the default of this release"),
+            f"weak hash {crypto.hash}" + ("" if hash_ else ", the default in this version"),
             at=hash_.span if hash_ else corosync.place("totem"),
             why="it is outdated, and security audits reject it",
             severity=None if hash_ and not is_default else Severity.INFO,

@@ -69,7 +69,7 @@ def qdevice_tls_off(corosync: Corosync) -> Findings:
         yield Finding(
             f"connection to the quorum device server without TLS: tls is '{tls.text}'",
             at=tls.span,
-            why="an attacker on the network can forge the vote that decides a split",
+            why="an attacker on the network can forge the vote that decides which partition keeps quorum",
             fix=Fix(
                 "set tls: required (install the certificates first)",
                 (set_value(tls.pair, "required"),),

@@ -54,5 +54,5 @@ def encryption_by_default(corosync: Corosync) -> Findings:
         yield Finding(
             "no encryption setting: on by default in corosync 2, but off in corosync 3",
             at=totem[0].head_span,
-            why="an upgraded node sends unencrypted packets that the others reject",
+            why="an upgraded node will send unencrypted packets, which the other nodes will reject",
         )

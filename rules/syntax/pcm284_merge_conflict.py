@@ -42,6 +42,6 @@ def merge_conflict(file: FileSyntax) -> Findings:
         yield Finding(
             "unresolved merge conflict",
             marker,
-            why="the file fails with a syntax error",
+            why="the conflict markers will cause a syntax error",
             fix=guided("keep one of the two versions, and delete the markers"),
         )

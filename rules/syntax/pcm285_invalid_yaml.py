@@ -39,4 +39,4 @@ from hadoctor.rule import Findings, rule
 @rule("PCM285", severity=Severity.ERROR, since="0.11")
 def invalid_yaml(file: FileSyntax) -> Findings:
     for fault in file.yaml_faults:
-        yield Finding(fault.why, fault.at, why="Ansible does not load the file")
+        yield Finding(fault.why, fault.at, why="Ansible cannot load the file")

@@ -49,9 +49,9 @@ _REPLACEMENTS = {
 def python_function_in_jinja(file: FileSyntax) -> Findings:
     for name in file.python_calls:
         yield Finding(
-            f"'{name.text}' is a function of Python, which Jinja does not have",
+            f"'{name.text}' is a Python function that Jinja does not have",
             name,
-            why="rendering fails, because the name is undefined",
+            why="rendering will fail because the name is undefined",
             severity=None if file.is_for_ansible else Severity.WARNING,
             fix=guided(f"use {_REPLACEMENTS.get(name.text, 'a filter or a test')} instead"),
         )

@@ -47,6 +47,6 @@ def misspelt_variable(file: FileSyntax) -> Findings:
         yield Finding(
             f"no file defines the variable '{use.text}', but one defines '{similar}'",
             use,
-            why="Ansible fails if the variable is undefined",
+            why="Ansible will fail if the variable is undefined",
             fix=guided(f"if you mean '{similar}', correct the name"),
         )

@@ -71,7 +71,7 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         at=entry.span,
         why="default builds of corosync reject the whole file"
         if is_removed
-        else "versions after 3.1.10 are built without it",
+        else "versions after 3.1.10 are built without this transport",
         blocks=Blocks.LOAD if is_removed else None,
         severity=Severity.ERROR if is_removed else None,
         about=(option("totem.transport"),),

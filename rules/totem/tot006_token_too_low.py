@@ -52,6 +52,6 @@ def token_too_low(corosync: Corosync) -> Findings:
         yield Finding(
             f"token is only {entry.number} ms{effective}",
             at=entry.span,
-            why="a host that pauses for that long will be considered dead and fenced",
+            why="a node that pauses for that long will be considered dead and fenced",
             fix=Fix("set token: 3000", (set_value(entry.pair, "3000"),), Applicability.UNSAFE),
         )

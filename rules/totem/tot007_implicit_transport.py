@@ -70,6 +70,6 @@ def implicit_transport(corosync: Corosync) -> Findings:
         notes=tuple(
             Note(entry.pair.key_span, "this is for multicast") for entry in multicast_entries[:1]
         ),
-        why="an upgrade changes how the nodes communicate",
+        why="an upgrade from corosync 2 to 3 changes how the nodes communicate",
         fix=Fix(f"set transport: {default}", (prepend(totem[0], f"transport: {default}"),)),
     )

@@ -52,7 +52,7 @@ def ttl_not_allowed(corosync: Corosync) -> Findings:
                 yield Finding(
                     "ttl is 0: multicast does not leave the host",
                     at=entry.span,
-                    why="the nodes never see each other",
+                    why="the nodes will never see each other",
                     about=links(link.number),
                     fix=Fix("remove ttl", remove_keys(corosync, entry.path), Applicability.UNSAFE),
                 )

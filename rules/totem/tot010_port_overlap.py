@@ -105,7 +105,7 @@ def _check_rings(corosync: Corosync) -> Iterator[Finding]:
                     notes=(Note(first.port_entry.span, "the other one"),)
                     if first.port_entry and first.port_entry is not place
                     else (),
-                    why="udp also uses the port below, so the ports must be at least two apart",
+                    why="udp also uses mcastport - 1, so the ports must be at least two apart",
                     blocks=Blocks.LOAD,
                     fix=FIX,
                 )
@@ -135,7 +135,7 @@ def _check_links(corosync: Corosync) -> Iterator[Finding]:
                     f" '{member.entry.text}', port {second.port}",
                     at=member.entry.span,
                     notes=(Note(other.entry.span, "the other one"),),
-                    why="two links on one address fail together",
+                    why="two links on the same address will fail together",
                     severity=Severity.WARNING,
                     fix=FIX,
                 )

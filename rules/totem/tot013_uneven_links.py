@@ -98,7 +98,7 @@ def uneven_links(corosync: Corosync) -> Findings:
         if blocks is Blocks.LOAD
         else "corosync does not start on that node"
         if blocks
-        else "this link never comes up there",
+        else "this link will never come up on that node",
         blocks=blocks,
         fix=guided("add the missing addresses"),
     )

@@ -71,7 +71,7 @@ def single_link(corosync: Corosync) -> Findings:
         at=corosync.place("nodelist"),
         why="if that link fails, each node will assume that the others are dead",
         fix=guided(
-            "add a ring1_addr in another network to every node"
+            "add a ring1_addr on a separate network to every node"
             + (", and switch to transport: knet" if needs_knet else "")
         ),
     )

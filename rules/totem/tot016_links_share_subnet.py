@@ -105,7 +105,7 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
                 f"{pair_text} are in the same network, {shared}",
                 at=second.entry.span,
                 notes=(Note(first.entry.span, f"link {link.number}"),),
-                why="both links use the same interface, so they fail together",
+                why="both links use the same interface, so they will fail together",
                 fix=guided("use a separate network for each link"),
             )
             return

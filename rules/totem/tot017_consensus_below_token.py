@@ -85,7 +85,7 @@ def consensus_below_token(corosync: Corosync) -> Findings:
             f" it should be at least {minimum} ms"
             + (f": corosync adds {added} ms to token" if added > 0 else ""),
             at=written.span,
-            why="nodes can give up a membership while it forms; the minimum is 1.2 times"
+            why="nodes can time out while a new membership is still forming. The minimum is 1.2 times"
             f" the token timeout ({timers.token} ms with {corosync.counted_members} nodes)",
             severity=Severity.INFO if timers.consensus >= NEARLY_ENOUGH * timers.token else None,
             fix=fix,

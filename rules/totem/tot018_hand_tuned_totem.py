@@ -51,9 +51,7 @@ FIXED_DEFAULT_KEYS = (
     "merge downcheck fail_recv_const seqno_unchanged_const miss_count_const"
     " heartbeat_failures_allowed max_network_delay"
 ).split()
-WHY_DERIVED = (
-    "corosync derives the default from the token timeout; the manual advises against changing it"
-)
+WHY_DERIVED = "corosync derives the default from the token timeout; corosync.conf(5) advises against changing it"
 WHY_FIXED = "the defaults suit nearly all networks"
 
 

@@ -68,7 +68,7 @@ def mtu_keys(corosync: Corosync) -> Findings:
         why = "corosync calculates the size of its queues from netmtu"
     elif netmtu > ETHERNET_MTU and not knet:
         message = f"netmtu is {netmtu}, but most networks carry only {ETHERNET_MTU}"
-        why = "larger packets are lost if a device on the way does not support them"
+        why = "larger packets will be lost if a device on the path does not support them"
         causes = Condition.LARGE_PACKETS_LOST
     elif knet and netmtu <= ETHERNET_MTU:
         message = "netmtu does not set the MTU of knet"

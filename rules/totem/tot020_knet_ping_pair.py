@@ -89,10 +89,16 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             for key, time in zip(KEYS, times, strict=True)
         ]
         if times.interval >= times.timeout:
-            why, severity = "the link goes down between two pings, although it works", None
+            why, severity = (
+                "knet will mark the link as down between two pings, even though the link works",
+                None,
+            )
             message = f"{descriptions[0]}, but {TIMEOUT} is only {times.timeout} ms"
         elif times.timeout >= token and passive and link is not last and len(corosync.nodes) > 1:
-            why, severity = "the token is lost before another link takes over", Severity.WARNING
+            why, severity = (
+                "if the link fails, the token will time out before another link takes over",
+                Severity.WARNING,
+            )
             message = f"{descriptions[1]}, but the token timeout is {token} ms"
         elif short := [key for key, entry in entries.items() if (entry.number or 0) < TICK_MS]:
             at, *others = (entries[key].span for key in short)

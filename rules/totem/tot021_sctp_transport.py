@@ -59,7 +59,7 @@ def sctp_transport(corosync: Corosync) -> Findings:
         "the link uses SCTP, which is deprecated",
         at=sctp[0].span,
         notes=repetition_notes([entry.span for entry in sctp], "here too"),
-        why="the next version of knet does not support it",
+        why="the next version of knet will not support SCTP",
         fix=Fix(
             "change to udp on all nodes at once, with the cluster stopped",
             tuple(set_value(entry.pair, "udp") for entry in sctp),

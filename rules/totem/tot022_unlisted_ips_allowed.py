@@ -48,7 +48,7 @@ def unlisted_ips_allowed(corosync: Corosync) -> Findings:
         yield Finding(
             "hosts outside the nodelist can join: block_unlisted_ips is no",
             at=entry.span,
-            why="a removed node can rejoin with its old file",
+            why="a removed node can rejoin with its old corosync.conf",
             fix=Fix(
                 "set block_unlisted_ips: yes", (set_value(entry.pair, "yes"),), Applicability.UNSAFE
             ),

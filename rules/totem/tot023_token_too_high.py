@@ -51,7 +51,7 @@ def token_too_high(corosync: Corosync) -> Findings:
     if entry and entry.number and entry.number > HIGH_TOKEN_MS and len(corosync.nodes) != 1:
         wait = (timers.token + timers.consensus) // 1000
         yield Finding(
-            f"token is {entry.number} ms: a failed node is fenced after {wait} s at the earliest",
+            f"token is {entry.number} ms: a failed node will be fenced after {wait} s at the earliest",
             at=entry.span,
-            why=f"token ({timers.token} ms) and consensus ({timers.consensus} ms) have to pass first",
+            why=f"token ({timers.token} ms) and consensus ({timers.consensus} ms) must both expire first",
         )

@@ -64,6 +64,6 @@ def window_too_large(corosync: Corosync) -> Findings:
         notes=(Note(messages_entry.span, "corosync uses at most window_size"),)
         if messages_entry is not None and messages_entry is not entry
         else (),
-        why="corosync aborts at the first token",
+        why="corosync will abort when it receives the first token",
         blocks=Blocks.START,
     )

@@ -58,7 +58,7 @@ def test_a_key_is_for_no_release(cli):
     subprocess.run(["git", "init", "--quiet"], check=True)
     Path("corosync.conf").write_text(OLD)
     Path("authkey").write_bytes(bytes(range(256)))
-    assert cli("check . --full").out.count("Git has the authkey or would add it") == 1
+    assert cli("check . --full").out.count("Git tracks the authkey or would add it") == 1
     out = cli("check .").out
     assert "authkey are for" not in out
     assert "authkey:1" not in out

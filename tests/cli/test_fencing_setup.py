@@ -53,7 +53,7 @@ def test_fencing_that_is_enabled_stays_enabled(fix):
     rows = fix(nodes(2) + WEB + "property no-quorum-policy=stop\n", code="FEN002")
     assert rebooted(rows) == ["n1", "n2"]
     assert not any("stonith-enabled" in row for row in rows)
-    assert "fences any lost node" in rows[3]
+    assert "will start its services and fence any lost node" in rows[3]
 
 
 def test_a_node_with_a_replica_is_only_emptied_after_a_check(fix):

@@ -37,7 +37,7 @@ BROKEN_TASKS = {
     "name": (f"{TASK}  name: 'the {{{{ a b }}}}'\n", "PCM286", 2),
     "loop": (f'{TASK}  loop: "{{{{ [1] | }}}}"\n', "PCM286", 2),
     "length of an array": (f"- shell: {CREATE}192.0.2.${{#nodes[@]}}\n", "PCM286", 1),
-    "function of Python": (f"- command: {CREATE}192.0.2.{{{{ len([1]) }}}}\n", "PCM287", 1),
+    "Python function": (f"- command: {CREATE}192.0.2.{{{{ len([1]) }}}}\n", "PCM287", 1),
 }
 VALID_TASKS = {
     "lookup": f"- command: {CREATE}{{{{ lookup('env', 'IP') or range(3) | first }}}}\n",
@@ -132,7 +132,7 @@ def test_a_text_is_judged_too():
 
 
 def test_a_comment_suppresses_a_finding(write):
-    text = "# hadoctor: ignore[PCM287]\n" + BROKEN_TASKS["function of Python"][0]
+    text = "# hadoctor: ignore[PCM287]\n" + BROKEN_TASKS["Python function"][0]
     assert syntax_findings(write({"site.yml": text})) == []
 
 

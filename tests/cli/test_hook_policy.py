@@ -426,8 +426,20 @@ def test_advice_for_pacemaker_2_does_not_fail_a_dump_of_pacemaker_1(write):
     ("name", "text", "options", "shown", "hidden"),
     [
         ("a.md", guide(ADDRESS.replace("ip=", "ipp=")), (), "RES003", "RES002"),
-        ("a.sh", ON_PRIMITIVE, (), "pcs rejects the command without --force", "ignores it"),
-        ("a.sh", f"{WHOLE}pcs property set no-quorum-policy=ignore\n", (), "fences the", "halves"),
+        (
+            "a.sh",
+            ON_PRIMITIVE,
+            (),
+            "pcs rejects the command without --force",
+            "ignores the constraint",
+        ),
+        (
+            "a.sh",
+            f"{WHOLE}pcs property set no-quorum-policy=ignore\n",
+            (),
+            "will fence the",
+            "halves",
+        ),
         (
             "a.crm",
             "location l a 100: m1 \\\ncommit\n",

@@ -78,7 +78,7 @@ def steps(diagnosis):
     ], []),
     "HA without quorum":
         ("ha-without-quorum", ["services: n3 has the HA guest vm:103, so its watchdog", "FW001"], []),
-    "a sound cluster": ("sound", ["writable on n1, n2 and n3", "SEC003", "pvecm add writes", "1 error"], []),
+    "a sound cluster": ("sound", ["writable on n1, n2 and n3", "SEC003", "pvecm add sets", "1 error"], []),
     "one with HA": ("sound-with-ha", ["HA guests: vm:101 on n1, vm:102 on n2"], ["watchdog"]),
 })  # fmt: skip
 def test_the_screen(name, parts, absent, tmp_path):

@@ -270,7 +270,12 @@ MORE = (
         "NET028",
         "RUN029",
     ),
-    Silent("blackhole", "ip route add blackhole 10.10.0.2", "NET027", "remove what forbids it"),
+    Silent(
+        "blackhole",
+        "ip route add blackhole 10.10.0.2",
+        "NET027",
+        "remove the route or rule that blocks it",
+    ),
     Silent(
         "ipv6-off", "sysctl net.ipv6.conf.all.disable_ipv6=1", "NET031", "disable_ipv6", {"ip": 6}
     ),

@@ -93,7 +93,7 @@ def test_restricted_pings_are_no_fault(cluster, match):
 
 def test_the_largest_packet(cluster):
     cluster.switch.drop("ip protocol icmp ip length > 1234")
-    first(cluster["n1"], "NET342", "the largest that passes has 1234 bytes")
+    first(cluster["n1"], "NET342", "the largest that gets through is 1234 bytes")
 
 
 @pytest.mark.exhaustive

@@ -85,7 +85,7 @@ def test_a_node_that_cannot_be_fenced_may_not_be_stopped(site):
         code, said = probe(site, "plan", "--stop", "node2", "--fail-on", "unsafe", *ON)
     assert code == 1
     assert "no: do not stop node2 now - node2 cannot be fenced" in said
-    assert "may not switch the power with privlvl=user" in said
+    assert "is not allowed to control power with privlvl=user" in said
 
 
 def test_a_fixed_plug_that_the_fencer_would_use_for_another_node(site):

@@ -44,7 +44,7 @@ def finding(flags=UP, addresses=(), **stored):
         ({"unit": "a.service", "unit_state": "inactive"}, "is not running", "start a.service"),
         ({"unit": "a.service", "unit_state": "failed"}, "has failed", "journalctl -u a.service"),
         ({"unit": "systemd-networkd.service"}, "eth1 does not have it", "networkctl reconfigure"),
-        ({"addresses": [LEASE]}, "10.0.0.77 from DHCP", "fixed address"),
+        ({"addresses": [LEASE]}, "10.0.0.77 from DHCP", "static address"),
         ({}, "is not an address of this host", "give this host the address"),
     ],
 )

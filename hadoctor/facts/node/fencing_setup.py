@@ -69,7 +69,7 @@ class FencingSetup(NamedTuple):
             self.shell.describe_fence_agent,
         )
         if not self.disabled_by:
-            yield "With the first device, the cluster starts its services and fences any lost node."
+            yield "Once the first device exists, the cluster will start its services and fence any lost node."
         if self.shell is Shell.NONE:
             yield "Install crmsh, because Pacemaker's own tools can only create a device from XML."
         yield "Create the devices" if self.members else "Create a device for each NODE"
@@ -104,7 +104,7 @@ class FencingSetup(NamedTuple):
             check if self.has_replicas and not is_remote else "",
             instruction(f"Reboot {node}", fence, node=tester),
             instruction(
-                "end its standby",
+                f"take {node} out of standby",
                 self.shell.online(node),
                 condition=f"When {node} has rejoined, or if the test has failed",
                 node=tester if is_remote else node,

@@ -50,7 +50,7 @@ class Ping(NamedTuple):
     def passing_size_phrase(self) -> str:
         """Returns the end of a sentence about lost large packets, which says what still gets through."""
         if self.largest:
-            return f"; the largest that passes has {self.largest} bytes"
+            return f"; the largest that gets through is {self.largest} bytes"
         return ", but small ones arrive"
 
     def stalls_corosync(self, transport: str) -> bool:

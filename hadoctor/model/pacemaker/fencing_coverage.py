@@ -142,7 +142,7 @@ class FencingPredictor:
         if device.targets is not None and lost not in device.targets:
             return f"'{device.id}' does not fence this node"
         if level := device.read_only_level:
-            return f"'{device.id}' may not switch the power with privlvl={level.value}"
+            return f"'{device.id}' is not allowed to control power with privlvl={level.value}"
         survivors = self._nodes - {lost}
         if survivors and all(self.is_banned(device, node) for node in survivors):
             return f"'{device.id}' is not allowed on any other node"

@@ -67,7 +67,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable_node_lists
 
-WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
+WHY = "Pacemaker treats these as two nodes, and one of them will never come online"
 
 
 @rule(

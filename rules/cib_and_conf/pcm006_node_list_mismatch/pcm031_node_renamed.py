@@ -85,7 +85,7 @@ def node_renamed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
                 f"node {corosync_node.nodeid} is '{node.name}' in the CIB, but '{corosync_node.label}' in corosync.conf",
                 node.name_at,
                 notes=(Note(corosync_node.span, f"'{corosync_node.label}'"),),
-                why="the node has another corosync.conf, or it was renamed",
+                why="the node has a different corosync.conf, or it was renamed",
                 fix=guided("use the same name in corosync.conf on all nodes"),
                 about=(thing.node(node.name), thing.node(corosync_node.label)),
             )

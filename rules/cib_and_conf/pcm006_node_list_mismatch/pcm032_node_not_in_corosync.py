@@ -95,10 +95,10 @@ def node_not_in_corosync(
         from hadoctor.facts.node.shell import shell_of  # imported late: rarely needed
 
         yield Finding(
-            f"node '{node.name}' is missing in corosync.conf",
+            f"node '{node.name}' is missing from corosync.conf",
             node.name_at,
             notes=(Note(corosync.place("nodelist"), "its nodes"),),
-            why="once fencing is on, the cluster waits for this unseen node, and usually cannot fence it"
+            why="once fencing is enabled, the cluster will wait for this missing node, and usually cannot fence it"
             if pacemaker.is_fencing_enabled is False
             else "the cluster will wait for this node and fence it",
             fix=guided(

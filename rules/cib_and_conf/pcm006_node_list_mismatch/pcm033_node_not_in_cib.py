@@ -86,8 +86,8 @@ def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     if missing:
         names = ", ".join(f"'{node.label}'" for node in missing[:8])
         yield Finding(
-            f"the CIB lacks {names} from corosync.conf",
+            f"the CIB does not have {names} from corosync.conf",
             next(iter(node_lists.cib.values())).span,
             notes=tuple(Occurrence(node.span, f"'{node.label}'") for node in missing[:8]),
-            why="it has not joined yet, or has another name in the CIB",
+            why="the node has not joined yet, or has a different name in the CIB",
         )

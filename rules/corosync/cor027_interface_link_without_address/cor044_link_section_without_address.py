@@ -79,5 +79,5 @@ def link_section_without_address(corosync: Corosync) -> Findings:
             why="corosync rejects a link without nodes" if refused else "the section has no effect",
             blocks=Blocks.LOAD if refused else None,
             severity=None if refused else Severity.WARNING,
-            fix=guided("correct the number, or add the addresses"),
+            fix=guided("correct the link number, or add the addresses"),
         )

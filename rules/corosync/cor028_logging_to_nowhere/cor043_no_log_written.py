@@ -80,7 +80,7 @@ def no_log_written(corosync: Corosync) -> Findings:
             "logging is off: no syslog, standard error or log file",
             at=entries[0].span,
             notes=tuple(Occurrence(entry.span, "off too") for entry in entries[1:]),
-            why="after a failure, there will be no logs to find the cause",
+            why="after a failure, there will be no logs to show the cause",
             fix=Fix(
                 "set to_syslog: yes",
                 set_key(corosync, "logging.to_syslog", "yes"),

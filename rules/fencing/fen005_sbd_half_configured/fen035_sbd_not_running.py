@@ -66,7 +66,7 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
             f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have_watchdog.value}'",
             devices[0].resource.id_at,
             (Note(have_watchdog.at, "Pacemaker found no SBD running when it started"),),
-            why="a node without SBD does not read the message that fences it",
+            why="a node without SBD will not read its fencing message from the SBD disk",
             severity=Severity.WARNING,
         )
 
@@ -86,7 +86,7 @@ def _check_sbd_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
             f"'{devices[0].id}' is an SBD device, but sbd is not {missing_state} on this node",
             devices[0].resource.id_at,
             (Note(state, "this node"),),
-            why="this node does not read the message that fences it",
+            why="this node will not read its fencing message from the SBD disk",
             about=(thing.unit("sbd"),),
         )
     elif timeout is not None:

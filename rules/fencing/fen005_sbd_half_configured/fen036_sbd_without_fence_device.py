@@ -62,5 +62,5 @@ def sbd_without_fence_device(
         yield Finding(
             f"SBD_DEVICE is set, but the cluster has no SBD fence device{remark}",
             disks.at,
-            why="nothing writes the message that fences a node: add a device with external/sbd or fence_sbd",
+            why="nothing will write fencing messages to the SBD disk. Add a device with external/sbd or fence_sbd",
         )

@@ -78,5 +78,5 @@ def sbd_without_disk(
             ),
             devices[0].resource.id_at,
             () if disk_setting is None else (Note(disk_setting.at, "here"),),
-            why="the sbd service watches no disk and reads no messages",
+            why="the sbd service does not watch any disk, so it will not receive fencing messages",
         )

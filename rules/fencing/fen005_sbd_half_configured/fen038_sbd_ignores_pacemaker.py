@@ -70,5 +70,5 @@ def sbd_ignores_pacemaker(
         yield Finding(
             f"SBD_PACEMAKER is '{variable.value}'",
             variable.at,
-            why="SBD does not watch Pacemaker: a node that has lost the cluster is not reset",
+            why="SBD does not monitor Pacemaker, so a node that is cut off from the cluster will not be reset",
         )

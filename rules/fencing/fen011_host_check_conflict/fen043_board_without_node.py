@@ -57,9 +57,9 @@ def board_without_node(pacemaker: Pacemaker) -> Findings:
     ]
     if boards and not pacemaker.fencing_levels and len(pacemaker.members) > 1:
         yield Finding(
-            f"'{boards[0].id}' controls only one machine but does not say which node that is",
+            f"'{boards[0].id}' controls only one machine but does not specify which node that is",
             boards[0].resource.id_at,
             tuple(Occurrence(board.resource.id_at, "this one, too") for board in boards[1:]),
-            why="the fencer uses it for every node, and resets the wrong machine",
+            why="the fencer will use this device for every node, and can reset the wrong machine",
             fix=fix("add pcmk_host_list with the name of that node"),
         )

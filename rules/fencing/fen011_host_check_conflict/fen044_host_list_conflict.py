@@ -52,7 +52,7 @@ def _check_device(device: FenceDevice) -> Findings:
         yield Finding(
             f"'{device.id}': pcmk_host_check={check.value} requires pcmk_host_list or pcmk_host_map",
             check.at,
-            why="without a list the device fences no node",
+            why="without a list, the device cannot fence any node",
             severity=Severity.ERROR,
         )
     elif mode == "dynamic-list" and check is not None and device.param("pcmk_host_list"):

@@ -59,7 +59,7 @@ def _action_finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Find
         why, severity = "the fencer ignores it and chooses the action itself", Severity.INFO
     elif value == "off":
         why, severity = (
-            "nodes are also switched off where the cluster wants a reboot",
+            "nodes will be powered off even when the cluster requests a reboot",
             Severity.WARNING,
         )
     else:

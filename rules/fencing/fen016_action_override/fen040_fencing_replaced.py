@@ -45,5 +45,5 @@ def fencing_replaced(pacemaker: Pacemaker) -> Findings:
                 yield Finding(
                     f"{name} of '{device.id}' is '{setting.value}', which does not fence",
                     setting.at,
-                    why="a lost node keeps running, but the cluster believes that it is fenced",
+                    why="a lost node will keep running, but the cluster will consider it fenced",
                 )

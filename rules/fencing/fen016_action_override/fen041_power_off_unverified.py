@@ -49,6 +49,6 @@ def power_off_unverified(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"'{device.id}' uses method '{method.value}'",
                 method.at,
-                why="the agent does not verify that the machine was off",
+                why="the agent does not verify that the machine was powered off",
                 fix=fix("set method=onoff", set_value(method.pair, "value", "onoff")),
             )

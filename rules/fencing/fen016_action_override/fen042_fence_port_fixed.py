@@ -49,6 +49,6 @@ def fence_port_fixed(pacemaker: Pacemaker) -> Findings:
             yield Finding(
                 f"'{device.id}': {name} '{port.value}' overrides pcmk_host_map",
                 port.at,
-                why=f"whichever node must be fenced, the agent switches '{port.value}'",
+                why=f"whichever node must be fenced, the agent will act on '{port.value}'",
                 fix=fix(f"remove {name}", remove_pair(port)),
             )

@@ -60,7 +60,7 @@ from . import (
     "FEN030",
     severity=Severity.ERROR,
     causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
-    advice="load the watchdog driver of this machine, now and at boot",
+    advice="load this machine's watchdog driver, now and at boot",
 )
 def watchdog_missing(
     watchdogs: Watchdogs, services: Services, settings: SbdFile | Unknown
@@ -73,6 +73,6 @@ def watchdog_missing(
         yield Finding(
             "sbd is enabled at boot, but this machine has no watchdog",
             at=evidence(WATCHDOG_FOLDER, "empty"),
-            why="sbd does not start, and Pacemaker does not start without it",
+            why="sbd will not start, and Pacemaker will not start without sbd",
             data=watchdogs,
         )

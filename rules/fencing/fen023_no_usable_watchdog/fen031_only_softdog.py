@@ -69,5 +69,5 @@ def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | U
         yield Finding(
             "the only watchdog is softdog, part of the kernel",
             at=evidence(f"{WATCHDOG_FOLDER}/{devices[0].name}/identity", devices[0].identity),
-            why="it cannot reset a node whose kernel hangs",
+            why="a software watchdog cannot reset a node whose kernel hangs",
         )

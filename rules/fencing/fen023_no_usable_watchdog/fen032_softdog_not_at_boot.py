@@ -81,5 +81,8 @@ def softdog_not_at_boot(
     else:
         return
     yield Finding(
-        message, at=at, why="after a reboot sbd may find no watchdog and not start", data=softdog
+        message,
+        at=at,
+        why="after a reboot, sbd may not find a watchdog and fail to start",
+        data=softdog,
     )

@@ -66,5 +66,5 @@ def watchdog_disabled(services: Services, settings: SbdFile) -> Findings:
         yield Finding(
             f"SBD_WATCHDOG_DEV is '{device.value}'",
             at=device.at,
-            why="SBD runs without a watchdog: if the node hangs, nothing resets it",
+            why="SBD runs without a watchdog, so nothing will reset the node if it hangs",
         )

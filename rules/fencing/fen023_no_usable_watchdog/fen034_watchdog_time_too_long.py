@@ -88,7 +88,7 @@ def watchdog_time_too_long(
     )
     # With a disk, SBD takes the timeout from its header, not from SBD_WATCHDOG_TIMEOUT.
     if disk is not None:
-        name, wanted = f"the watchdog time of '{disk.path}'", disk.watchdog
+        name, wanted = f"the watchdog timeout of '{disk.path}'", disk.watchdog
     elif isinstance(settings, SbdFile) and not settings.sbd.devices:
         name, wanted = "SBD_WATCHDOG_TIMEOUT", settings.sbd.watchdog_timeout // 1000
     else:
@@ -99,5 +99,5 @@ def watchdog_time_too_long(
             at=evidence(
                 f"{WATCHDOG_FOLDER}/{watchdog.name}/max_timeout", str(watchdog.max_timeout)
             ),
-            why="sbd cannot set this time",
+            why="sbd cannot set this timeout",
         )

@@ -64,7 +64,8 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
         yield Finding(
             f"firewalld, zone '{entry.zone}': {entry.entry} is {state}",
             evidence(sh("firewall-cmd {}", [*scope, "--list-all-zones"]), entry.entry),
-            why=f"it {'is lost' if entry.is_only_at_runtime else 'takes effect'} when firewalld reloads or restarts",
+            why=f"the setting will {'be lost' if entry.is_only_at_runtime else 'only take effect'}"
+            " when firewalld reloads or restarts",
             fix=guided(
                 "repeat your firewalld command with --permanent"
                 if entry.is_only_at_runtime

@@ -81,7 +81,7 @@ def blocked_after_reboot(
         yield Finding(
             f"after a reboot {obstacle_message(obstacle)}",
             evidence(" and ".join(boot.files), obstacle.text),
-            why=f"at boot {boot.unit} loads other rules than the active ones",
+            why=f"at boot, {boot.unit} loads rules that differ from the active ones",
             fix=guided("add the missing rule to that file"),
             data=obstacle,
         )

@@ -12,7 +12,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
 WHY_RUNS_TWICE = (
-    "a node may be considered off while it is still running, so its services could run twice"
+    "a node may be considered fenced while it is still running, so its services could run twice"
 )
 
 

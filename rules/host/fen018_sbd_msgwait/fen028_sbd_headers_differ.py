@@ -70,6 +70,6 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
                 notes=(Note(timeout_evidence(first, names[0]), "the first disk"),),
                 why=WHY_RUNS_TWICE
                 if may_run_twice
-                else "a node uses the timeouts of the first disk that it can read",
+                else "a node uses the timeouts from the first disk that it can read",
                 severity=None if may_run_twice else Severity.WARNING,
             )

@@ -62,6 +62,6 @@ def sbd_msgwait_short(disks: SbdDisks) -> Findings:
                 ),
                 why=WHY_RUNS_TWICE
                 if may_run_twice
-                else "too little margin: msgwait should be at least twice the watchdog timeout",
+                else "the margin is too small. msgwait should be at least twice the watchdog timeout",
                 severity=None if may_run_twice else Severity.WARNING,
             )

@@ -76,7 +76,7 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
                 fix=guided(
                     f"give {route.source} the netmask of its network, or add the route"
                     if host_mask
-                    else "remove what forbids it: see 'ip route' and 'ip rule'"
+                    else "remove the route or rule that blocks it: see 'ip route' and 'ip rule'"
                     if route.forbidden
                     else "bring up the interface, or add the route"
                 ),

@@ -76,7 +76,7 @@ def wrong_interface(
             why=f"rp_filter of {route.expected_interface} is strict: the host drops the packets from that node"
             # rp_filter exists only for IPv4.
             if strict and ":" not in route.source
-            else "they may not arrive, or only on another link",
+            else "the packets may be lost, or arrive on the wrong link",
             severity=Severity.ERROR if lost else None,
             fix=guided(
                 f"give the network of {route.interface} other addresses, or remove its route to {route.peer}"

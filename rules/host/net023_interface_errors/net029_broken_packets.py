@@ -59,7 +59,7 @@ def broken_packets(carriers: Carriers) -> Findings:
             if carrier.recent_errors.get(counter):
                 path = f"/sys/class/net/{carrier.name}/statistics/{counter}"
                 yield Finding(
-                    f"{carrier.name} {verb} {carrier.recent_errors[counter]} broken packets within"
+                    f"{carrier.name} {verb} {carrier.recent_errors[counter]} corrupt packets within"
                     f" {carriers.seconds:.1f} s{_describe_error_kinds(carrier, counter)}",
                     at=evidence(path, str(carrier.errors.get(counter, 0))),
                     why="check the cable, the speed and duplex mode of the port, and the driver",

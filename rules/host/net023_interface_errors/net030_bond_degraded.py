@@ -59,5 +59,5 @@ def bond_degraded(carriers: Carriers) -> Findings:
                 at=evidence(f"/proc/net/bonding/{bond.name}", f"Slave Interface: {down[0]}"),
                 why="if the remaining interface fails, the link will go down"
                 if len(bond.ports) - len(down) == 1
-                else "fewer interfaces can fail before the link does",
+                else "the link has less redundancy",
             )

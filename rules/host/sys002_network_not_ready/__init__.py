@@ -13,7 +13,7 @@ from hadoctor.facts.node.network_setup import LinkSetup, NetworkSetup
 from hadoctor.facts.node.services import Service, Services
 
 ONLINE_TARGET = "network-online.target"
-WHY = "after a reboot corosync may fail to start, or the node may stay alone"
+WHY = "after a reboot, corosync may fail to start, or the node may not rejoin the cluster"
 
 
 def corosync_at_boot(services: Services) -> Service | None:

@@ -61,7 +61,7 @@ def interface_not_awaited(services: Services, network: NetworkSetup) -> Findings
     for link in unawaited_links(network):
         setting = "allow-hotplug" if link.hotplug else "optional"
         yield Finding(
-            f"the boot does not wait for {link.interface}, which corosync uses ({setting})",
+            f"the boot process does not wait for {link.interface}, which corosync uses ({setting})",
             at=evidence(link.origin, link.line),
             why=WHY,
             fix=guided(f"auto {link.interface}" if link.hotplug else "remove `optional: true`"),

@@ -72,7 +72,7 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
         ]
         if names and unit not in network.wait_online_units:
             yield Finding(
-                f"the boot does not wait for {listed(names)}: {unit} is disabled",
+                f"the boot process does not wait for {listed(names)}: {unit} is disabled",
                 at=evidence(sh("systemctl is-enabled -- {}", unit), "disabled"),
                 why=WHY,
                 fix=guided(sh("systemctl enable -- {}", unit)),

@@ -57,7 +57,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             f"corosync starts at boot, but pacemaker is {state}",
             at=evidence(f"{is_enabled_command(services)} corosync pacemaker", f"enabled {state}"),
             why="after a reboot, this node will join the cluster, but will not run resources",
-            fix=guided("enable both or none of them", sh("systemctl enable pacemaker")),
+            fix=guided("enable both or neither", sh("systemctl enable pacemaker")),
             about=(thing.unit("pacemaker"),),
         )
     # Pacemaker's systemd unit starts corosync, but its init script does not.
@@ -66,5 +66,5 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             "pacemaker starts at boot, but corosync, which it needs, does not",
             at=evidence(pacemaker.origin, "pacemaker"),
             why="after a reboot, neither of them will be running",
-            fix=guided("enable both or none of them"),
+            fix=guided("enable both or neither"),
         )

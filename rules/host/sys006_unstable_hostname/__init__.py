@@ -15,5 +15,5 @@ from hadoctor.model.corosync import Corosync
 def wrong_hostname_effect(corosync: Corosync | Unknown) -> tuple[Severity, str]:
     """Returns the severity of a wrong host name, and the reason for it."""
     if isinstance(corosync, Corosync) and corosync and all(node.name for node in corosync.nodes):
-        return Severity.WARNING, "agents and tools that ask for the host name get the wrong one"
+        return Severity.WARNING, "agents and tools that use the host name get the wrong one"
     return Severity.ERROR, "Pacemaker treats this host as a different node"

@@ -52,7 +52,7 @@ def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -
     ):
         severity, why = wrong_hostname_effect(corosync)
         yield Finding(
-            f"the host name changes from '{current}' to '{stored}' at the next reboot",
+            f"the host name will change from '{current}' to '{stored}' at the next reboot",
             at=evidence("/etc/hostname", stored),
             why=why,
             severity=severity,

@@ -47,7 +47,7 @@ def unit_rejected(services: Services) -> Findings:
     for unit in cluster_units(services):
         if unit.has_bad_setting and unit.active_state == "active":
             yield Finding(
-                f"systemd rejects {unit.name}.service because of a mistake in its files",
+                f"systemd rejects {unit.name}.service because of an error in its unit files",
                 at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the daemon keeps running, but will not start again",
                 fix=guided(unit.repair_advice),

@@ -49,9 +49,9 @@ def unit_not_reloaded(services: Services) -> Findings:
     for unit in cluster_units(services):
         if unit.needs_daemon_reload:
             yield Finding(
-                f"systemd has not loaded the changed files of {unit.name}.service",
+                f"systemd has not loaded the changed unit files of {unit.name}.service",
                 at=evidence(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),
-                why="the changes take effect only after a daemon-reload or a reboot",
+                why="the changes will only take effect after a daemon-reload or a reboot",
                 fix=guided(sh("systemctl daemon-reload")),
                 data=StaleUnit(unit.name),
             )

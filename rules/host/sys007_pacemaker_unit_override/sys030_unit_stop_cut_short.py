@@ -61,7 +61,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
                 at=evidence(files[0], f"{name}={value}"),
                 why=why,
                 severity=severity,
-                fix=guided("use the value of the package"),
+                fix=guided("use the value from the packaged unit file"),
                 data=UnitSetting(unit.name, name),
             )
 
@@ -69,11 +69,11 @@ def unit_stop_cut_short(services: Services) -> Findings:
 def _harmful_settings(unit: Service) -> Iterator[tuple[str, str, str, Severity]]:
     """Yields the name, value, consequence and severity of each setting that cuts the stop short."""
     if unit.kill_mode not in ("process", "none", ""):
-        why = "if the service is stopped, systemd also kills the processes of resources"
+        why = "if the service is stopped, systemd will also kill the resources' processes"
         yield "KillMode", unit.kill_mode, why, Severity.ERROR
     if unit.send_sigkill:
         why = "systemd may kill Pacemaker while it is stopping resources, which then keep running"
         yield "SendSIGKILL", "yes", why, Severity.ERROR
     if unit.stop_seconds is not None and unit.stop_seconds < MIN_STOP_SECONDS:
-        why = "resources may take longer to stop"
+        why = "resources may need longer than this timeout to stop"
         yield "TimeoutStopSec", f"{unit.stop_seconds:g}", why, Severity.WARNING

@@ -61,7 +61,7 @@ match counts."""
     | Condition.PACEMAKER_DOWN
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
-    advice="delete or move files there, but none of the cluster's in /var/lib and no /dev/shm/qb-*",
+    advice="delete or move files there, but do not touch the cluster's files in /var/lib or /dev/shm/qb-*",
 )
 def file_system_full(storage: Storage) -> Findings:
     for space in storage.file_systems:

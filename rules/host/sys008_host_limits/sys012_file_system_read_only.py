@@ -57,6 +57,6 @@ def file_system_read_only(storage: Storage) -> Findings:
             yield Finding(
                 f"{space.path} is read-only",
                 at=evidence("/proc/self/mountinfo", f"{space.mount} ro"),
-                why="the daemons cannot write there, so they do not start, or exit",
+                why="the daemons cannot write there, so they will exit or fail to start",
                 about=(file(space.path),),
             )

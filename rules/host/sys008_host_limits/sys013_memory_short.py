@@ -39,7 +39,9 @@ from hadoctor.rule import Condition, Findings, When, rule
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=Condition.RESOURCE_DOWN | Condition.DAEMON_KILLED,
-    advice=in_order("find out what uses it", sh("ps -eo rss,pid,comm --sort=-rss | head")),
+    advice=in_order(
+        "find out what is using the memory", sh("ps -eo rss,pid,comm --sort=-rss | head")
+    ),
 )
 def memory_short(memory: Memory) -> Findings:
     # Less than 2% is reported.
@@ -47,5 +49,5 @@ def memory_short(memory: Memory) -> Findings:
         yield Finding(
             f"only {format_bytes(memory.available)} of {format_bytes(memory.total)} of memory is available",
             at=evidence("/proc/meminfo", f"MemAvailable: {memory.available // 1024} kB"),
-            why="the kernel may kill a cluster daemon, and then the node is fenced",
+            why="the kernel may kill a cluster daemon, and the node will then be fenced",
         )

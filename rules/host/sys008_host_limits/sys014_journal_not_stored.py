@@ -41,5 +41,5 @@ def journal_not_stored(journal: LogStorage) -> Findings:
             at=evidence(journal.origin or "/var/log/journal", journal.line),
             why="after a node is fenced, its logs will be gone",
             severity=Severity.WARNING if journal.storage != "auto" else Severity.INFO,
-            fix=guided("Storage=persistent in /etc/systemd/journald.conf"),
+            fix=guided("set Storage=persistent in /etc/systemd/journald.conf"),
         )

@@ -45,7 +45,7 @@ from hadoctor.thing import file
     | Condition.PACEMAKER_DOWN
     | Condition.PACEMAKER_FAILING
     | Condition.RESOURCE_DOWN,
-    advice="create it with the owner and mode of the package",
+    advice="create it with the owner and mode that the package sets",
 )
 def folder_missing(files: ClusterFiles) -> Findings:
     if files.missing:
@@ -59,7 +59,7 @@ def folder_missing(files: ClusterFiles) -> Findings:
         state = files.get(path)
         if state is not None and state.kind not in ("folder", "link"):
             yield Finding(
-                f"{path} is not a folder",
+                f"{path} is not a directory",
                 at=evidence(sh("ls -ld -- {}", path), state.ls_line),
                 why="corosync does not start",
                 about=(file(path),),

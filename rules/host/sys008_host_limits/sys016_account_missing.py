@@ -65,5 +65,5 @@ def account_missing(files: ClusterFiles) -> Findings:
         yield Finding(
             f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing",
             at=evidence("/etc/passwd"),
-            why="Pacemaker's daemons run as hacluster, and do not start",
+            why="Pacemaker's daemons run as hacluster, so they cannot start",
         )

@@ -64,9 +64,7 @@ def folder_closed(files: ClusterFiles) -> Findings:
             why = "Pacemaker's daemons run as hacluster, and cannot access their files"
             yield access_denied_finding(state, "enter", why, "0750", owner, Severity.ERROR)
         elif state.path.startswith(f"{PACEMAKER_STATE_FOLDER}/") and not hacluster_can_write(state):
-            why = (
-                "Pacemaker's daemons run as hacluster: they do not start, or cannot store anything"
-            )
+            why = "Pacemaker's daemons run as hacluster, so they will fail to start or to save their data"
             holds_cib = state.path == f"{PACEMAKER_STATE_FOLDER}/cib"
             severity = Severity.ERROR if holds_cib else Severity.WARNING
             yield access_denied_finding(state, "write to", why, "0750", owner, severity)

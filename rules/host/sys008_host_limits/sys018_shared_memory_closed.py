@@ -47,7 +47,7 @@ from . import access_denied_finding, hacluster_can_write
 )
 def shared_memory_closed(files: ClusterFiles) -> Findings:
     if files.shared_memory is not None and not hacluster_can_write(files.shared_memory):
-        why = "Pacemaker's daemons run as hacluster, and no program can connect to those that start now"
+        why = "Pacemaker's daemons run as hacluster, so clients cannot connect to a daemon that starts now"
         yield access_denied_finding(
             files.shared_memory, "write to", why, "1777", "root:root", Severity.ERROR
         )

@@ -57,7 +57,7 @@ def stored_cib_ignored(files: ClusterFiles) -> Findings:
             and not owner_deleted
             and not _is_accepted(state)
         ):
-            why = "Pacemaker starts without its configuration, or does not start"
+            why = "Pacemaker will start without its configuration, or fail to start"
             yield access_denied_finding(
                 state, "use", why, "0600", "hacluster:haclient", Severity.ERROR
             )

@@ -84,7 +84,7 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
                 f"the cluster name '{cluster.name}' is also used by the cluster of '{other.paths[0]}'",
                 at=entry.span,
                 notes=(Note(other_entry.span, "the other cluster"),),
-                why="a qnetd server considers both as one cluster"
+                why="a qnetd server will treat both as one cluster"
                 if both_use_qnetd
                 else "udp derives the multicast address from the name"
                 if serious

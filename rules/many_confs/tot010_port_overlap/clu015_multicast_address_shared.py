@@ -94,7 +94,7 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
                 notes=(
                     Note(earlier_claim.at, f"{earlier_cluster.label}, port {earlier_claim.port}"),
                 ),
-                why="in one network, each cluster receives the other's messages; udp also uses the port"
-                " below",
+                why="on the same network, each cluster will receive the other's messages (udp also"
+                " uses mcastport - 1)",
                 fix=guided("use different ports or addresses"),
             )

@@ -119,8 +119,7 @@ def address_not_on_host(
             *repetition_notes([entry.span for entry in non_local], "here too"),
         ),
         why="the link will never come up",
-        fix=corrections.address_fix(non_local[0])
-        or guided("use the address of this node on that link"),
+        fix=corrections.address_fix(non_local[0]) or guided("use this node's address on that link"),
         about=links(
             *(link for link, entry in candidates[0].addresses.items() if entry in non_local)
         ),
@@ -149,7 +148,7 @@ def _check_on_host(
             continue
         if no_ipv6 and literal.family == 6:
             yield Finding(
-                f"IPv6 is switched off, so this host lacks {entry.pair.key}"
+                f"IPv6 is disabled, so this host does not have {entry.pair.key}"
                 f" {format_address(entry.text, literal)}",
                 at=entry.span,
                 why="the link will never come up",
@@ -222,7 +221,7 @@ def _why_not_applied(stored: UnappliedAddress, interfaces: Interfaces) -> tuple[
     if name and device is None:
         return (
             f"its interface {name} does not exist",
-            f"see whether it was renamed or removed (ip link), and correct {stored.path}",
+            f"check whether the interface was renamed or removed (ip link), and correct {stored.path}",
         )
     if device and "NO-CARRIER" in device.flags:
         return f"its interface {name} has no carrier", "check the cable and the switch"
@@ -249,7 +248,10 @@ def _advise_host_or_file(listed_address: IpLiteral, same_network: list[HostAddre
             f"give this host the address {listed_address}, or correct it in the file on all nodes"
         )
     if same_network[0].dynamic:
-        return f"set {listed_address} as a fixed address of {same_network[0].interface}, or reserve it on the DHCP server"
+        return (
+            f"set {listed_address} as a static address on {same_network[0].interface},"
+            " or reserve it on the DHCP server"
+        )
     other = f"{same_network[0].literal} on {same_network[0].interface}"
     return f"if {other} is right, correct the file on all nodes; if not, give this host {listed_address}"
 

@@ -46,7 +46,8 @@ HARMLESS_AGENTS = frozenset(
 )
 """Agents whose resource may run twice without harm."""
 WHY_HIDDEN_STOP = (
-    "a failed stop counts as done: the resource starts elsewhere while it still runs here"
+    "a failed stop is treated as successful,"
+    " so the resource will start on another node while it is still running here"
 )
 
 
@@ -62,7 +63,9 @@ WHY_HIDDEN_STOP = (
 def failure_ignored(pacemaker: PacemakerResources) -> Findings:
     default = pacemaker.op_defaults.get("on-fail")
     if default is not None and (default.value or "").lower() in IGNORE_VALUES:
-        message = f"op_defaults: on-fail '{default.value}' hides every failure, also of stop"
+        message = (
+            f"op_defaults: on-fail '{default.value}' hides every failure, including a failed stop"
+        )
         yield Finding(message, default.at, why=WHY_HIDDEN_STOP)
     for resource, operation, text in operations_with_on_fail(pacemaker):
         name, severity, why = operation.name, Severity.WARNING, WHY_HIDDEN_STOP
@@ -72,7 +75,7 @@ def failure_ignored(pacemaker: PacemakerResources) -> Findings:
             if resource.agent is not None and resource.agent.type not in HARMLESS_AGENTS:
                 severity = Severity.ERROR
         elif name in ("start", "monitor") and loses_data_if_run_twice(resource):
-            why = "the cluster continues as if it had worked"
+            why = "the cluster will continue as if the operation had succeeded"
         else:
             continue
         yield Finding(

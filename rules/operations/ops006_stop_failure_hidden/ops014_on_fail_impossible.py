@@ -58,7 +58,7 @@ def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
             why = "Pacemaker uses the default instead"
         elif value == "fence" and pacemaker.is_fencing_enabled is False:
             problem = f"of {name} requires fencing, which is off"
-            why = "Pacemaker uses 'stop' instead: the resource stays stopped"
+            why = "Pacemaker uses 'stop' instead, so the resource will stay stopped after a failure"
             # With a fence device, or in one step of several, a later step may well turn fencing on.
             if pacemaker.fence_devices or is_numbered_step(pacemaker.source.file.name):
                 reach = Reach.FILE

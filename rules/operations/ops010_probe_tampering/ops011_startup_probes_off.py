@@ -44,7 +44,7 @@ def startup_probes_off(pacemaker: PacemakerResources) -> Findings:
         return
     if not pacemaker.properties.depends_on_rule(PROPERTY):
         yield Finding(
-            f"{PROPERTY} is '{setting.value}': the cluster does not check what already runs on a node",
+            f"{PROPERTY} is '{setting.value}': the cluster does not check what is already running on a node",
             setting.at,
             why="a service that was started manually can be started again on another node",
             fix=fix(f"remove {PROPERTY}", remove_pair(setting)),

@@ -53,5 +53,5 @@ def first_monitor_delayed(pacemaker: PacemakerResources) -> Findings:
                 Occurrence(monitor.place("start-delay"), f"'{owner.id}'")
                 for owner, monitor in others
             ),
-            why="the cluster notices an unsuccessful start that much later",
+            why="if the service does not come up, the cluster will only notice after this delay",
         )

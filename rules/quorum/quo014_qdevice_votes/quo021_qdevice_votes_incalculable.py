@@ -62,10 +62,10 @@ def qdevice_votes_incalculable(corosync: Corosync) -> Findings:
     expected = qdevice.expected
     reason = f"expected_votes is {expected.text}" if expected else "not every node has one vote"
     yield Finding(
-        f"the votes of the quorum device are not set, but {reason}",
+        f"the quorum device's votes are not set, but {reason}",
         at=qdevice.place.span,
         notes=(Note(expected.span, "expected_votes"),) if expected else uneven_vote_notes(corosync),
-        why="corosync cannot calculate the votes of the device and doesn't start",
+        why="corosync cannot calculate the device's votes and will not start",
         blocks=Blocks.START,
         # ffsplit accepts only one vote. For lms, an administrator has to work out the number.
         fix=one_vote_fix(corosync, Applicability.SAFE) if qdevice.algorithm == "ffsplit" else None,

@@ -68,6 +68,6 @@ def qdevice_starves_nodes(corosync: Corosync) -> Findings:
         notes=(Note(qdevice.votes_entry.span, "the votes of the device"),)
         if qdevice.votes_entry
         else (),
-        why="fewer than 2 votes remain for the nodes, and corosync doesn't start",
+        why="fewer than 2 votes remain for the nodes, so corosync will not start",
         blocks=Blocks.START,
     )

@@ -75,7 +75,7 @@ def lms_device_votes(corosync: Corosync) -> Findings:
         f"the quorum device has votes: {votes.device_votes or 0}, but {qdevice.algorithm} requires {needed}"
         " (one less than all nodes together)",
         at=qdevice.votes_entry.span,
-        why="the last node loses quorum, or the device outvotes all nodes",
+        why="with fewer votes, the last node will lose quorum. With more, the device will outvote all nodes",
         fix=Fix("let corosync calculate the votes", edits, Applicability.UNSAFE)
         if calculable
         else None,

@@ -62,7 +62,7 @@ def qdevice_outvotes_nodes(corosync: Corosync) -> Findings:
     reported_elsewhere = qdevice.is_lms or (qdevice.algorithm == "ffsplit" and device_votes != 1)
     if device_votes and device_votes >= node_votes and not reported_elsewhere:
         yield Finding(
-            f"the quorum device has votes: {device_votes}, but all nodes together only {node_votes}",
+            f"the quorum device has votes: {device_votes}, but all nodes together have only {node_votes}",
             at=qdevice.votes_entry.span,
-            why="without the device the nodes have no quorum, even if all are online",
+            why="if the device is unavailable, the nodes will lose quorum, even if they are all online",
         )

@@ -49,5 +49,5 @@ def remote_node_inside(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             yield Finding(
                 f"remote node connection '{resource.id}' cannot be in a {parent.kind} ('{parent.id}')",
                 resource.id_at,
-                why="the scheduler cannot place it: the remote node never joins the cluster",
+                why="the scheduler cannot place the connection, so the remote node will never join the cluster",
             )

@@ -52,7 +52,7 @@ def unstable_device_name(pacemaker: Pacemaker) -> Findings:
         ):
             seen.add(setting_text(device))
             yield Finding(
-                f"'{resource.id}': '{device.value}' can be another disk after a reboot",
+                f"'{resource.id}': '{device.value}' may refer to a different disk after a reboot",
                 device.at,
-                why="the kernel names disks in the order it finds them; /dev/disk/by-id is stable",
+                why="the kernel names disks in the order it detects them. The names in /dev/disk/by-id are stable",
             )

@@ -79,7 +79,7 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
                 f"'{resource.id}' is on '{device.value}' but has no colocation with the promoted DRBD",
                 device.at,
                 (Note(disks[0].id_at, "the DRBD resource"),),
-                why="it can start on a node where the device is not writable",
+                why="the file system can start on a node where the device is not writable",
                 severity=None if pacemaker.is_complete else Severity.WARNING,
                 fix=fix(
                     "add a colocation with the promoted clone, and an order that promotes it first"

@@ -65,7 +65,7 @@ def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findi
             conflict.message,
             conflict.resource.agent_at,
             (Note(evidence(unit or FSTAB, conflict.mount.text), "mounts it at boot"),),
-            "a booting node will mount it even if another node has it mounted",
+            "a node will mount the file system at boot even if another node has it mounted",
             severity=Severity.WARNING if conflict.resource.clone else None,
             fix=guided(prefixed("on every node: ", remedy)),
             data=conflict,

@@ -298,7 +298,7 @@ def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unc
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
             tuple(Occurrence(other, "another one") for other in others[: _MAX_LISTED - 1]),
-            why=f"nothing replaces {'them' if others else 'it'} when the file is loaded",
+            why="placeholders are not replaced when the file is loaded",
             fix=guided(
                 "replace them with the real values" if others else "replace it with the real value"
             ),
