@@ -9,15 +9,15 @@ turned quotes into typographic ones, a backslash at the end of a line got lost, 
 there is a comment between continued lines. Such a comment ends the statement, and the rest becomes a
 statement of its own.
 
-If the whole text is affected (UTF-16, colours, line numbers, a template), one finding names the cause. In a
-shell script, `$role` and `#uname` need a backslash, or they never reach the crm shell. A blank
-after a backslash, CRLF or a typographic dash also keeps a script from running as it was meant.
+If the whole text is affected (UTF-16, colours, line numbers, a template), one finding shows the cause. In a
+shell script, `$role` and `#uname` need a backslash, or they never reach the crm shell. A space after a
+backslash, CRLF or a typographic dash also prevents a script from running as intended.
 
 In scripts and playbooks, a misspelt command such as `crm resource migarte` is reported too.
 
 ## When to ignore it
 
-Never: the shell stores nothing of the file.
+Never: the shell does not store any part of the file.
 
 ## Bad
 

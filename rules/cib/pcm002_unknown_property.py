@@ -1,15 +1,15 @@
 """# PCM002 unknown-property
 
-Pacemaker does not know this cluster property.
+Pacemaker does not recognize this cluster property.
 
 ## Why
 
-Pacemaker stores any name, but reads only those that it knows. The setting silently keeps its default: with
-`no-quorom-policy=freeze` resources stop without quorum. A meta attribute such as `resource-stickiness`
-belongs in `rsc_defaults`, one of operations in `op_defaults`.
+Pacemaker stores any name, but only reads the names that it supports. The setting silently keeps its default:
+with `no-quorom-policy=freeze` resources stop without quorum. A meta attribute such as `resource-stickiness`
+belongs in `rsc_defaults`, and an operation option in `op_defaults`.
 
-Agents such as SAPHanaSR, mysql and redis keep notes in properties. So this rule does not report names with an
-underscore, and sets without any known name, unless they resemble a known property.
+Agents such as SAPHanaSR, mysql and redis store their state in properties. So this rule does not report names
+with an underscore, and sets without any known name, unless they resemble a known property.
 
 ## When to ignore it
 

@@ -4,18 +4,17 @@ The stored configuration keeps the cluster or a node in maintenance, or stops al
 
 ## Why
 
-In maintenance mode Pacemaker does not start, stop or monitor anything. A failed service stays down, and no
-node takes over the services of a lost one. `stop-all-resources` keeps everything down. These switches are
-meant for the duration of some work. Only the person who set them will unset them, and the cluster looks
-healthy in the meantime.
+In maintenance mode Pacemaker does not start, stop or monitor anything. A failed service stays down, and no node
+takes over the services of a lost one. `stop-all-resources` keeps everything down. These settings are meant to
+be temporary. Only the person who set them will unset them, and the cluster looks healthy in the meantime.
 
 ## When to ignore it
 
-During the work. A configuration that is kept in a file should not contain them.
+During maintenance. A configuration that is kept in a file should not contain them.
 
-On a node, `diagnose` shows who set the setting and when. However old it is, a repair ends it only if you
-select or confirm that repair. Resources may start or move when maintenance ends, because their monitors were
-off.
+On a node, `diagnose` shows who set the setting and when. However old that change is, hadoctor only reverts it
+if you select or confirm the repair. Resources may start or move when maintenance ends, because their monitors
+were off.
 
 ## Bad
 

@@ -4,16 +4,16 @@ A node is permanently in standby.
 
 ## Why
 
-`crm node standby` and `pcs node standby` set an attribute that survives reboots. They are the usual way to
-test a failover. If you forget `online` afterwards, the cluster has one node less, and you find out when the
-other one fails. If no node is left, nothing runs at all.
+`crm node standby` and `pcs node standby` set an attribute that survives reboots. They are the usual way to test
+a failover. If you forget `online` afterwards, the cluster has one node fewer, and you will only find out when
+another node fails. If no node is left, nothing runs at all.
 
 ## When to ignore it
 
 For a node that should only vote and never run anything, or during work on it.
 
-On a node, `diagnose` shows who set the standby and when. However old it is, a repair ends it only if you
-select or confirm that repair.
+On a node, `diagnose` shows who set the standby and when. However old that change is, hadoctor only reverts it
+if you select or confirm the repair.
 
 ## Bad
 

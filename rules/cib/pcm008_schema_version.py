@@ -1,6 +1,6 @@
 """# PCM008 schema-version
 
-The CIB has no schema, an old one, or one that the target does not know.
+The CIB has no schema, an old one, or one that the target version does not support.
 
 ## Why
 

@@ -1,6 +1,6 @@
 """# PCM009 feature-set-too-new
 
-A later version of Pacemaker than the target wrote this CIB.
+This CIB was written by a newer version of Pacemaker than the target.
 
 ## Why
 

@@ -4,22 +4,21 @@ The cluster continues without quorum.
 
 ## Why
 
-A partition without quorum keeps its resources, starts the other partition's resources, and fences it if it
-can.
+A partition without quorum keeps its resources, starts the other partition's resources, and fences it if it can.
 With fencing, a node that starts alone fences the healthy ones, as `wait_for_all` can only make it wait for
-quorum. Without fencing, everything runs twice. This setting is advice for two nodes from before corosync 2.
-With votequorum's `two_node: 1`, the survivor of a pair keeps its quorum without this setting.
+quorum. Without fencing, everything runs twice. Guides recommended this setting for two-node clusters before
+corosync 2. With votequorum's `two_node: 1`, the survivor of a pair keeps its quorum without this setting.
 
-**With `two_node`, a node that boots alone waits for the other** (`wait_for_all`), as after a power cut. Only this
-setting lets it start the services at once. Without it, check that the other node is off, and end the wait by
-hand: `hadoctor diagnose --fix` prints how.
+**With `two_node`, a node that boots alone waits for the other** (`wait_for_all`), as after a power cut. Only
+this setting lets it start the services at once. Without it, check that the other node is off, and cancel the
+wait manually. `hadoctor diagnose --fix` prints the commands.
 
-When you remove the setting, a partition without quorum stops its resources. So first check that there is
-quorum (`corosync-quorumtool`). With two nodes and neither `two_node` nor a quorum device, losing one node
-stops the other. So `--fix` leaves the setting there, and also if it does not see their corosync.conf.
+When you remove the setting, a partition without quorum stops its resources. So first check that there is quorum
+(`corosync-quorumtool`). With two nodes and neither `two_node` nor a quorum device, losing one node stops the
+other. `--fix` keeps the setting in such a cluster, and also if it cannot read the cluster's corosync.conf.
 
 The finding is an error with three or more nodes, with `two_node`, and with a quorum device. For a single-node
-cluster it is for information. Without fencing it is a part of FEN027.
+cluster the finding is informational. If fencing is disabled, FEN027 reports the setting instead.
 
 ## When to ignore it
 

@@ -10,7 +10,7 @@ letters, digits, `_`, `.` and `-`.
 
 ## When to ignore it
 
-Never: nothing of the file is stored.
+Never: no part of the file is stored.
 
 ## Bad
 

@@ -4,8 +4,8 @@ The policy for a lost quorum or ticket requires fencing, but fencing is off.
 
 ## Why
 
-`no-quorum-policy=suicide` (also called `fence` since Pacemaker 2.1.9) and `loss-policy=fence` of a ticket
-fence nodes. If fencing is off, Pacemaker uses `stop` instead. Versions before 2.1.9 do not know
+`no-quorum-policy=suicide` (also called `fence` since Pacemaker 2.1.9) and `loss-policy=fence` of a ticket fence
+nodes. If fencing is off, Pacemaker uses `stop` instead. Versions before 2.1.9 do not support
 `no-quorum-policy=fence`, and also use `stop`.
 
 ## When to ignore it

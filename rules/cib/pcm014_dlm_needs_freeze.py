@@ -4,14 +4,14 @@ The cluster has a distributed lock manager (DLM), but no-quorum-policy is not `f
 
 ## Why
 
-Stopping a GFS2 file system requires its locks, and the DLM grants none without quorum. With the default
-`stop`, a node that lost quorum hangs while it unmounts, and the other nodes fence it or wait for it. With
-`freeze` resources stay as they are until quorum returns. For OCFS2, lvmlockd and clustered RAID the finding
-is for information.
+Stopping a GFS2 file system requires its locks, and the DLM grants none without quorum. With the default `stop`,
+a node that lost quorum hangs while it unmounts, and the other nodes fence it or wait for it. With `freeze`
+resources stay as they are until quorum returns. For OCFS2, lvmlockd and clustered RAID the finding is
+informational.
 
 ## When to ignore it
 
-With two nodes and `two_node: 1`, as quorum is never lost there.
+With two nodes and `two_node: 1`, because such a cluster never loses quorum.
 
 ## Bad
 

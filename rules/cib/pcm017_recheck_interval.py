@@ -5,9 +5,9 @@ The cluster never checks time-based settings, or checks them very often.
 ## Why
 
 Pacemaker evaluates rules with dates and expired failures when something happens, and at least once per
-`cluster-recheck-interval`. With 0 that never happens by itself: a resource stays banned long after its
-failure-timeout, and a rule for the night waits for the next event. With less than a minute the cluster
-computes all day for nothing: since Pacemaker 2.0.3 it knows when the next failure expires.
+`cluster-recheck-interval`. With 0, there is no periodic check: a resource stays banned long after its
+failure-timeout, and a rule for the night waits for the next event. An interval below a minute only adds load,
+because Pacemaker 2.0.3 and later schedule a check for the time when the next failure expires.
 
 ## When to ignore it
 

@@ -7,7 +7,7 @@ A cluster property has a name from another version, or will be removed.
 Pacemaker 3.0.2 renamed the `stonith-*` properties to `fencing-*`. Earlier versions silently ignore the new
 names: `fencing-enabled=false` leaves fencing on, and `fencing-timeout` keeps the default. That is an error.
 3.0.2 reads both names, the new one first. Its crm_verify exits with 78 for the old names, and for some
-properties that will be dropped. That finding is for information, for the time when every node has 3.0.2.
+properties that will be dropped. That finding is informational: rename the properties once every node has 3.0.2.
 
 ## When to ignore it
 

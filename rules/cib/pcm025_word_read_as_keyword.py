@@ -1,6 +1,6 @@
 """# PCM025 word-read-as-keyword
 
-The shell misreads this word: its beginning as a keyword, or an option of pcs as a name.
+The crm shell misreads this word. It reads its first letters as a keyword, or a pcs option as a name.
 
 ## Why
 
@@ -8,7 +8,7 @@ Where `params`, `meta`, `op_params` or `attributes` are possible, the shell chec
 `metadata=x` starts a list of meta attributes, and `data=x` is silently dropped. So the intended parameter is
 not set.
 
-The shell also accepts an option of pcs, such as `--group web`. It stores both words as names without a value,
+The shell also accepts a pcs option, such as `--group web`. It stores both words as names without a value,
 and creates no group.
 
 ## When to ignore it

@@ -5,7 +5,7 @@ The crm shell garbles a character of a value.
 ## Why
 
 The shell stores each non-ASCII character as the text of its number: `müller` becomes `m&#252;ller`. The agent
-gets that text, so a fence device cannot log in. A tab becomes blanks. `crm configure show` and the CIB then
+gets that text, so a fence device cannot log in. A tab becomes spaces. `crm configure show` and the CIB then
 contain the garbled text.
 
 ## When to ignore it

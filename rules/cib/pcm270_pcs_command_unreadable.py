@@ -4,14 +4,14 @@ pcs rejects the words or options of this command, or the shell cuts it off.
 
 ## Why
 
-pcs prints its usage and changes nothing. A script without `set -e` goes on, so the cluster is left without
+pcs prints its usage and changes nothing. A script without `set -e` continues, so the cluster is left without
 the resource or constraint.
 
-In a rule, `#uname` needs a backslash or quotes. Otherwise the shell takes it and the rest of the line for a
+In a rule, `#uname` needs a backslash or quotes. Otherwise the shell treats it and the rest of the line as a
 comment.
 
-A script is run as it is. A blank after a backslash ends the command, and pcs gets typographic dashes and
-quotes, no-break spaces and the CR of CRLF as parts of its arguments. One finding names each such cause.
+A script is run as it is. A space after a backslash ends the command, and pcs gets typographic dashes and
+quotes, no-break spaces and the CR of CRLF as parts of its arguments. Each such cause gets one finding.
 
 Without a target, a command is an error only if no known version accepts it. Early versions of pcs 0.9 ignore
 stray words such as `params`, so these are warnings, unless they are misspelt keywords or a second `then`, or the

@@ -9,7 +9,7 @@ Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource m
 `Master` and `Slave`, `defaults` without `update`, `constraint rule`, and commas between fence devices.
 
 Each form that the installed pcs or `--target pcs=SERIES` rejects is an error. So is a form of pcs 0.9 in a text
-whose other commands need a newer version. Otherwise one finding says which release the text was written for, and
+whose other commands need a newer version. Otherwise one finding says which version the text was written for, and
 the text is read as that version would. A text that fits an older version is only fixed with a target.
 
 ## When to ignore it

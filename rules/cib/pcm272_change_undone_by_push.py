@@ -1,6 +1,6 @@
 """# PCM272 change-undone-by-push
 
-A file is pushed that was copied from the cluster before this change.
+A later command pushes a copy of the CIB that was made before this change.
 
 ## Why
 

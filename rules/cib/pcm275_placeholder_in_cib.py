@@ -5,11 +5,11 @@ The configuration still has placeholders, such as `<ADDRESS>`, `@@SID@@` or `{na
 ## Why
 
 An id with a placeholder is rejected. A parameter is stored as it is, and the resource fails when it starts. One
-finding names all placeholders, and the other rules check the rest of the file.
+finding lists all placeholders, and the other rules check the rest of the file.
 
 In a template, script or document, placeholders are normal. There they are only listed as not checked.
 
-A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text.
+A masked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# SEC015 secret-in-cib
 
-Git has a configuration with a password, or would add it.
+Git tracks a configuration with a password, or would add it.
 
 ## Why
 
@@ -9,8 +9,8 @@ and a commit that removes it leaves it in the history. So change a password that
 you can keep it elsewhere: `cibsecret` stores it in files on the nodes that only root can read, and many fence
 agents accept `password_script`, a program that prints it.
 
-If all passwords are obviously for a demonstration, such as `secret` or `changeme`, the finding is for
-information. A row of asterisks is not reported.
+If all passwords are obviously for a demonstration, such as `secret` or `changeme`, the finding is
+informational. A row of asterisks is not reported.
 
 ## When to ignore it
 

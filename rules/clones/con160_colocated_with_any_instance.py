@@ -4,7 +4,7 @@ A resource is colocated with a promotable clone instead of its promoted instance
 
 ## Why
 
-Without a role, every node that runs an instance satisfies the colocation. An address then leads clients to
+Without a role, every node that runs an instance satisfies the colocation. A virtual IP then leads clients to
 a secondary, and a file system is mounted where DRBD is not writable. It may work by chance until the first
 takeover.
 

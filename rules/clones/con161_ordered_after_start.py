@@ -4,14 +4,14 @@ A resource runs with the promoted instance of a clone, but does not wait for the
 
 ## Why
 
-An instance is first started, then promoted. A mandatory colocation only says where a resource runs. Without an order, or
-with one that only waits for the start of the clone, it can start before the promotion: a file system then fails to mount, and an address leads clients to a database that is not
-writable yet.
+An instance is first started, then promoted. A mandatory colocation only says where a resource runs. Without an
+order, or with one that only waits for the start of the clone, it can start before the promotion: a file system
+then fails to mount, and a virtual IP leads clients to a database that is not writable yet.
 
 ## When to ignore it
 
-If the resource works before the promotion. hadoctor does not ask for an order where the vendor has none: for SAP HANA,
-for Db2 as db2cm sets it up, and for an address next to DRBD.
+If the resource works before the promotion. hadoctor does not require an order constraint where the vendor does
+not use one: for SAP HANA, for Db2 as db2cm sets it up, and for an address next to DRBD.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# CON181 no-address-with-primary
 
-An address is tied to a replicated database, but no address runs with its primary.
+A virtual IP is tied to a replicated database, but no virtual IP runs with its primary.
 
 ## Why
 

@@ -9,8 +9,8 @@ need `notify=true`. Those for SAP HANA need one instance on each node and one pr
 SAPHana also needs `clone-max=2`, which is not the default if there is a third node. RES026 checks the same
 for DRBD.
 
-The agent of Redis runs without `notify=true`, but a replica that starts before the promotion then never learns
-of its primary. That is a warning.
+The agent of Redis runs without `notify=true`, but a replica that starts before the promotion is then never told
+where the primary is. That is a warning.
 
 ## When to ignore it
 

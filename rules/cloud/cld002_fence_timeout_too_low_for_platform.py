@@ -6,7 +6,7 @@ The fence agent of a cloud platform has less time than the guides require.
 
 A cloud can take minutes to restart a machine. If the cluster gives up earlier, fencing fails and no
 resource is recovered. The guides allow 900 s on Azure, 600 s on IBM PowerVS, 300 s on Google Cloud, and 300
-s on AWS (600 s for HANA). The timeout of the device counts if it has one, otherwise `stonith-timeout`.
+s on AWS (600 s for HANA). The device's own timeout applies if it has one. Otherwise `stonith-timeout` applies.
 
 ## When to ignore it
 

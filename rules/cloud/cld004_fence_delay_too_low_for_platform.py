@@ -4,13 +4,13 @@ Two nodes have a shorter fence delay than the guides for the cloud platform set.
 
 ## Why
 
-After a network split, each node asks the cloud to restart the other. A request takes a while, so without
-enough delay both succeed. The guides set `pcmk_delay_max` to 15 s on Azure, 15 to 45 s on AWS, and 30 s on
-Google Cloud. No delay is a warning, a short one an info.
+After a network split, each node asks the cloud to restart the other. A request takes a while, so both requests
+will succeed if the delay is too short. The guides set `pcmk_delay_max` to 15 s on Azure, 15 to 45 s on AWS, and
+30 s on Google Cloud. A missing delay is reported as a warning, and a short delay as info.
 
 ## When to ignore it
 
-If a quorum device decides. Check corosync.conf together with this file, so that hadoctor sees it.
+If a quorum device breaks the tie. Check corosync.conf together with this file, so that hadoctor sees it.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# CON001 constraint-unknown-resource
 
-A constraint names a resource that does not exist.
+A constraint refers to a resource that does not exist.
 
 ## Why
 

@@ -1,6 +1,6 @@
 """# CON002 leftover-cli-constraint
 
-A constraint of `crm resource move` or `ban` was not removed.
+A constraint created by `crm resource move` or `ban` was not removed.
 
 ## Why
 
@@ -10,11 +10,10 @@ excludes a node: in a two-node cluster there is no node left for a failover.
 
 ## When to ignore it
 
-If the move should be permanent. A constraint with an end (`move vip a PT1H`) is reported only for
-information.
+If the move should be permanent. A constraint with a lifetime (`move vip a PT1H`) is only reported as info.
 
-On a node, `diagnose` shows who set the constraint and when. However old it is, a repair ends it only if you
-select or confirm that repair.
+On a node, `diagnose` shows who set the constraint and when. However old that change is, hadoctor only reverts
+it if you select or confirm the repair.
 
 ## Bad
 

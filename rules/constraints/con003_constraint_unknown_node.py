@@ -1,6 +1,6 @@
 """# CON003 constraint-unknown-node
 
-A location constraint names a node that the cluster does not have.
+A location constraint refers to a node that the cluster does not have.
 
 ## Why
 

@@ -6,15 +6,16 @@ Constraints contradict each other: a loop of orders, or resources that must be b
 
 With a loop of orders, the scheduler makes a plan that cannot be carried out: none of its resources start,
 whatever kind the orders are. A resource that is ordered after itself makes the scheduler of 2.1 abort. Groups
-count too, as their members start one after the other, and so does the reverse of a symmetrical order. Two
+count too, because their members start one after the other, and so does the reverse of a symmetrical order. Two
 resources that must be both together and apart never both run, or Pacemaker drops one of the constraints. It
-breaks a loop of colocations at some point, so it is random which resource follows which. No tool reports any
-of this.
+breaks a loop of colocations at some point, so it is random which resource follows which. No tool reports any of
+this.
 
 ## When to ignore it
 
-Perhaps you use a loop of colocations for "both or none". It does not work: only one side waits for the other.
-A loop of colocations among the members of one group is for information, because the group keeps them together anyway.
+Perhaps you use a loop of colocations for "both or none". It does not work: only one side waits for the other. A
+loop of colocations among the members of one group is only reported as info, because the group keeps them
+together anyway.
 
 ## Bad
 

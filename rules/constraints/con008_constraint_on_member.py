@@ -1,6 +1,6 @@
 """# CON008 constraint-on-member
 
-A constraint names a member of a clone, bundle or group.
+A constraint refers to a member of a clone, bundle or group.
 
 ## Why
 

@@ -5,9 +5,9 @@ ban it.
 
 ## Why
 
-Before the cluster starts a resource, it asks each node whether the resource already runs there. With
-`resource-discovery=never` it does not ask that node, so it may start a second copy. That is harmless only if
-the same constraint bans the resource from the node. With `exclusive` the resource runs only on the nodes of
+Before the cluster starts a resource, it asks each node whether the resource is already running there. With
+`resource-discovery=never` it does not ask that node, so it may start a second instance. That is harmless only
+if the same constraint bans the resource from the node. With `exclusive` the resource runs only on the nodes of
 such constraints: with -INFINITY it runs nowhere.
 
 ## When to ignore it

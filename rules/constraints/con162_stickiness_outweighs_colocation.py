@@ -5,7 +5,7 @@ The stickiness of a resource outweighs the score of its colocation.
 ## Why
 
 A running resource moves only if another node scores higher than its stickiness, and the stickiness of a
-group is the sum of its members. A weaker colocation counts when the resource starts, but never moves it.
+group is the sum of its members. A weaker colocation applies when the resource starts, but never moves it.
 Two resources that should avoid each other then stay together after a failover; one that should follow
 another stays behind.
 

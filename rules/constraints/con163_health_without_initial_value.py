@@ -4,7 +4,7 @@ A rule takes its score from a health attribute that a node does not have.
 
 ## Why
 
-Before Pacemaker 3.0, a missing attribute counts as -INFINITY: none of the resources that the rule applies
+Before Pacemaker 3.0, a missing attribute is treated as -INFINITY: none of the resources that the rule applies
 to can run on that node. Later versions skip the rule. The agent azure-events-az changes `#health-azure`
 when an event is due, so every node needs an initial value, including nodes that join later.
 

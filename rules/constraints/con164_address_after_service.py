@@ -1,13 +1,13 @@
 """# CON164 address-after-service
 
-An address starts after the service that listens on it.
+A virtual IP starts after the service that listens on it.
 
 ## Why
 
 The members of a group start in the order in which they are listed. A service that binds an address which
 the node does not have yet fails to start, and then the address is not started either. This is a warning if
 a parameter of the service names the address, or if it is an SAP instance. For web servers and databases
-whose settings are in other files, it is an info; on a node, RES028 reads those files.
+whose settings are in other files, the finding is informational. On a node, RES028 reads those files.
 
 ## When to ignore it
 

@@ -9,8 +9,8 @@ The rule gives the same result on every node. A preference has no effect, and a 
 
 ## When to ignore it
 
-If a script or an administrator sets the attribute. A ban that applies only once the attribute is set looks
-like such a switch, and is only an info.
+If a script or an administrator sets the attribute. A ban that applies only once the attribute is set looks like
+such a manual switch, and is only reported as info.
 
 ## Bad
 

@@ -5,9 +5,9 @@ A section is opened but never closed.
 ## Why
 
 Corosync counts braces. A section without its `}` swallows everything that follows. Corosync notices the
-mistake only at the end of the file: it rejects the file with `Missing closing brace` and names the last line,
+mistake only at the end of the file: it rejects the file with `Missing closing brace` and reports the last line,
 however far away the cause is. hadoctor finds the cause by the indentation. Often the brace exists, but on the
-line of a value (`mode: disabled }`), where it is a part of the value.
+line of a value (`mode: disabled }`), where it is part of the value.
 
 ## When to ignore it
 

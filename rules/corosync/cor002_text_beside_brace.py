@@ -5,10 +5,9 @@ There is text after a `{`, or before or after a `}`.
 ## Why
 
 Each line of the file is one thing: the head of a section, a key with its value, or a single `}`. Corosync
-rejects a section on one line, and a comment or comma next to a brace
-(`Extra characters after opening bracket`). On the line of a value there is no error: the brace becomes a part
-of the value, and the section stays open. Corosync 2 accepts such lines, but usually reads them differently
-than intended.
+rejects a section on one line, and a comment or comma next to a brace (`Extra characters after opening
+bracket`). On the line of a value there is no error: the brace becomes part of the value, and the section stays
+open. Corosync 2 accepts such lines, but usually reads them differently than intended.
 
 A `{` counts anywhere on a line. So this rule also reports the variables and tags of a template that was not
 filled in (`{{ address }}`, `${ADDRESS}`).

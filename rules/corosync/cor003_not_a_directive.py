@@ -4,7 +4,7 @@ A line is not the head of a section, a key with its value, a `}` or a comment.
 
 ## Why
 
-Corosync knows only these kinds of lines. It rejects a file with any other line
+Corosync only accepts these kinds of lines. It rejects a file with any other line
 (`Line is not opening or closing section or key value`). Typical causes: a `=` or nothing instead of the
 colon, a section name with its `{` on the next line, a comment that begins with `;` or `//`, or pasted text.
 Corosync 2 silently drops such a line: the setting has no effect.

@@ -5,13 +5,13 @@ There is a comment after a value.
 ## Why
 
 In corosync.conf a comment needs its own line, with `#` as its first character. After a value, the comment is
-a part of the value: corosync rejects the file if it expects a number, cannot resolve an address, does not
-know a word, and silently uses another name or path. With udp the multicast address depends on the cluster
-name, so two nodes with different comments do not find each other.
+part of the value: corosync rejects the file if it expects a number, cannot resolve an address, does not
+recognize a keyword, and silently uses a different name or path. With udp the multicast address depends on the
+cluster name, so two nodes with different comments do not find each other.
 
 ## When to ignore it
 
-If the value really contains a blank and a `#`, as the command of a heuristic may.
+If the value really contains a space and a `#`, as the command of a heuristic may.
 
 ## Bad
 

@@ -1,6 +1,6 @@
 """# COR005 unknown-key
 
-Corosync does not know this key in this section.
+Corosync does not recognize this key in this section.
 
 ## Why
 

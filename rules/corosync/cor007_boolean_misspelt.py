@@ -1,10 +1,10 @@
 """# COR007 boolean-misspelt
 
-Corosync does not know this word for this switch.
+Corosync does not accept this value for this boolean option.
 
 ## Why
 
-There is no common way to switch something on. `debug`, `timestamp`, `fileline`, `function_name` and
+Boolean options do not all accept the same values. `debug`, `timestamp`, `fileline`, `function_name` and
 `blackbox` accept `on` and `off`. `to_syslog`, `to_stderr` and `to_logfile` also accept `yes` and `no`.
 Corosync rejects the file for any other word. `broadcast`, `block_unlisted_ips`, `clear_node_high_bit` and
 `cancel_token_hold_on_retransmit` accept only `yes` and `no`; any other word silently means the default, so

@@ -6,9 +6,9 @@ The file has no node that corosync can recognize as the local one.
 
 Since corosync 3 the nodelist defines the members, with every transport. If corosync finds itself neither by
 `name` nor by `ring0_addr`, it stops with `No interfaces defined` or `No valid name found for local host`. An
-`interface` section with `bindnetaddr`, which was enough for 2.x, no longer counts. Corosync 2 needs no nodes
-if it knows its network. But with `transport: udpu` it then needs `member` sections: without them it does not
-even know itself, and never becomes ready.
+`interface` section with `bindnetaddr`, which was enough for 2.x, is no longer sufficient. Corosync 2 needs no
+nodes if it knows its network. But with `transport: udpu` it then needs `member` sections: without them it
+cannot even find the local node, and never becomes ready.
 
 ## When to ignore it
 

@@ -6,7 +6,7 @@ A node has no `nodeid`.
 
 knet does not start unless all nodes have an id. (3.0 needs only its own id, but then never sees the other
 nodes.) udp and udpu derive the id from the IPv4 address. That is a large number that changes with the
-address, and Pacemaker then treats the node as another one.
+address, and Pacemaker then treats the node as a different node.
 
 ## When to ignore it
 

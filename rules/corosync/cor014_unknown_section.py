@@ -1,6 +1,6 @@
 """# COR014 unknown-section
 
-Corosync does not know this section in this place.
+Corosync does not recognize this section in this place.
 
 ## Why
 

@@ -1,6 +1,6 @@
 """# COR018 invalid-enum
 
-An option has a value that corosync does not know.
+An option has a value that corosync does not support.
 
 ## Why
 

@@ -10,10 +10,10 @@ or the value is not a number. A line can have at most 510 bytes, comments includ
 if a line is longer or contains a NUL byte (`Line too long`). Corosync 2 cuts a long line into pieces, and the
 end of a comment can become a setting.
 
-If the whole file is affected (UTF-16, CR as the line end, colours, line numbers), one finding names the cause,
+If the whole file is affected (UTF-16, CR as the line end, colours, line numbers), one finding shows the cause,
 and the other rules check the restored text.
 
-Corosync accepts non-ASCII letters in a value. They are reported for information, as other programs may read
+Corosync accepts non-ASCII letters in a value. They are reported as info, as other programs may read
 the name of a node or cluster differently.
 
 ## When to ignore it

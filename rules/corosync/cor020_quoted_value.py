@@ -4,9 +4,9 @@ A value is in quotes.
 
 ## Why
 
-In corosync.conf quotes are a part of the value. Corosync cannot resolve an address in quotes, does not know a
-word in quotes, does not find a file in quotes, and uses another name than other programs do. A cluster name
-in quotes also leads to another multicast address.
+In corosync.conf quotes are part of the value. Corosync cannot resolve an address in quotes, does not recognize
+a keyword in quotes, does not find a file in quotes, and uses a different name than other programs do. A cluster
+name in quotes also leads to a different multicast address.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# COR021 missing-totem-version
 
-`version: 2` is missing in `totem`, or the version is another one.
+`version: 2` is missing from `totem`, or the version is not 2.
 
 ## Why
 

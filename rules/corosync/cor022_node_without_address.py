@@ -6,7 +6,7 @@ A node has no address.
 
 Corosync accepts a node without `ringX_addr`, which is usually a misspelt key. The node counts for quorum, but
 nobody ever contacts it, and corosync does not start on that host. If the first node has neither `ring0_addr`
-nor `name`, corosync reads no nodes at all and aborts at every start. udp and udpu know only `ring0_addr`. So
+nor `name`, corosync reads no nodes at all and aborts at every start. udp and udpu only use `ring0_addr`. So
 does 2.x, which rejects the whole file.
 
 ## When to ignore it

@@ -5,10 +5,10 @@ A `nodeid` is invalid: 0, too large for knet, or used twice.
 ## Why
 
 knet numbers its hosts from 1 to 65535. It rejects 0. Since 3.1.5 it also rejects larger ids; before, such a
-node got no link. Corosync also rejects an id that two nodes have. But among more than ten nodes it misses
-some of these pairs, because it goes through the nodes in the order 0, 1, 10, 11, 2. The two nodes then
-consider each other to be themselves. With udp and udpu, an id that is generated from the address counts like
-a configured one.
+node got no link. Corosync also rejects an id that two nodes have. But among more than ten nodes it misses some
+of these pairs, because it goes through the nodes in the order 0, 1, 10, 11, 2. Each of the two nodes then
+mistakes the other for itself. With udp and udpu, an id that is generated from the address is treated like a
+configured one.
 
 ## When to ignore it
 

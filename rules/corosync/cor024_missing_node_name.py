@@ -4,10 +4,9 @@ A node has no `name`.
 
 ## Why
 
-With more than one link corosync requires names:
-`for a multi-link configuration, all nodes must have a 'name' attribute`. With one link it does not. But then
-Pacemaker uses the host name, and treats a host that was renamed, or that reports its name with a domain, as
-another node.
+With more than one link corosync requires names: `for a multi-link configuration, all nodes must have a 'name'
+attribute`. With one link it does not. But then Pacemaker uses the host name, and treats a host that was
+renamed, or that reports its name with a domain, as a different node.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# COR029 logfile-dir-missing
 
-Corosync cannot open the log file that `logfile` names.
+Corosync cannot open the log file that `logfile` specifies.
 
 ## Why
 
@@ -9,8 +9,8 @@ directory. If it cannot open the file, it does not start (`Can't open logfile`).
 or is a standard directory can never be opened. A path that does not begin with a slash depends on the
 directory in which corosync is started.
 
-Only the node can tell whether the directory exists. Without the node, the check is skipped, except for files
-directly in `/var/log`, which exists on every system.
+Only a check on the node can tell whether the directory exists. Without the node, the check is skipped, except
+for files directly in `/var/log`, which exists on every system.
 
 ## When to ignore it
 

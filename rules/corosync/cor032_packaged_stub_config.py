@@ -5,8 +5,8 @@ The file is still the example from the package.
 ## Why
 
 Debian and Ubuntu start corosync when the package is installed. The example has one node, `node1` at
-127.0.0.1, and the cluster name `debian`: each host is a cluster of its own. If Pacemaker runs, it keeps a
-node `node1` in the CIB. That node counts as lost once you install the real configuration.
+127.0.0.1, and the cluster name `debian`: each host forms a separate cluster. If Pacemaker runs, it keeps a
+node `node1` in the CIB. That node will be considered lost once you install the real configuration.
 
 ## When to ignore it
 

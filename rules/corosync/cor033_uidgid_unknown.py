@@ -1,6 +1,6 @@
 """# COR033 uidgid-unknown
 
-A `uidgid` section or a file in `uidgid.d` names an unknown user or group, or has other contents.
+A `uidgid` section or a file in `uidgid.d` specifies an unknown user or group, or has other contents.
 
 ## Why
 
@@ -13,7 +13,7 @@ Corosync reads every file in `uidgid.d`, whatever its name is: also backups of e
 package manager saved. It does not start if one of them has any other key or section than
 `uidgid { uid gid }`.
 
-Only the node can look up names other than root. Without the node, the check is skipped.
+Names other than root can only be looked up on the node. Without the node, the check is skipped.
 
 ## When to ignore it
 

@@ -4,11 +4,10 @@ A `system` setting weakens corosync's scheduling, its sockets or its state direc
 
 ## Why
 
-Corosync runs with realtime priority, because a token that waits for a processor counts as lost.
-`sched_rr: no`, or staying in a restricted control group, causes false alarms under load. With
-`allow_knet_handle_fallback: yes` it runs even if it gets only less privileged sockets. Your own `state_dir`
-must exist before every start: corosync changes to that directory, and stops if it does not exist. Only the
-node can tell that.
+Corosync runs with realtime priority, because a token that has to wait for a CPU can time out. `sched_rr: no`,
+or staying in a restricted control group, causes false alarms under load. With `allow_knet_handle_fallback: yes`
+it runs even if it gets only less privileged sockets. Your own `state_dir` must exist before every start:
+corosync changes to that directory, and stops if it does not exist. This can only be checked on the node.
 
 ## When to ignore it
 

@@ -5,7 +5,7 @@ Corosync cannot store a key or section with this name.
 ## Why
 
 Names can contain letters, digits, `.`, `_`, `-` and `/`. Corosync rejects the file for any other character,
-including blanks, and for an empty name. Its message
+including spaces, and for an empty name. Its message
 (`Can't store key ..., returned error is CS_ERR_NAME_TOO_LONG`) does not explain that. Corosync reads any line
 with a colon as a key: a remark that begins with `//`, a shell prompt, a line of a diff. Corosync 2 silently
 drops such a key.

@@ -4,13 +4,13 @@ The file still has placeholders, such as `<ADDRESS>`, `@@NAME@@` or `{name}`.
 
 ## Why
 
-Corosync replaces nothing: it takes the placeholder for the value. One finding names all of them, and the other
+Corosync replaces nothing: it uses the placeholder as the value. One finding lists all of them, and the other
 rules check the rest of the file.
 
 In a template, script or document, placeholders are normal. There they are only listed as not checked.
-A line with only `{{ ansible_managed }}` is a warning, as Ansible writes that text without a `#`.
+A line with only `{{ ansible_managed }}` is a warning, because Ansible writes that text without a `#`.
 
-A blanked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text. So is the description
+A masked address or number, such as `x.x.x.x`, is a placeholder too, except in pasted text. So is the description
 of an address, such as `server_A_private_IP_address`, unless the file `hosts` next to the configuration has that name.
 
 ## When to ignore it

@@ -4,12 +4,12 @@ Fencing is off.
 
 ## Why
 
-Without fencing, the cluster considers a node dead that does not answer. If the node only lost the network, or
-hangs, its services start a second time elsewhere: two hosts use the same address, and a file system that is
-mounted twice breaks. DLM waits forever for the fencing, and a resource that cannot be stopped stays where it
-is. No vendor supports such a cluster.
+Without fencing, the cluster assumes that an unresponsive node is dead. If the node only lost the network, or
+hangs, its services will be started a second time on another node: two hosts use the same address, and a file
+system that is mounted twice gets corrupted. DLM waits forever for the fencing, and a resource that cannot be
+stopped stays where it is. No vendor supports such a cluster.
 
-When you turn fencing on, a node that is lost at that moment is fenced at once.
+When you enable fencing, any node that is lost at that moment will be fenced immediately.
 
 ## When to ignore it
 

@@ -4,8 +4,9 @@ Fencing is on, which is the default, but there is no fence device.
 
 ## Why
 
-The scheduler starts nothing until it could fence: all resources of a new cluster stay "Stopped". If SBD runs,
-it counts as a way to fence, but the cluster waits for it only with `stonith-watchdog-timeout`.
+The scheduler will not start any resource until fencing is possible: all resources of a new cluster stay
+"Stopped". If SBD runs, it counts as a way to fence, but the cluster waits for it only with
+`stonith-watchdog-timeout`.
 
 ## When to ignore it
 

@@ -4,7 +4,7 @@ A fence device reads its list or map of nodes differently than intended.
 
 ## Why
 
-In `pcmk_host_map` only `;`, a blank or a tab ends a pair; a comma belongs to the port. The fencer silently
+In `pcmk_host_map` only `;`, a space or a tab ends a pair; a comma belongs to the port. The fencer silently
 reads `a:1,b:2` as the single node `1,b` with the port `2`, so it can fence neither a nor b. It ignores words
 without a port, and of two ports for a node it uses the last one. `pcmk_host_list` accepts only names: the
 fencer drops everything after a colon. `pcmk_delay_base` accepts `node:time` pairs, not `node=time`.

@@ -5,12 +5,12 @@ Two nodes without a delay that decides which one may fence the other first.
 ## Why
 
 When two nodes lose contact, both are quorate (`two_node`) and both fence. Without a delay on one side both
-can succeed, and the whole cluster is off. With a third vote only one side has quorum, so there is no race.
+can succeed, and both nodes are powered off. With a third vote only one side has quorum, so there is no race.
 
 ## When to ignore it
 
-If a quorum device decides (the rule sees it in corosync.conf), or if the fence device serves one request at a
-time.
+If a quorum device breaks the tie (the rule sees it in corosync.conf), or if the fence device serves one request
+at a time.
 
 ## Bad
 

@@ -1,6 +1,7 @@
 """# FEN008 fence-devices-unusable
 
-A fence device cannot be used: it is disabled, banned from every node that could use it, or may not switch.
+A fence device cannot be used: it is disabled, banned from every node that could use it, or not allowed to
+control power.
 
 ## Why
 
@@ -9,14 +10,14 @@ constraints ban from every node, cannot fence. A node does not fence itself, so 
 that may run only on that node is useless too. It does not matter where the device runs, only where it is
 banned.
 
-With `privlvl=user` or `callback`, an IPMI board refuses to switch the power. Its monitor can still pass.
+With `privlvl=user` or `callback`, an IPMI BMC refuses power commands. Its monitor can still succeed.
 
 ## When to ignore it
 
 While you replace a device.
 
-On a node, `diagnose` shows who stopped a device and when. However old it is, a repair ends it only if you
-select or confirm that repair.
+On a node, `diagnose` shows who stopped a device and when. However old that change is, hadoctor only reverts it
+if you select or confirm the repair.
 
 ## Bad
 

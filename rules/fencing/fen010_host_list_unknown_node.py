@@ -4,9 +4,8 @@ A fence device lists a node that the cluster does not have.
 
 ## Why
 
-The fencer compares the whole names in its list with the cluster's node names, and ignores case. If the list
-has
-another name for a node (the short one instead of the long one, or an old one), the cluster cannot fence the
+The fencer compares the whole names in its list with the cluster's node names, and ignores case. If the list has
+a different name for a node (the short one instead of the long one, or an old one), the cluster cannot fence the
 real node.
 
 ## When to ignore it

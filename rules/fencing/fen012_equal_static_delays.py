@@ -10,7 +10,7 @@ one device fences both nodes, both nodes wait and then both fence. A fixed delay
 
 ## When to ignore it
 
-If a quorum device decides.
+If a quorum device breaks the tie.
 
 ## Bad
 

@@ -4,9 +4,9 @@ A fence device only pretends to fence.
 
 ## Why
 
-Test agents (`null`, `external/ssh`, `fence_dummy`) report success although the node still runs, or need the
-very node that does not answer. `meatware` waits for a person. The cluster then starts everything a second
-time. fence_kdump only asks whether the node is writing a crash dump: it cannot fence on its own.
+Test agents (`null`, `external/ssh`, `fence_dummy`) report success although the node is still running, or depend
+on the unresponsive node itself. `meatware` waits for a person. The cluster will then start all resources a
+second time. fence_kdump only asks whether the node is writing a crash dump: it cannot fence on its own.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# FEN015 topology-broken
 
-A fencing topology names an unknown or unsuitable device, an unknown node, or an invalid level.
+A fencing topology refers to an unknown or unsuitable device, an unknown node, or an invalid level.
 
 ## Why
 

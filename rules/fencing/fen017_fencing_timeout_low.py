@@ -1,13 +1,13 @@
 """# FEN017 fencing-timeout-low
 
-The cluster gives up fencing before it can finish.
+Fencing times out before it can finish.
 
 ## Why
 
-`stonith-timeout` is the time for a fencing action. After 1.2 times that time, the action counts
-as failed, and starts again from the beginning. The timeout must be longer than what the action waits for: the
-time in which a watchdog resets a node, the time in which SBD waits for a message to be read (msgwait of its
-disks), or the delay of a device, which Pacemaker 2.1 does not add by itself.
+`stonith-timeout` is the time for a fencing action. After 1.2 times that time, the action fails, and starts
+again from the beginning. The timeout must be longer than what the action waits for: the time in which a
+watchdog resets a node, the time in which SBD waits for a message to be read (msgwait of its disks), or the
+delay of a device, which Pacemaker 2.1 does not add automatically.
 
 A device's own `pcmk_reboot_timeout` replaces `stonith-timeout`; with `stonith-action=off`, its
 `pcmk_off_timeout` does. Before Pacemaker 2.1.8, the unit of these two is ignored: `2m` means 2 seconds.

@@ -5,8 +5,8 @@ A fence device has no monitor, or a very frequent one.
 ## Why
 
 Without a monitor you notice a changed password or a dead management board only when you need the device:
-fencing fails, and nothing is recovered. Once a minute is enough, once an hour for the APIs of clouds. Boards
-and clouds answer slowly, and lock out clients that ask too often.
+fencing fails, and nothing is recovered. Once a minute is enough, once an hour for cloud APIs. BMCs and cloud
+APIs respond slowly, and lock out clients that poll too often.
 
 ## When to ignore it
 

@@ -5,9 +5,9 @@ Fencing is off and quorum is ignored.
 ## Why
 
 Each setting is a risk. Together they leave nothing that keeps the halves of a split cluster from running the
-same resources. Both halves continue, consider the other one dead, and start its resources: two copies of a
-database, one file system mounted twice, one address on two hosts. A pulled cable is enough, or a node that is
-busy for longer than the token timeout.
+same resources. Both halves continue, consider each other dead, and start each other's resources: two instances
+of a database, one file system mounted twice, one address on two hosts. A pulled cable is enough, or a node that
+is busy for longer than the token timeout.
 
 FEN001 and PCM010 explain each of the two settings.
 

@@ -1,11 +1,11 @@
 """# FEN055 one-machine-for-two-nodes
 
-Fencing switches the same machine for two different nodes.
+Two different nodes are fenced by powering off the same machine.
 
 ## Why
 
 A management board, such as IPMI or iLO, controls one machine. So does one plug of a power switch, or one
-instance of a hypervisor or cloud. If two nodes have the same one, fencing one of them turns off the other
+instance of a hypervisor or cloud. If two nodes have the same one, fencing one of them powers off the other
 and reports success. The failed node keeps running while its resources start elsewhere.
 
 Boards with different ports or targets on one address are different machines. So are equal plugs of

@@ -1,6 +1,6 @@
 """# FEN140 sbd-delay-exceeds-deadtime
 
-In a two-node cluster, SBD holds Pacemaker back for longer than the other node waits for it.
+In a two-node cluster, SBD delays Pacemaker's start for longer than the other node waits for it.
 
 ## Why
 
@@ -12,7 +12,7 @@ the node that is still starting. With `yes`, the delay is the `msgwait` of the S
 
 If you always start both nodes together, or with a `crm cluster start` that skips the delay. The delay itself is
 useful where nodes reboot faster than they are fenced. A number of seconds has been chosen for that purpose, and
-is reported only as information.
+is only reported as info.
 
 ## Bad
 

@@ -4,7 +4,7 @@ The firewall of this node blocks corosync's packets.
 
 ## Why
 
-The nodes can't reach each other: this node stays alone or without quorum, and is fenced if fencing is on.
+The nodes can't reach each other: this node is isolated or loses quorum, and is fenced if fencing is on.
 
 With knet it is enough that the firewall accepts replies, because both nodes send from and to the same port. This works
 only while connection tracking remembers the connection, so it is reported as a warning. It doesn't help with `udp` and

@@ -4,8 +4,8 @@ The firewall of this node blocks all of its time sources.
 
 ## Why
 
-The NTP service keeps running, and calls the clock synchronised for a long time. Meanwhile the clock drifts away from
-the other nodes' clocks.
+The NTP service keeps running, and reports the clock as synchronised for a long time. Meanwhile the clock drifts
+away from the other nodes' clocks.
 
 ## When to ignore it
 

@@ -4,10 +4,10 @@ The kernel's table of tracked connections is full, or at least 90 % full.
 
 ## Why
 
-Stateful firewall rules and NAT need an entry for each connection. When the table is full, the kernel drops the packets of
-new connections unless it can evict an entry, and logs `nf_conntrack: table full, dropping packet`. Established
-connections go on, so the node looks healthy. But clients cannot connect, monitors time out, a fence agent cannot reach
-its device, and a node that restarts cannot join.
+Stateful firewall rules and NAT need an entry for each connection. When the table is full, the kernel drops the
+packets of new connections unless it can evict an entry, and logs `nf_conntrack: table full, dropping packet`.
+Established connections keep working, so the node looks healthy. But clients cannot connect, monitors time out,
+a fence agent cannot reach its device, and a node that restarts cannot join.
 
 ## When to ignore it
 

@@ -4,9 +4,10 @@ This host shuts down cleanly if it is fenced, instead of powering off at once.
 
 ## Why
 
-Many management boards (IPMI, iLO, DRAC) switch a machine off by pressing its power key. systemd-logind then starts a
-normal shutdown, which can take minutes or hang. Meanwhile the cluster waits, or considers a node as off that still
-writes. With `HandlePowerKey=ignore` nothing happens until the board cuts the power a few seconds later.
+Many management boards (IPMI, iLO, DRAC) power a machine off by simulating a press of its power button.
+systemd-logind then starts a normal shutdown, which can take minutes or hang. Meanwhile the cluster waits, or
+considers the node fenced while it is still writing. With `HandlePowerKey=ignore` nothing happens until the
+board cuts the power a few seconds later.
 
 ## When to ignore it
 

@@ -4,7 +4,7 @@ Another program on this host uses the port of the cluster.
 
 ## Why
 
-corosync can't open the port for its link and doesn't start, or each program gets packets of the other.
+corosync can't open the port for its link and doesn't start, or each program receives the other's packets.
 
 ## When to ignore it
 

@@ -4,8 +4,9 @@ Some of the pings to another node are lost.
 
 ## Why
 
-Corosync repeats lost messages, which slows the cluster down. If a fifth of the round trips fail, links go down and
-members drop out. The usual causes are a bad cable, a duplex mismatch, a dead member of a bond, or an overloaded link.
+Corosync retransmits lost messages, which slows the cluster down. If a fifth of the round trips fail, links go
+down and members drop out. The usual causes are a bad cable, a duplex mismatch, a dead member of a bond, or an
+overloaded link.
 
 `--probe`, `--all` and `--on` send 20 pings, and 70 more if one is lost. They are sent at two rates, because a firewall
 that limits the rate of pings loses more of the faster ones. That is not reported, nor is a node that answers no ping.

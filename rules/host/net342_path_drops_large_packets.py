@@ -4,10 +4,11 @@ Small pings reach another node, but those above a certain size vanish.
 
 ## Why
 
-A switch, tunnel or interface on the way has a smaller MTU and does not report it. The cluster looks healthy until
-it sends a large message, such as the CIB. knet adapts after a while; `udp` and `udpu` never do.
+A switch, tunnel or interface on the path has a smaller MTU and does not report it. The cluster looks healthy
+until it sends a large message, such as the CIB. knet adapts after a while; `udp` and `udpu` never do.
 
-`--probe` searches for the largest packet that is answered. If both ends can be asked, `--all` reports this as CLU023.
+`--probe` searches for the largest packet that is answered. If hadoctor can reach both ends, `--all` reports
+this as CLU023.
 
 ## When to ignore it
 

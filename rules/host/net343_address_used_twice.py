@@ -4,7 +4,7 @@ A second host answers for an address of the nodelist.
 
 ## Why
 
-The other nodes send their packets to whichever host answered last, so the link fails and returns without a pattern,
+The other nodes send their packets to whichever host answered last, so the link goes up and down at random,
 and SSH may reach the wrong host. Often it is a copy of a virtual machine, or a device that got the address by DHCP.
 
 `--probe`, `--all` and `--on` send ARP probes for the IPv4 addresses in this node's networks. A router that answers for

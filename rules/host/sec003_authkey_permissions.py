@@ -1,6 +1,6 @@
 """# SEC003 authkey-permissions
 
-Other users than root can read or replace the cluster's key.
+Users other than root can read or replace the cluster's key.
 
 ## Why
 

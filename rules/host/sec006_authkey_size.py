@@ -4,8 +4,8 @@ The cluster's key has a wrong size.
 
 ## Why
 
-corosync doesn't start if the key has fewer than 128 bytes. Of more than 4096 bytes it uses only the first 4096.
-`corosync-keygen` writes 256 bytes (128 in corosync 2).
+corosync doesn't start if the key has fewer than 128 bytes. If the key is longer than 4096 bytes, corosync uses
+only the first 4096. `corosync-keygen` writes 256 bytes (128 in corosync 2).
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# SEC014 config-writable
 
-Other users than root can change a file that the cluster's daemons read.
+Users other than root can change a file that the cluster's daemons read.
 
 ## Why
 

@@ -4,9 +4,9 @@ Two files of one cluster have different settings.
 
 ## Why
 
-All nodes need the same `totem`, `nodelist` and `quorum` sections. A node with another nodelist communicates
-with other hosts and counts other votes. With another key, cipher, transport or port it stays alone. With
-other timers it declares nodes lost while the rest still waits for them.
+All nodes need the same `totem`, `nodelist` and `quorum` sections. A node with a different nodelist communicates
+with different hosts and counts different votes. With a different key, cipher, transport or port, it stays
+isolated. With different timers, it declares nodes lost while the rest still waits for them.
 
 Comments, order, `logging` and the settings of a single node (`bindnetaddr`, `keyfile`, `system`, `uidgid`)
 may differ. Files belong to one cluster if they have the same `cluster_name`, and the same nodes or a common
@@ -14,7 +14,7 @@ address. Names from an example (`debian`, `node1`) are not enough if all IP addr
 Different hosts with the same nodelist are one cluster even if `cluster_name` differs; with `transport: udp`
 that gives them different multicast addresses.
 
-If two files differ in several settings, the report shows the decisive one and names the others.
+If two files differ in several settings, the report shows the decisive one and lists the others.
 
 ## When to ignore it
 

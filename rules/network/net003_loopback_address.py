@@ -4,7 +4,7 @@ No other node can reach this node address: it is loopback, 0.0.0.0 or link-local
 
 ## Why
 
-Corosync accepts it and only talks to itself. Every node is a cluster of its own, and each may start all
+Corosync accepts it and only talks to itself. Every node forms a separate cluster, and each may start all
 resources. A link-local address (fe80::) needs its interface (`fe80::1%eth0`), which differs on each host.
 
 ## When to ignore it

@@ -5,11 +5,10 @@ A node's address is a host name that the hosts file maps to a loopback address.
 ## Why
 
 The installers of Debian and Ubuntu map the host's own name to 127.0.1.1. Corosync looks up the name, uses the
-loopback address, and the node is alone: every node is a cluster of its own, and each may start all resources.
-2.x does not start in this case. A second line with the right address does not help, because the loopback
-address
-is sorted first. If the nodelist has addresses, and only the node's name has such a line, corosync is not
-affected, but other programs that look up the name are.
+loopback address, and the node is isolated: every node forms a separate cluster, and each may start all
+resources. 2.x does not start in this case. A second line with the right address does not help, because the
+loopback address is sorted first. If the nodelist has addresses, and only the node's name has such a line,
+corosync is not affected, but other programs that look up the name are.
 
 ## When to ignore it
 

@@ -5,7 +5,7 @@
 ## Why
 
 Without a nodelist, corosync 2 looks for an interface in this network. If there is none, it binds to
-127.0.0.1, logs `The network interface is down`, and is a cluster of its own. If there is a nodelist, the
+127.0.0.1, logs `The network interface is down`, and forms a separate cluster. If there is a nodelist, the
 value does no harm, but misleads readers. The output of `ip -j addr` shows the networks of the host: save it
 as ip-addr.json next to the configuration. If pasted text shows only some interfaces, the finding is a warning.
 

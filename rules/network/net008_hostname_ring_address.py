@@ -5,7 +5,7 @@ Nodes have host names instead of addresses.
 ## Why
 
 Corosync resolves the names when it starts. If the name server is down, returns the other IP version, or
-/etc/hosts has a line `127.0.1.1 node1` from an installer, the node does not start or is alone. An address in
+/etc/hosts has a line `127.0.1.1 node1` from an installer, the node does not start or is isolated. An address in
 the file does not need a lookup.
 
 ## When to ignore it

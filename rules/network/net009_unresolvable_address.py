@@ -6,8 +6,8 @@ A host name in the file cannot be resolved.
 
 Corosync resolves the names of all nodes when it starts: `failed to parse node address`. 2.x ignores a node
 whose name it cannot resolve. Names under `.invalid` and `.example` are reserved for examples, and no name
-server knows them. The rule resolves names with the hosts file next to the configuration. Only the node can
-tell whether other names resolve, so they are listed as not checked.
+server knows them. The rule resolves names with the hosts file next to the configuration. Only a check on the
+node can tell whether other names resolve, so they are listed as not checked.
 
 ## When to ignore it
 

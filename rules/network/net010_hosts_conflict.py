@@ -4,9 +4,9 @@ The hosts file maps a cluster name to two addresses, or to the address of anothe
 
 ## Why
 
-Of two addresses, the host uses the one that is closest to its own networks. So each node may use another one,
-and the links do not match. If a name has the address of another node, ssh, the cluster tools and corosync's
-search for itself find the wrong host.
+Of two addresses, the host uses the one that is closest to its own networks. So each node may use a different
+one, and the links do not match. If a name has the address of another node, ssh, the cluster tools and
+corosync's search for itself find the wrong host.
 
 ## When to ignore it
 

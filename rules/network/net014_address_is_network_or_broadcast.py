@@ -6,7 +6,7 @@ A node's address is the network address or the broadcast address of a network.
 
 No host can have the broadcast address, and the kernel does not send unicast packets to it: the link to that
 node never works. The first address identifies the network itself; only recent kernels allow a host to use it.
-The host knows the netmasks: save the output of `ip -j addr` as ip-addr.json next to the configuration.
+To give hadoctor the netmasks, save the output of `ip -j addr` as ip-addr.json next to the configuration.
 
 ## When to ignore it
 

@@ -5,7 +5,7 @@ The nodes of one link are in different networks.
 ## Why
 
 Multicast with `ttl` 1 and broadcasts end at the first router, so with udp the nodes never see each other.
-knet and udpu work if the routers allow their ports and are fast enough. The host knows the netmasks: save the
+knet and udpu work if the routers allow their ports and are fast enough. To give hadoctor the netmasks, save the
 output of `ip -j addr` as ip-addr.json next to the configuration.
 
 ## When to ignore it

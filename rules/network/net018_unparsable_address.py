@@ -4,10 +4,10 @@ This value should be an address, but is neither an address nor a possible host n
 
 ## Why
 
-Corosync resolves addresses when it starts, and stops at the first one that it cannot use:
-`failed to parse node address`. A prefix length or port after the address, or an empty value, makes it
-invalid. 2.x silently drops such an address of another node, and finds no interface if it is its own. Corosync
-ignores `bindnetaddr` if there is a nodelist, but it always reads `mcastaddr`, with every transport.
+Corosync resolves addresses when it starts, and stops at the first one that it cannot use: `failed to parse node
+address`. A prefix length or port after the address, or an empty value, makes it invalid. 2.x silently drops
+another node's invalid address, and finds no interface if its own address is invalid. Corosync ignores
+`bindnetaddr` if there is a nodelist, but it always reads `mcastaddr`, with every transport.
 
 ## When to ignore it
 

@@ -5,7 +5,7 @@ This host has an address that belongs to another node in the nodelist.
 ## Why
 
 Two hosts answer for the same address. Which one receives the packets depends on which one the neighbours
-heard last: links go up and down, and nodes leave and return without a pattern. Typical causes are a cloned
+heard last: links go up and down, and nodes leave and rejoin at random. Typical causes are a cloned
 machine, an address that was typed twice, or two nodes that were swapped in the nodelist.
 
 ## When to ignore it

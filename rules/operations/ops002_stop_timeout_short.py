@@ -1,6 +1,6 @@
 """# OPS002 stop-timeout-short
 
-The stop timeout of a resource is shorter than its agent advises.
+The stop timeout of a resource is shorter than its agent recommends.
 
 ## Why
 

@@ -1,15 +1,16 @@
 """# OPS005 timeout-below-advised
 
-The timeout of an action is shorter than its agent advises.
+The timeout of an action is shorter than its agent recommends.
 
 ## Why
 
-Under load the action takes longer, and counts as failed. A failed monitor restarts a working service, and a
-failed start bans the node. If neither the operation nor `op_defaults` sets a timeout, it is 20 seconds.
+Under load the action takes longer, times out and is treated as a failure. A failed monitor restarts a working
+service, and a failed start bans the node. If neither the operation nor `op_defaults` sets a timeout, it is 20
+seconds.
 
 ## When to ignore it
 
-If you know that the action is always fast, or if your version of the agent advises less. OPS002 checks the
+If you know that the action is always fast, or if your version of the agent recommends less. OPS002 checks the
 stop timeout.
 
 ## Bad

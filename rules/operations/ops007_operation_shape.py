@@ -9,7 +9,7 @@ unreadable interval (`10x`, `1d`) the monitor never runs, and an unreadable time
 without a unit is in seconds: `timeout=20000` waits five and a half hours. An action that the agent does not
 have fails each time.
 
-A parameter of the fence device behind `op`, such as `pcmk_delay_max`, belongs to that operation and does not
+A parameter of the fence device after `op`, such as `pcmk_delay_max`, belongs to that operation and does not
 affect fencing. The crm shell accepts it, so it is an info finding.
 
 ## When to ignore it

@@ -5,7 +5,7 @@ A monitor runs every few seconds.
 ## Why
 
 Each run starts the agent's script and its programs, on every node that runs the resource. Under load they do
-not finish in time, and the cluster restarts a working service. Agents advise 10 seconds or more.
+not finish in time, and the cluster restarts a working service. Agents recommend 10 seconds or more.
 
 ## When to ignore it
 

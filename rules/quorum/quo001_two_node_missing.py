@@ -6,11 +6,11 @@ Two nodes with one vote each, without `two_node`, a quorum device or a tie break
 
 Quorum is more than half of the votes, and more than half of 2 is 2. If one node fails, the other one loses
 quorum, and Pacemaker stops everything there. So the second node makes the cluster less available, not more.
-`two_node: 1` sets quorum to 1. It also turns `wait_for_all` on, so that a node that boots alone does not
+`two_node: 1` sets quorum to 1. It also enables `wait_for_all`, so that a node that boots alone does not
 start everything a second time. It relies on fencing to decide which node continues.
 
-On Proxmox VE the answer is a quorum device instead: `pvecm qdevice setup ADDRESS`. Its HA manager has no
-fencing device: it relies on the quorum that a node loses.
+On Proxmox VE, use a quorum device instead: `pvecm qdevice setup ADDRESS`. Its HA manager has no
+fencing device: it relies on an isolated node losing quorum.
 
 ## When to ignore it
 

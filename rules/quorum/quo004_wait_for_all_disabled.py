@@ -4,7 +4,7 @@
 
 ## Why
 
-With `two_node` a single node has quorum. So corosync also turns `wait_for_all` on: a node gets quorum for the
+With `two_node` a single node has quorum. So corosync also enables `wait_for_all`: a node gets quorum for the
 first time only after it has seen the other one. Without that, a node that boots while the link is down is
 quorate alone, fences its healthy neighbour and starts everything. The neighbour boots and does the same, and
 so on. Without fencing both run everything at once.

@@ -6,13 +6,14 @@ The quorum service is off, or its provider is unknown.
 
 Without `provider` corosync runs without quorum. It ignores all options of the section, each partition of a
 split cluster continues, and Pacemaker does not work at all (`Corosync quorum is not configured`). With an
-unknown provider corosync loads the file, but does not start (`Invalid quorum provider`); `corosync -t` does
-not report it. The whole value counts, so quotes, a comment after it or an empty value also make it unknown.
+unknown provider corosync loads the file, but does not start (`Invalid quorum provider`); `corosync -t` does not
+report it. Corosync compares the whole value, so quotes, a comment after it or an empty value also make it
+unknown.
 
 ## When to ignore it
 
 For a missing provider, if you use only corosync's messaging, without Pacemaker. Corosync 1 needed no
-provider, so for a file that was written for it the finding is for information, unless you give `--target`.
+provider, so for a file that was written for it the finding is informational, unless you give `--target`.
 
 ## Bad
 

@@ -7,7 +7,7 @@ With this configuration `auto_tie_breaker` has no effect, or corosync does not s
 With an odd number of votes the tie breaker needs `wait_for_all: 1`. Otherwise corosync disables the tie
 breaker. If `last_man_standing` is on as well, it does not start
 (`auto_tie_breaker & last_man_standing not available in odd sized cluster`). `auto_tie_breaker_node` accepts
-`lowest`, `highest`, or node ids separated by blanks. Corosync stops reading at the first character that is
+`lowest`, `highest`, or node ids separated by spaces. Corosync stops reading at the first character that is
 not part of a number, so `1,3` means only 1; any other word disables the tie breaker. It does not check
 whether the ids belong to nodes. Without `auto_tie_breaker: 1` the line has no effect.
 

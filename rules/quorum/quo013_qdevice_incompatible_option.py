@@ -4,10 +4,10 @@ An option is set that does not work with a quorum device.
 
 ## Why
 
-`last_man_standing`, `auto_tie_breaker` and `allow_downscale` change by themselves what the device should
-decide. votequorum does not start with a device and one of them (`quorum.device is not compatible with …`).
-`corosync -t` does not notice it, so the next restart fails. The device has equivalents: its algorithm `lms`
-is a last man standing, and `ffsplit` breaks ties.
+`last_man_standing`, `auto_tie_breaker` and `allow_downscale` each change a decision that the device should
+make. votequorum does not start with a device and one of them (`quorum.device is not compatible with …`).
+`corosync -t` does not notice it, so the next restart fails. The device has equivalents: its algorithm `lms` is
+a last man standing, and `ffsplit` breaks ties.
 
 ## When to ignore it
 

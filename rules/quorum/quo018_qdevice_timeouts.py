@@ -14,7 +14,7 @@ sync_timeout). A command that hangs must not use up the whole time.
 
 ## When to ignore it
 
-Never: the manual recommends not to set these times at all.
+Never: the manual recommends leaving these timeouts unset.
 
 ## Bad
 

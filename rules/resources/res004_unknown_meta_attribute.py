@@ -1,12 +1,12 @@
 """# RES004 unknown-meta-attribute
 
-Pacemaker does not know this meta attribute, or not in this place.
+Pacemaker does not support this meta attribute, or not in this place.
 
 ## Why
 
 Pacemaker stores it, but ignores it. So the intended attribute keeps its default. Only the shell warns, when
 you enter it. Options of clones, such as `interleave` and `notify`, have no effect on the resource in the clone.
-`allow-unhealthy-nodes` only counts on the outermost resource.
+`allow-unhealthy-nodes` only takes effect on the outermost resource.
 
 ## When to ignore it
 

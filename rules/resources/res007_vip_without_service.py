@@ -5,7 +5,7 @@ A virtual IP is not tied to any service.
 ## Why
 
 Such an address moves only when its node fails. If the web server or load balancer behind it stops, the
-address stays where nothing answers. The service may also run on another node than the address.
+address stays where nothing answers. The service may also run on a different node than the address.
 
 ## When to ignore it
 

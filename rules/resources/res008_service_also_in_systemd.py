@@ -4,9 +4,9 @@ A service that the cluster manages also starts at boot.
 
 ## Why
 
-After a boot it runs on this node although the cluster runs it elsewhere. Pacemaker finds it active on two
-nodes and, by default, stops all instances and starts one again: each reboot causes an outage. If the service
-writes to shared data, two copies did so for a while.
+After a boot it runs on this node although the cluster runs it elsewhere. Pacemaker finds it active on two nodes
+and, by default, stops all instances and starts one again: each reboot causes an outage. If the service writes
+to shared data, two instances will do so until then.
 
 A socket, timer or path unit of the same name can also start the unit.
 
@@ -15,7 +15,7 @@ A socket, timer or path unit of the same name can also start the unit.
 For a clone that runs on every node, this is only untidy: at boot, services do not start in the order that the
 cluster uses.
 
-An OCF agent may run another instance than the unit does. Unless the resource names the unit, a repair
+An OCF agent may run a different instance than the unit does. Unless the resource names the unit, a repair
 disables it only if you select or confirm that repair.
 
 ## Bad

@@ -7,7 +7,7 @@ Failures expire before the cluster can react to them.
 The cluster drops a failure that is older than `failure-timeout`. If it is busy for longer than that, for
 example with a slow start or stop, it drops the failure before it handles it, and does not recover the
 resource at all. A failed resource may also return to the faulty node as soon as the time is over, and the
-trace of the failure is lost. The manual asks for more than the longest timeout of any action, preferably
+trace of the failure is lost. The manual recommends more than the longest timeout of any action, preferably
 hours or days.
 
 ## When to ignore it

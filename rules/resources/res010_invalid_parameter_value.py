@@ -5,8 +5,8 @@ The agent does not accept the value of this parameter.
 ## Why
 
 Neither the shell nor Pacemaker checks the values of parameters. Only the agent does, when it starts. Some
-agents then report a configuration error, others read an unknown word as "no". A blank at the beginning or end
-of a value is a part of it. Fence agents accept their choices in upper or lower case.
+agents then report a configuration error, others read an unknown word as "no". A space at the beginning or end
+of a value is part of the value. Fence agents accept their choices in upper or lower case.
 
 ## When to ignore it
 

@@ -4,10 +4,10 @@ A systemd unit runs the daemon of this resource and restarts it automatically.
 
 ## Why
 
-For a resource of class systemd, Pacemaker tells systemd not to restart the unit. For an agent or an init
-script it does not know about the unit. If the daemon dies, systemd restarts it before the next monitor. The
-cluster then considers a service healthy that crashes all day, and never moves it. With `Restart=always` it
-even returns after the cluster has stopped it, on a node where it should not run.
+For a resource of class systemd, Pacemaker tells systemd not to restart the unit. For an agent or an init script
+it does not know about the unit. If the daemon dies, systemd restarts it before the next monitor. The cluster
+then considers the service healthy although it keeps crashing, and never moves it. With `Restart=always` it even
+returns after the cluster has stopped it, on a node where it should not run.
 
 ## When to ignore it
 

@@ -4,18 +4,18 @@ A resource is disabled, unmanaged or in maintenance.
 
 ## Why
 
-These switches are meant for an hour of work, and easy to forget. A disabled resource does not run anywhere.
+These settings are meant to be temporary, and are easy to forget. A disabled resource does not run anywhere.
 The cluster does not recover a resource that is unmanaged or in maintenance, and stopping its node fails or
 hangs. That also applies to an unmanaged group or clone whose members are managed: Pacemaker plans their start,
 but cannot carry it out. A member's own `target-role`, however, overrides its group's.
 
 ## When to ignore it
 
-During the work, or if the resource should be off. DRBD at a standby site is not reported: it stays unpromoted on
-purpose. FEN008 reports a stopped fence device that a node depends on.
+During maintenance, or if the resource should be off. DRBD at a standby site is not reported: it stays
+unpromoted on purpose. FEN008 reports a stopped fence device that a node depends on.
 
-On a node, `diagnose` shows who set it and when. However old it is, a repair removes the setting only if you
-select or confirm that repair. A resource that was unmanaged or in maintenance may then start or move.
+On a node, `diagnose` shows who set it and when. hadoctor will only remove the setting if you select or confirm
+the repair, however old the setting is. A resource that was unmanaged or in maintenance may then start or move.
 
 ## Bad
 

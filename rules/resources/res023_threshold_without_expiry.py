@@ -4,7 +4,7 @@ Failures never expire: `migration-threshold` is set without `failure-timeout`.
 
 ## Why
 
-When the threshold is reached, the resource leaves the node and cannot return until somebody cleans up.
+When the threshold is reached, the resource leaves the node and cannot return until somebody runs a cleanup.
 Failures add up over years. One node after the other becomes unavailable, and after the last one the resource
 stops.
 

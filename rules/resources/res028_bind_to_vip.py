@@ -1,13 +1,13 @@
 """# RES028 bind-to-vip
 
-A service binds an address of the cluster, but may have to start without it.
+A service binds to a virtual IP, but may have to start without it.
 
 ## Why
 
-A program cannot bind an address that the host does not have: haproxy, nginx and Apache do not start.
-Everything works on the node with the address. On the node that should take over, the service is down, or
-cannot start before the address is there. With `net.ipv4.ip_nonlocal_bind` the kernel allows to bind the
-address anyway.
+A program cannot bind an address that the host does not have: haproxy, nginx and Apache do not start. Everything
+works on the node with the address. On the node that should take over, the service is down, or cannot start
+before the address is there. With `net.ipv4.ip_nonlocal_bind` the kernel lets programs bind to the address
+anyway.
 
 ## When to ignore it
 

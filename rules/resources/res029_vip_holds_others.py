@@ -1,13 +1,13 @@
 """# RES029 vip-holds-others
 
-When an address of the cluster leaves this node, the kernel removes other addresses too.
+When a virtual IP leaves this node, the kernel removes other addresses too.
 
 ## Why
 
 If an interface has several IPv4 addresses in the same network, the first one is the primary. When it is
 removed, the kernel removes the others as well, unless `promote_secondaries` is set. If the cluster's address
 came first, its failover also removes the host's address, or another resource's, whose monitor then
-fails. systemd sets `promote_secondaries`; a file of an administrator can unset it, and a host without systemd
+fails. systemd sets `promote_secondaries`; a local sysctl file can unset it, and a host without systemd
 does not set it.
 
 ## When to ignore it

@@ -1,6 +1,6 @@
 """# SAP004 ascs-ers-colocation
 
-The ASCS and its ERS can never share a node, or never separate.
+The ASCS and its ERS can never share a node, or are not kept apart.
 
 ## Why
 

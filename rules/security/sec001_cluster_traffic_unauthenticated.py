@@ -13,8 +13,8 @@ If you change only one node, it can no longer communicate with the others. Stop 
 With knet, 3.1 can also change it while running: first copy the key and the file to all nodes, then run
 `corosync-cfgtool -R` once.
 
-`pcs cluster setup` of pcs 0.9 turns encryption off by default. If the command says nothing about it, the
-finding is for information.
+`pcs cluster setup` of pcs 0.9 turns encryption off by default. If the command does not set it, the finding is
+informational.
 
 ## When to ignore it
 

@@ -10,7 +10,7 @@ which encrypts by default. 3.0 to 3.1.10 read the key only if `crypto_cipher` an
 
 ## When to ignore it
 
-If you will turn encryption on later.
+If you plan to enable encryption later.
 
 ## Bad
 

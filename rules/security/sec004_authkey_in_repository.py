@@ -1,13 +1,13 @@
 """# SEC004 authkey-in-repository
 
-Git has the key of the cluster, or would add it.
+Git tracks the cluster's key, or would add it.
 
 ## Why
 
 Anyone with a copy of the repository can read the traffic of the cluster and join it. A commit that removes
 the file leaves it in the history: replace a published key on all nodes. Encrypted files (age, sops,
 ansible-vault, git-crypt, PGP) are not reported. A key that is committed is reported even if it is
-in .gitignore. If Git cannot be asked, or has a filter for the file, the key is listed as not checked.
+in .gitignore. If hadoctor cannot query Git, or Git has a filter for the file, the key is listed as not checked.
 
 ## When to ignore it
 

@@ -4,9 +4,9 @@ Encryption is on, but its key file cannot exist.
 
 ## Why
 
-If a cipher or hash is on, corosync first reads its key from `keyfile` or `/etc/corosync/authkey`, and does
-not start without it (`Could not open …`, `Could not read …`). It uses the path as it is: an empty path, or
-one that ends with a slash, is never a key. Only the node can tell whether another path contains a valid key,
+If a cipher or hash is on, corosync first reads its key from `keyfile` or `/etc/corosync/authkey`, and does not
+start without it (`Could not open …`, `Could not read …`). It uses the path as it is: an empty path, or one that
+ends with a slash, is never a key. Only a check on the node can tell whether another path contains a valid key,
 so that is listed as not checked.
 
 ## When to ignore it

@@ -4,10 +4,9 @@ Encryption is off, and versions after 3.1.10 reject that.
 
 ## Why
 
-These versions require a cipher and a hash, unless the packager decides otherwise. They do not know the word
-`none`, and reject `secauth` with any value other than `on`:
-`corosync is compiled to require enabled encryption`. Such a file works today, but stops the node after an
-upgrade.
+These versions require a cipher and a hash, unless the packager decides otherwise. They do not support the value
+`none`, and reject `secauth` with any value other than `on`: `corosync is compiled to require enabled
+encryption`. Such a file works today, but stops the node after an upgrade.
 
 ## When to ignore it
 

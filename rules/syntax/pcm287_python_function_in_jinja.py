@@ -5,7 +5,7 @@ A template or task calls one of Python's built-in functions, such as `enumerate`
 ## Why
 
 Jinja does not have these functions, so Ansible fails with "'len' is undefined". Jinja has filters instead, and
-counts the rounds of a loop in `loop.index`.
+counts loop iterations in `loop.index`.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# PCM288 misspelt-variable
 
-A task or template of Ansible uses a variable that no file defines, but a file defines a similar one.
+An Ansible task or template uses a variable that no file defines, but a file defines a similar one.
 
 ## Why
 

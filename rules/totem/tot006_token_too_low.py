@@ -4,7 +4,7 @@ The token timeout is below one second.
 
 ## Why
 
-A node that does not pass on the token in time counts as lost and is fenced. A backup, the migration of a
+A node that does not pass on the token in time is considered lost and is fenced. A backup, the migration of a
 virtual machine or a busy processor can pause a host for longer than that.
 
 ## When to ignore it

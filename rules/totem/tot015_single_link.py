@@ -6,7 +6,7 @@ Only one link connects the nodes.
 
 If that cable, switch or network card fails, each node assumes that the others are dead. knet uses up to eight
 links at once, and works as long as one of them does. udp and udpu support only one link. The file does not
-show whether the link itself is redundant, such as a bond. So this finding is for information.
+show whether the link itself is redundant, such as a bond. So this finding is informational.
 
 ## When to ignore it
 

@@ -8,7 +8,7 @@ The second link should work when the first one fails. But within one network the
 both links through the same interface, whatever their source address is, as there is only one route. If that
 interface or its cable fails, both links fail.
 
-The host knows the netmasks: save the output of `ip -j addr` as ip-addr.json next to the configuration.
+To give hadoctor the netmasks, save the output of `ip -j addr` as ip-addr.json next to the configuration.
 Without that file, the rule reports only links whose addresses overlap, so that a network with one link also
 contains the other. Other addresses that are close to each other are listed as not checked.
 

@@ -5,8 +5,8 @@
 ## Why
 
 Corosync rejects a value below `join`. With three or more nodes it should be at least 1.2 times the token
-timeout; otherwise nodes give up a membership while it forms. The effective token timeout grows with the
-cluster: it is `token` plus 650 ms (`token_coefficient`) for each node after the second. The default of
+timeout; otherwise nodes can time out while a new membership is still forming. The effective token timeout grows
+with the cluster: it is `token` plus 650 ms (`token_coefficient`) for each node after the second. The default of
 consensus grows with it, but a configured value does not.
 
 ## When to ignore it

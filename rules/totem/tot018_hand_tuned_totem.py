@@ -6,7 +6,7 @@ Internal values of the membership protocol are set manually.
 
 Corosync calculates `token_retransmit` and `hold` from the token timeout. A configured value does not follow
 changes of `token` or of the number of nodes, and the manual advises against setting it without help from the
-developers. The other values rarely need a change. They are reported as information.
+developers. The other values rarely need a change. They are reported as info.
 
 ## When to ignore it
 

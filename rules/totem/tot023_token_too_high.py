@@ -11,8 +11,8 @@ longer than configured, by `token_coefficient` for each further node.
 
 ## When to ignore it
 
-If the hosts can really pause for that long, and you accept to wait for minutes. Clouds ask for 20 to 30 s
-because of the maintenance of virtual machines.
+If the hosts can really pause for that long, and you can accept minutes of downtime. Cloud providers recommend
+20 to 30 s because of the maintenance of virtual machines.
 
 ## Bad
 

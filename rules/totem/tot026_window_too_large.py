@@ -4,9 +4,9 @@
 
 ## Why
 
-A node can send up to `max_messages` messages (default 17) per turn of the token, and up to `window_size`
-messages (default 50) can be in transit in total. The retransmit queue has 16384 places. `corosync -t` accepts
-larger sums, but corosync stops with a failed assertion at the first token.
+A node can send up to `max_messages` messages (default 17) per token rotation, and up to `window_size` messages
+(default 50) can be in transit in total. The retransmit queue holds 16384 messages. `corosync -t` accepts larger
+sums, but corosync stops with a failed assertion at the first token.
 
 ## When to ignore it
 

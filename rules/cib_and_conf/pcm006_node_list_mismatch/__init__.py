@@ -2,8 +2,8 @@
 
 The CIB and corosync.conf have different nodes.
 
-For Pacemaker, a node is another one if its name or its ID changes. If two files were not saved at the same time, they
-may differ without a mistake.
+Pacemaker treats a node as a different node if its name or its ID changes. If two files were not saved at the
+same time, they may differ without a mistake.
 """
 
 from hadoctor.model.corosync import Corosync

@@ -1,6 +1,6 @@
 """# PCM030 node-id-changed
 
-A node has another ID in the CIB than in corosync.conf, or two IDs in the CIB.
+A node has a different ID in the CIB than in corosync.conf, or two IDs in the CIB.
 
 ## Why
 

@@ -1,6 +1,6 @@
 """# PCM031 node-renamed
 
-A node has another name in the CIB than in corosync.conf.
+A node has a different name in the CIB than in corosync.conf.
 
 ## Why
 

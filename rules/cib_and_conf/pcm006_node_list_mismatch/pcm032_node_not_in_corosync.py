@@ -1,6 +1,6 @@
 """# PCM032 node-not-in-corosync
 
-A node in the CIB is missing in corosync.conf.
+A node in the CIB is missing from corosync.conf.
 
 ## Why
 

@@ -1,10 +1,10 @@
 """# PCM033 node-not-in-cib
 
-A node in corosync.conf is missing in the CIB.
+A node in corosync.conf is missing from the CIB.
 
 ## Why
 
-The node has never joined the cluster, or it has another name in the CIB.
+The node has never joined the cluster, or it has a different name in the CIB.
 
 ## When to ignore it
 

@@ -1,6 +1,6 @@
 """# FEN043 board-without-node
 
-A management board does not say which node it belongs to.
+The fence device for a management board (BMC) does not specify which node it controls.
 
 ## Why
 

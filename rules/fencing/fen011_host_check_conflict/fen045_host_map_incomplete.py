@@ -4,8 +4,8 @@ The map of a fence device has no port for one of its nodes.
 
 ## Why
 
-If a node in `pcmk_host_list` is missing in `pcmk_host_map`, the fencer passes the name of the node to the agent
-instead of a port. An agent that expects numbers then fails.
+If a node in `pcmk_host_list` is missing from `pcmk_host_map`, the fencer passes the name of the node to the
+agent instead of a port. An agent that expects numbers then fails.
 
 ## When to ignore it
 

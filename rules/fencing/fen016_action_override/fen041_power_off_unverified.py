@@ -4,7 +4,7 @@ A fence device does not verify that the machine was off.
 
 ## Why
 
-With `method=cycle` the agent sends a single command for a power cycle. With `onoff` it switches the machine off,
+With `method=cycle` the agent sends a single command for a power cycle. With `onoff` it powers the machine off,
 waits until it is off, and powers it on again.
 
 ## When to ignore it

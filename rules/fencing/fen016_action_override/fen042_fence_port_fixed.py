@@ -5,7 +5,7 @@ A fence device has a fixed port, which overrides its map of nodes.
 ## Why
 
 The fencer passes a fixed `port` to the agent for every node, and does not use the ports of `pcmk_host_map`. So
-the agent always switches the same machine.
+the agent will always fence the same machine.
 
 ## When to ignore it
 

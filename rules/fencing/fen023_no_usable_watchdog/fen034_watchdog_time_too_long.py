@@ -1,11 +1,11 @@
 """# FEN034 watchdog-time-too-long
 
-The watchdog of this node does not support the time that SBD wants to set.
+The watchdog of this node does not support the timeout that SBD wants to set.
 
 ## Why
 
-Many watchdogs have an upper limit, 63 seconds for example. If SBD cannot set its time, it does not start, and
-Pacemaker does not start without SBD. With disks, the time in their headers applies, otherwise
+Many watchdogs have an upper limit, 63 seconds for example. If SBD cannot set its timeout, it does not start,
+and Pacemaker does not start without SBD. With disks, the timeout in their headers applies, otherwise
 SBD_WATCHDOG_TIMEOUT.
 
 ## When to ignore it

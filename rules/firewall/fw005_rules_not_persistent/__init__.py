@@ -2,5 +2,5 @@
 
 The firewall rules of this host change at the next reboot or reload.
 
-The cluster works now, but with other rules than those that apply later.
+The cluster works now, but different rules will apply later.
 """

@@ -4,7 +4,7 @@ A firewall service is running, but doesn't start at boot.
 
 ## Why
 
-After a reboot the host has other firewall rules, or none.
+After a reboot the host will have different firewall rules, or none.
 
 ## When to ignore it
 

@@ -14,8 +14,8 @@ Only settings for the cluster are compared.
 
 If the setting is only there for a test.
 
-A repair makes a setting permanent without a question only if it opens corosync's ports alone. You must select
-or confirm any other, and confirm a wide range of ports.
+hadoctor only makes a setting permanent without a prompt if the setting opens nothing but corosync's ports. You
+must select or confirm the repair for any other setting. A wide port range always needs your confirmation.
 
 ## Bad
 

@@ -2,8 +2,8 @@
 
 The timeouts in the headers of the SBD disks are wrong.
 
-The headers count, not SBD_WATCHDOG_TIMEOUT. `sbd create` writes them and erases everything else on the disk, so the
-cluster must be stopped on all nodes.
+SBD uses the timeouts in the headers, not SBD_WATCHDOG_TIMEOUT. `sbd create` writes them and erases everything
+else on the disk, so the cluster must be stopped on all nodes.
 """
 
 from hadoctor.command import sh

@@ -1,11 +1,11 @@
 """# NET029 broken-packets
 
-An interface of the cluster is sending or receiving broken packets.
+An interface of the cluster is sending or receiving corrupt packets.
 
 ## Why
 
 The network card drops packets with a wrong checksum or length. Usual causes are a damaged cable or plug, a port with
-another speed or duplex mode, or the driver. corosync sends lost messages again, but if too many are lost, nodes leave
+another speed or duplex mode, or the driver. corosync retransmits lost messages, but if too many are lost, nodes leave
 the cluster.
 
 Only errors that occur while hadoctor is running are reported. Older ones may come from a cable that was replaced.

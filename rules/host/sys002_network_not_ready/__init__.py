@@ -2,8 +2,9 @@
 
 At boot, corosync may start before its network interface has an address.
 
-With `udp` and `udpu` corosync then doesn't start, or uses the loopback interface. With knet it starts, but the node is
-alone: Pacemaker waits, or fences the other nodes. A manual start works, because the interface is up by then.
+With `udp` and `udpu` corosync then doesn't start, or uses the loopback interface. With knet it starts, but the
+node is isolated: Pacemaker waits, or fences the other nodes. A manual start works, because the interface is up
+by then.
 
 corosync.service waits for network-online.target. That target waits only for the services that are enabled for it, and
 these wait only for some interfaces.

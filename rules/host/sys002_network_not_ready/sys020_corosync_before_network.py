@@ -4,8 +4,9 @@ corosync.service doesn't wait for the network.
 
 ## Why
 
-At boot, corosync may start before its interface has an address. Then it fails, or the node stays alone. The unit of the
-package waits for network-online.target, so this one was probably replaced by an edited copy.
+At boot, corosync may start before its interface has an address. Then it fails, or the node does not rejoin the
+cluster. The unit of the package waits for network-online.target, so this one was probably replaced by an edited
+copy.
 
 ## When to ignore it
 

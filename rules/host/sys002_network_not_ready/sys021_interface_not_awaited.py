@@ -1,11 +1,11 @@
 """# SYS021 interface-not-awaited
 
-The boot doesn't wait for an interface that corosync uses.
+The boot process doesn't wait for an interface that corosync uses.
 
 ## Why
 
 With `allow-hotplug` in /etc/network/interfaces, or `optional: true` in netplan, the boot continues without the
-interface. corosync may then start before it has an address, and fails, or the node stays alone.
+interface. corosync may then start before it has an address, and fails, or the node does not rejoin the cluster.
 
 ## When to ignore it
 

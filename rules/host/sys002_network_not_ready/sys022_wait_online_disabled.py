@@ -5,7 +5,7 @@ No enabled service makes the boot wait for the interfaces of corosync.
 ## Why
 
 network-online.target waits only if a service of the network manager is enabled for it. Without that service corosync
-may start before its interface has an address, and fails, or the node stays alone.
+may start before its interface has an address, and fails, or the node does not rejoin the cluster.
 
 ## When to ignore it
 

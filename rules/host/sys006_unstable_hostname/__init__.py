@@ -2,9 +2,9 @@
 
 The host name of this node is not unique, or changes at the next reboot.
 
-If a node has no `name` in the nodelist, its host name (`uname -n`) is its name in the cluster. With another name it is
-another node for Pacemaker: attributes, constraints and fence devices of the old name no longer apply, and the old name
-remains as an offline node.
+If a node has no `name` in the nodelist, its host name (`uname -n`) is its name in the cluster. If the name
+changes, Pacemaker sees a different node: attributes, constraints and fence devices of the old name no longer
+apply, and the old name remains as an offline node.
 """
 
 from hadoctor.facts import Unknown

@@ -1,11 +1,11 @@
 """# SYS027 hostname-changes-at-boot
 
-/etc/hostname contains another name than the current host name.
+/etc/hostname does not match the current host name.
 
 ## Why
 
-After the next reboot this host has the other name. If a node has no `name` in the nodelist, its host name is its name
-in the cluster, so Pacemaker then considers it as a different node.
+After the next reboot this host will have the name in that file. If a node has no `name` in the nodelist, its
+host name is its name in the cluster, so Pacemaker will then treat it as a different node.
 
 ## When to ignore it
 

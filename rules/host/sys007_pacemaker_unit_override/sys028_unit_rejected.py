@@ -4,8 +4,8 @@ systemd rejects the unit of a running cluster daemon, because of a mistake in it
 
 ## Why
 
-The daemon runs until it is stopped. Then it can't be started again, also not at the next boot. A typical mistake is a
-second `ExecStart=` in a drop-in.
+The daemon runs until it is stopped. After that it won't start again, not even at the next boot. A typical
+mistake is a second `ExecStart=` in a drop-in.
 
 ## When to ignore it
 

@@ -8,7 +8,7 @@ After a node was fenced, its logs show the reason. The journal is kept only in m
 
 ## When to ignore it
 
-If a program that hadoctor doesn't know sends the logs to another host.
+If a program that hadoctor doesn't recognize sends the logs to another host.
 
 ## Bad
 

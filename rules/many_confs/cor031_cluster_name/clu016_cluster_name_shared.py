@@ -4,9 +4,9 @@ Two clusters have the same `cluster_name`.
 
 ## Why
 
-A qnetd server identifies a cluster by its name, and considers both as one. udp derives the same multicast
-address for both (if the ports overlap as well, that is CLU015). Otherwise it is an info: corosync itself is not
-affected, but other programs identify a cluster by its name, too.
+A qnetd server identifies a cluster by its name, and treats both as one cluster. udp derives the same multicast
+address for both (if the ports overlap as well, that is CLU015). Otherwise the finding is informational:
+corosync itself is not affected, but other programs identify a cluster by its name, too.
 
 ## When to ignore it
 

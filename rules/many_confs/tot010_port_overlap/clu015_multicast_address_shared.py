@@ -6,7 +6,7 @@ Two clusters that use udp send to the same multicast address and port, or to the
 
 Two clusters in one network need different multicast addresses or ports: otherwise each receives the messages
 of the other. With encryption the log fills with messages that cannot be read; without it the clusters disturb
-each other. udp takes two ports for a ring: the configured one, and the one below.
+each other. udp uses two ports for a ring: the configured one, and the one below.
 
 The address may also come from `cluster_name`: there are few of these addresses, so two names can give the
 same one. With `broadcast: yes` only the ports tell clusters apart.

@@ -1,6 +1,6 @@
 """# NET031 address-not-on-host
 
-A node has some addresses of this host, and others that the host does not have.
+This host has only some of the addresses that the nodelist gives it.
 
 ## Why
 
@@ -12,8 +12,8 @@ ip-addr.json next to the configuration.
 On a node, the finding also says why the address is missing: its interface is gone, down or without a carrier, the program
 that sets it up does not run, or DHCP has given the host another address.
 
-If only one fixed address of the host can be meant, `diagnose --fix` proposes it. It does not if the host's
-network configuration or the node's name has the address in the file.
+If only one of the host's static addresses fits, `diagnose --fix` proposes it, unless the address in the file is
+also in the host's network configuration or belongs to the node's name.
 
 ## When to ignore it
 

@@ -4,8 +4,9 @@ The cluster ignores the failure of an operation.
 
 ## Why
 
-With `on-fail=ignore` for stop, the cluster considers a resource stopped that may still run, and starts it on
-another node: two databases on one disk. For start and monitor, the cluster continues as if the resource worked.
+With `on-fail=ignore` for stop, the cluster assumes that a resource has stopped although it may still be
+running, and starts it on another node: two databases on one disk. For start and monitor, the cluster continues
+as if the resource worked.
 
 ## When to ignore it
 

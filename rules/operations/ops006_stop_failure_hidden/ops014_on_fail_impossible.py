@@ -5,7 +5,7 @@ The cluster cannot react to a failure as configured.
 ## Why
 
 `standby`, `demote` and `stop` are not possible for stop. `demote` works only for promote and for monitors of the
-promoted role, and `fence` not if fencing is off. In these cases Pacemaker uses another value.
+promoted role, and `fence` only if fencing is enabled. In these cases Pacemaker uses another value.
 
 ## When to ignore it
 

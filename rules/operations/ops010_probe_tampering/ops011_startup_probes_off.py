@@ -1,6 +1,6 @@
 """# OPS011 startup-probes-off
 
-The cluster does not check what already runs on a node when it starts.
+The cluster does not check what is already running on a node when it starts.
 
 ## Why
 

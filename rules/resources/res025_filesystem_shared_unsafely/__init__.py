@@ -1,6 +1,6 @@
 """# RES025 filesystem-shared-unsafely
 
-Two nodes can mount a file system at once that does not support it, or a node can mount the wrong one.
+Two nodes can mount a non-cluster file system at the same time, or a node can mount the wrong one.
 """
 
 from collections.abc import Iterator

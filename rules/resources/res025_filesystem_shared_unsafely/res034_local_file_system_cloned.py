@@ -1,6 +1,6 @@
 """# RES034 local-file-system-cloned
 
-A clone mounts a file system on several nodes that does not support it.
+A clone mounts a non-cluster file system on several nodes.
 
 ## Why
 

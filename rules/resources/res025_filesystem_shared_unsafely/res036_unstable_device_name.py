@@ -4,8 +4,8 @@ A file system resource uses a device name that can change.
 
 ## Why
 
-The kernel names disks in the order in which it finds them. After a reboot or on another node `/dev/sdb` can
-be another disk, and the cluster mounts the wrong one, or none. The names in `/dev/disk/by-id` and
+The kernel names disks in the order in which it finds them. After a reboot or on another node `/dev/sdb` can be
+a different disk, and the cluster mounts the wrong one, or none. The names in `/dev/disk/by-id` and
 `/dev/disk/by-uuid` do not change.
 
 ## When to ignore it

@@ -1,6 +1,6 @@
 """# RES038 file-system-mounted-at-boot
 
-The host mounts a file system at boot that the cluster manages.
+At boot, the host mounts a file system that the cluster manages.
 
 ## Why
 
