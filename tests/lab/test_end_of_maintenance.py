@@ -246,11 +246,13 @@ def test_a_primary_that_has_crashed_keeps_its_writes(lab: Lab) -> None:
         sh(primary, "kill -9 $(cat /var/run/redis/redis-server.pid)")
         session = in_person(replica, *FIX, policy=no_to("lose writes"))
         sh(replica, *commands_in(session.screen[session.screen.index("next, manually") :]))
-        assert until(lambda: "unsaved" in REDIS.read(cluster), bool, LIMIT)
+        assert until(lambda: REDIS.answers(cluster), bool, LIMIT)
+        assert "unsaved" in REDIS.read(cluster)
         assert REDIS.active(cluster) is replica
         settle(cluster)
         in_person(replica, *FIX)
-        assert until(lambda: "unsaved" in REDIS.read(cluster, primary), bool, LIMIT)
+        assert until(lambda: REDIS.replicas(cluster), bool, LIMIT) == 1
+        assert "unsaved" in REDIS.read(cluster, primary)
 
 
 @pytest.mark.exhaustive
