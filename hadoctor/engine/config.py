@@ -362,7 +362,7 @@ def _parse_targets(path: str, value: object) -> Targets:
         try:
             targets = targets.with_(program, release if isinstance(release, str) else "")
         except KeyError:
-            known = either((*PROGRAMS[program], "an exact release"))
+            known = either((*PROGRAMS[program], "an exact version"))
             raise ConfigError(
                 f"{path}: target.{program} must be {known}, not {release!r}"
             ) from None

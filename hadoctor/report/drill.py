@@ -73,7 +73,7 @@ def _measured_lines(outcome: DrillOutcome) -> Lines:
 
 def _open_points(outcome: DrillOutcome) -> Iterator[str]:
     if outcome.passed and outcome.away and not outcome.has_tried_requests:
-        yield "no health check was run, so the services may not work for clients"
+        yield "no health check was run, so test the services with a client"
     elif outcome.passed and outcome.untried:
         yield f"no health check has passed for {quoted(outcome.untried)}"
     if outcome.unexamined:
@@ -104,7 +104,7 @@ def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
             yield NextStep(label, commands=(sh("{}", failure.cleanup),), has_condition=True)
     if command := outcome.way_back or outcome.end_of_standby:
         label = (
-            "if the services do not work for clients"
+            "if the services do not work for clients, move them back"
             if outcome.way_back
             else "to take the node out of standby"
         )

@@ -377,7 +377,7 @@ def test_an_unhealthy_node_is_reported_with_its_attribute() -> None:
     state = resources(nodes=(ONLINE[0]._replace(health="red"), ONLINE[1]._replace(standby=True)))
     reported = found(state, subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile))
     (finding,) = (entry.finding for entry in reported if entry.code == "RUN065")
-    assert finding.message.endswith("is red (#health-disk): 0 of 2 nodes left")
+    assert finding.message.endswith("is red (#health-disk): 0 of 2 nodes can run resources")
     assert finding.fix
     assert "--name='#health-disk'" in finding.fix.title
     # The configuration does not show that the other node is unhealthy, so it must not count that as usable.

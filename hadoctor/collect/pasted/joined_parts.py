@@ -22,7 +22,7 @@ from hadoctor.collect.pasted.part import LocatedPart, PastedPart
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURE
 from hadoctor.dropped import Dropped
 
-INCOMPLETE = "a part of the configuration that is cut off, or has a gap"
+INCOMPLETE = "a part of the configuration that is cut off, or has missing lines"
 _UNIQUE_LINES = {
     CRM: r"(?m)^((?!op |params |meta |rule )\w+ +[^\s=]+)(?!\S)",
     PCS_CONFIG: r"(?m)^[ \t]*(Resource: \S+|Cluster Properties|Location Constraints)",

@@ -49,7 +49,9 @@ def rejoin(outsider: PveNode, member: PveNode, nodes: Sequence[PveNode]) -> Step
 
 
 def _join_as_it_is(outsider: PveNode, member: PveNode) -> Steps:
-    yield instruction("Its /etc/pve follows automatically.", node=outsider.name)
+    yield instruction(
+        f"{outsider.name} will get the cluster's /etc/pve when it rejoins.", node=outsider.name
+    )
     yield from _copies(outsider, member)
     yield start_or_restart(outsider)
 

@@ -41,7 +41,10 @@ def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[Pv
     if len(stopping) == len(nodes) < len(nodes[0].nodelist):
         where = "each node that has quorum"
     if not where:
-        yield "HA cannot be paused without quorum, so its watchdog may reset a node meanwhile."
+        yield (
+            "HA cannot be paused without quorum. The watchdog may therefore reboot a node that has"
+            " HA guests and no quorum."
+        )
         yield from steps
         return
     yield from ha_paused_on(steps, where, is_several=len(stopping) > 1)

@@ -150,7 +150,7 @@ def _run_commands(
 
 def _refusal_of(error: InvalidCommandError, command: Invocation) -> ConfigRefusal:
     is_early = error.is_valid_in_early_pcs
-    effect = "later releases reject this" if is_early else "this command has no effect"
+    effect = "later versions reject this" if is_early else "pcs rejects this command"
     is_misspelt = error.suggestion and not error.may_be_name
     return ConfigRefusal(
         RefusalStage.SYNTAX,

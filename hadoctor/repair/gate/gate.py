@@ -526,4 +526,4 @@ def _loss_objections(prediction: Prediction, refused: Collection[LossKind]) -> I
         if loss.kind in refused and not stays_down:
             losses.append(loss)
     if texts := describe_losses(losses):
-        yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
+        yield f"the cluster would be worse afterwards, with this result: {'; '.join(texts)}"

@@ -59,7 +59,7 @@ def _failure_sentences(forecast: Forecast, quote: Callable[[str], str]) -> Itera
 def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Reported]]]:
     for title, findings in (
         ("new findings", forecast.new_findings),
-        ("resolved findings", forecast.removed),
+        ("findings that the change will resolve", forecast.removed),
     ):
         if shown := [
             reported for reported in findings if infos or reported.severity > Severity.INFO

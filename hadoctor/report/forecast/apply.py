@@ -13,7 +13,10 @@ from hadoctor.scheduler.plan import ApplySteps
 
 def _procedures(apply: ApplySteps) -> Iterator[tuple[str, Sequence[Instruction]]]:
     if apply.way_back or any(step.commands for step in apply.steps):
-        yield "To apply the change, run these commands. Stop if one fails.", apply.steps
+        yield (
+            "To apply the change as described above, run these commands. Stop if one fails.",
+            apply.steps,
+        )
     elif apply.steps:
         yield "", apply.steps
     if apply.way_back:

@@ -24,7 +24,10 @@ _Row = tuple[str, Span | None]
 
 def _headline(drift: Drift) -> Piece:
     if drift.differences:
-        return "error", "The cluster differs from the files. These edits would make it match them."
+        return (
+            "error",
+            "The cluster differs from the files. To match the files, it needs these edits.",
+        )
     if drift.outcome is PlanOutcome.INCOMPLETE:
         return "error", "No difference was found, but not everything was compared."
     return "good", "The cluster matches the files."

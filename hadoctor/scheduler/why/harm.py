@@ -37,7 +37,7 @@ def conditions_against_harm(
     offline = [node.name for node in remedied.state.nodes if not node.online]
     if started and offline:
         yield (
-            f"nothing is running {quoted(started)} outside the cluster on {either(offline)}"
+            f"no instance of {quoted(started)} is running on {either(offline)}"
             " (otherwise a second instance will start)"
         )
 

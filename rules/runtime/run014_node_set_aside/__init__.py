@@ -42,4 +42,4 @@ def count_usable_nodes(cluster: ClusterState, pacemaker: Pacemaker | Unknown) ->
         node.online and not (node.standby or node.maintenance or node.name in excluded)
         for node in cluster.nodes
     )
-    return count, f"{count} of {len(cluster.nodes)} nodes left"
+    return count, f"{count} of {len(cluster.nodes)} nodes can run resources"

@@ -73,7 +73,7 @@ def test_it_stays_on_standby_if_the_service_answers(trial):
 
 def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
     outcome = trial.run()
-    assert "may not work for clients" in summary(outcome)
+    assert "test the services with a client" in summary(outcome)
     assert outcome.way_back.startswith("crm_attribute --node n1 --name standby ")
     assert outcome.way_back.endswith(" && hadoctor drill n2")
 

@@ -349,7 +349,7 @@ def test_a_service_gets_time_to_answer(trial, clock):
 
 
 @table("answers, remark", {
-    "there is no request": ({}, "; no health check was run, so the services may not work for clients"),
+    "there is no request": ({}, "; no health check was run, so test the services with a client"),
     "only another service has one":
         (dict.fromkeys(("n1", "n2"), SITE._replace(resource="db")), "; no health check has passed for 'app'"),
     "it has one": (dict.fromkeys(("n1", "n2"), SITE), ""),

@@ -81,7 +81,7 @@ def kinds(losses) -> str:
     "an outage that ends with the restart":
         (pair(APP).having(constraints=ban("n2")), [restart("1")], "OUTAGE", DOWN),
     "an outage that remains, as an attribute is lost":
-        (app_needs("ready"), [restart("1")], "OUTAGE", "worse afterwards: OUTAGE of app"),
+        (app_needs("ready"), [restart("1")], "OUTAGE", "worse afterwards, with this result: OUTAGE of app"),
     "a standby keeps the attribute": (app_needs("ready"), [standby("1")], "OUTAGE", DOWN),
     "maintenance mode only postpones the outage":
         (app_needs("ready"), [maintenance(restart("1"))], "OUTAGE", "OUTAGE of app"),

@@ -99,7 +99,7 @@ def test_the_loss_of_the_old_primary_is_accepted_for_the_time_of_the_change(monk
 NIC = Resource(
     "nic", "12", "ocf:heartbeat:ethmonitor", clone=True, parameters={"interface": "eth0"}
 )
-LOST = ["refused: the cluster would be worse afterwards: OUTAGE of app"]
+LOST = ["refused: the cluster would be worse afterwards, with this result: OUTAGE of app"]
 
 
 @table("attribute, agent, expected", {

@@ -8,7 +8,7 @@ from hadoctor.scheduler.why.harm import conditions_against_harm
 from tests.repair.fake_cluster import Cluster, Resource
 from tests.repair.tables import table
 
-WRITES, SECOND = "on n1 has the newest data", "'app' outside the cluster on n2"
+WRITES, SECOND = "on n1 has the newest data", "no instance of 'app' is running on n2"
 
 
 @table("now, after, is_n2_online, expected", {

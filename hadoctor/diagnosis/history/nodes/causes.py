@@ -226,7 +226,7 @@ def _with_suspect(
         text=f"{cause.text}; the problem probably began when {suspect.text}",
         start=min(cause.start, suspect.steps[0].time),
         steps=(*cause.steps, *suspect.steps),
-        open_questions=("whether that event was the cause (only the timing suggests it)",),
+        open_questions=("whether the suspected event was the cause (only the timing suggests it)",),
         advice=(suspect.advice,) if suspect.advice else cause.advice,
         node_at_fault=node_at_fault,
         suspect=suspect,

@@ -137,7 +137,7 @@ def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Inciden
             f"{text}; the problem probably began when {suspect.text}",
             suspect.advice or advice,
         )
-        unknown = "whether that event was the cause (only the timing suggests it)"
+        unknown = "whether the suspected event was the cause (only the timing suggests it)"
         steps += suspect.steps
     all_advice = [advice]
     if not paused and (other := next((sign for sign in signs if sign.kind == "paused"), None)):

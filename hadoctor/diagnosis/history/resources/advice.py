@@ -152,7 +152,7 @@ class Adviser:
                 )
             elif (banned and banned.get("where") == node) or failure.fail_count == "INFINITY":
                 yield in_order(
-                    f"'{resource}' will stay banned from {node} unless it has a failure-timeout; run",
+                    f"'{resource}' will stay banned from {node} until its failure expires or you clear it",
                     cleanup,
                 )
             else:

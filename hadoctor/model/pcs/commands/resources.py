@@ -74,7 +74,7 @@ def _create_primitive(cib: Cib, invocation: Invocation, agent: Attributes) -> No
         {"group"} if group else set()
     )
     if len(kinds) > 1:
-        why = f"{' and '.join(sorted(kinds))} exclude each other in one pcs command"
+        why = f"{' and '.join(sorted(kinds))} cannot be combined in one pcs command"
         raise InvalidCommandError(
             why,
             invocation.at,

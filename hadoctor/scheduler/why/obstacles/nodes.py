@@ -179,7 +179,7 @@ class AbsentNode(_UnavailableNode):
             # In the CIB, a node that was fenced and cannot join looks like one that is stopped.
             text = (
                 f"start the cluster on {self.node}{self._ping_condition}"
-                f" (if it is already running, run '{diagnose}' instead)"
+                f" (if corosync is already running there, run '{diagnose}' instead)"
             )
             yield self._lifting_option(text, sh("hadoctor diagnose --fix --on {}", self.node))
 

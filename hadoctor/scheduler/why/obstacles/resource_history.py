@@ -163,7 +163,9 @@ class ResourceFailure(Obstacle):
         if last is not None:
             task, code = last.get("operation", "?"), last.get("rc-code", "")
             probe = task == "monitor" and last.get("interval", "0") == "0"
-            meaning = EXIT_CODE_NAMES.get(values.integer(code) or 0, f"exit code {code}")
+            meaning = f"exit code {code}"
+            if name := EXIT_CODE_NAMES.get(values.integer(code) or 0):
+                meaning += f": {name}"
             meaning = "unexpectedly running" if code == "0" and task == "monitor" else meaning
             meaning = _OP_STATUS_TEXTS.get(last.get("op-status", ""), meaning)
             text = (
