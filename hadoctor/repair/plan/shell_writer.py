@@ -285,10 +285,9 @@ class ShellWriter(NamedTuple):
             yield from self._action_commands(step)
         yield from self._action_commands(Start(nodes, action.units))
         if dependents:
-            again = sh(
-                r"xargs -r -d '\n' -a {0} systemctl start --no-block -- && rm {0}", _NOTED_UNITS
-            )
+            again = sh(r"xargs -r -d '\n' -a {} systemctl start --no-block --", _NOTED_UNITS)
             yield self._on(nodes, again)
+            yield self._on(nodes, sh("rm {}", _NOTED_UNITS))
 
     def _on(self, nodes: tuple[str, ...], command: Command) -> Command:
         return on_all(self.cluster.local, nodes, command)
