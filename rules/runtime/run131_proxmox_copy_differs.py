@@ -66,7 +66,7 @@ def proxmox_copy_differs(files: ClusterFiles, corosync: Corosync | Unknown) -> F
         return
     is_newer = local_version > state.version
     first = "" if is_newer else f"raise its config_version to {state.version + 1}, and then "
-    install = f"{first}copy it to all nodes"
+    install = f"{first}distribute it through /etc/pve"
     if state.is_shared_conf_broken and isinstance(corosync, Corosync):
         text = f"the file in /etc/pve has a syntax error, so keep the local one: {install}"
         steps = instruction(text, RELOAD_LOCAL_CONF)
