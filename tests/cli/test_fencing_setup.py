@@ -40,11 +40,11 @@ def test_each_node_is_emptied_and_fenced_from_the_other_before_fencing_is_enable
     assert created(rows) == ["fence-n1", "fence-n2"]
     assert "crm resource param fence-n1 set pcmk_delay_base 10s" in rows
     first = rows.index(
-        "crm_standby --node n1 --update on && crm_standby --node n1 --lifetime reboot --delete"
-        " && crm_resource --wait && stonith_admin --reboot n1"
+        "crm_standby --node n1 --update on && crm_resource --wait && stonith_admin --reboot n1"
     )
-    assert "really reboots" in rows[first - 1]
-    assert rows[first - 1].endswith("on n2:")
+    assert rows[first - 1] == "crm_standby --node n1 --lifetime reboot --delete"
+    assert "really reboots" in rows[first - 2]
+    assert rows[first - 2].endswith("on n2:")
     assert rows[first + 2 : first + 4] == ["crm_standby --node n1 --delete", "Reboot n2, on n1:"]
     assert rows[-1] == ENABLE
 
@@ -60,7 +60,7 @@ def test_a_node_with_a_replica_is_only_emptied_after_a_check(fix):
     database = "primitive db ocf:pacemaker:Stateful\nclone dbs db meta promotable=true\n"
     rows = fix(nodes(2) + database + OFF)
     reboot = next(number for number, row in enumerate(rows) if row.endswith("--reboot n2"))
-    assert rows[reboot - 2] == "hadoctor plan --stop n2 --all"
+    assert rows[reboot - 3] == "hadoctor plan --stop n2 --all"
     assert not any("plan --stop" in row for row in fix(nodes(2) + WEB + OFF))
 
 

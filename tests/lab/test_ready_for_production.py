@@ -50,10 +50,11 @@ class Reader:
 
     def set_up_fencing(self, screen: str) -> list[str]:
         """Runs each printed command where the text before it says, and returns the commands."""
-        commands, words = [], ""
+        commands, words, step = [], "", ""
         for row in screen.partition("add a fence device for every node")[2].splitlines():
             if command := COMMAND_ROW.match(row):
-                self._follow(" ".join(words.split()), command[1])
+                step = " ".join(words.split()) or step
+                self._follow(step, command[1])
                 commands.append(command[1])
                 words = ""
             else:

@@ -11,7 +11,7 @@ from hadoctor.cli.options import Options
 from hadoctor.command import commands_in, instruction, sh
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
-from hadoctor.report import command_rows, diagnosis
+from hadoctor.report import diagnosis
 from hadoctor.report.command_rows import with_command_rows
 from hadoctor.report.terminal import PAGE_WIDTH, write_terminal
 from hadoctor.report.text import HANG, width
@@ -98,14 +98,9 @@ def of_input(capsys, *paths):
 )
 def test_pasted_text_and_bundles(name, capsys, monkeypatch):
     monkeypatch.chdir(FIXTURES)
-    commands = []
-    monkeypatch.setattr(
-        command_rows, "as_typed", lambda command: commands.append(command) or command
-    )
     shown = of_input(capsys, name)
     assert shown
-    # A command is never wrapped, so that it can be pasted.
-    assert [line for line in too_long(shown) if line.strip() not in commands] == []
+    assert too_long(shown) == []
 
 
 @pytest.mark.slow

@@ -93,7 +93,7 @@ class FencingSetup(NamedTuple):
         is_remote = node in self.remote_nodes
         position = 0 if is_remote else self._nodes.index(node)
         tester = self.members[position - 1] if self.members[1:] else "another node"
-        standby = self.shell.standby(node)
+        standby, *preparations = self.shell.standby_commands(node)
         fence = sh("{} && crm_resource --wait && stonith_admin --reboot {}", standby, node)
         # The node that was tested before may not have caught up yet.
         check = instruction(
@@ -102,7 +102,7 @@ class FencingSetup(NamedTuple):
         )
         return in_order(
             check if self.has_replicas and not is_remote else "",
-            instruction(f"Reboot {node}", fence, node=tester),
+            instruction(f"Reboot {node}", *preparations, fence, node=tester),
             instruction(
                 f"take {node} out of standby",
                 self.shell.online(node),
