@@ -136,10 +136,10 @@ def _assume_output(
             world.read(os.path.abspath(f"{folder}/corosync.conf"), MAX_FILE_BYTES), Unknown
         )
         value, reason = (
-            ("yes", "create an authkey") if is_new else ("no", "the folder has a cluster")
+            ("yes", "create an authkey") if is_new else ("no", "the directory has a cluster")
         )
         yield "key", Assumption(value, reason, check_choice(("yes", "no")))
-    path = TextFormat(lambda text: bool(text) and text.isprintable(), "the name of a folder")
+    path = TextFormat(lambda text: bool(text) and text.isprintable(), "the name of a directory")
     yield "folder", Assumption(folder, "write the files there", _check_form(path))
 
 
@@ -245,7 +245,7 @@ def _parse_nodes(
 
 
 def _ask_floating_ips(questions: Questions, world: World, host: HostDefaults) -> list[TomlTable]:
-    question = "Floating addresses, e.g. 10.0.0.100 or vip=10.0.0.100/24"
+    question = "Virtual IPs, e.g. 10.0.0.100 or vip=10.0.0.100/24"
     text = questions.ask_once("floating", question, _check_named(_floating_ip_error))
     addresses: list[TomlTable] = []
     for number, (name, ip) in enumerate(_named_values(text), 1):

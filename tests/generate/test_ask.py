@@ -53,7 +53,7 @@ class Script:
 def cluster(**changed: list[str]) -> Script:
     usual = {
         "All_nodes": ["n1 n2=10.0.0.2, 10.1.0.2"],
-        "Floating": ["10.0.0.100"],
+        "Virtual": ["10.0.0.100"],
         "Services": ["systemd:haproxy"],
         "Fence_agent": ["fence_ipmilan"],
         "fence_device": ["ip=10.9.0.1 username=a password='b c'", "ip=10.9.0.2 username=a"],
@@ -153,7 +153,7 @@ def test_earlier_answers_are_the_defaults() -> None:
     answers: dict[str, str] = {}
     first = ask_all(cluster(to_accept=["name=web"]), HOST, answers, {})
     assert ask_all(Script(), HOST, answers, {}) == first
-    other = described(Script(Floating=["-"], to_accept=["name=db"]), **answers)
+    other = described(Script(Virtual=["-"], to_accept=["name=db"]), **answers)
     assert (other.floating_ips, other.name) == ((), "db")
 
 

@@ -22,7 +22,7 @@ SECRET = "hush hush"
 DEVICE = f"ip=10.9.0.1 username=müller password='{SECRET}'"
 CLUSTER = (
     ("All nodes", "n1=10.0.0.1 n2=10.0.0.2"),
-    ("Floating addresses", "10.0.0.100/24"),
+    ("Virtual IPs", "10.0.0.100/24"),
     ("Services that move", "systemd:redis"),
     ("Fence agent", "fence_ipmilan"),
     ("fence device of n1", DEVICE),
@@ -106,9 +106,9 @@ def test_the_answers_survive_a_refused_folder(tmp_path: Path, home: Path) -> Non
         answered(terminal)
         terminal.accept()
         terminal.until("already has other files")
-        terminal.answer("Folder", "/proc/nothing")
+        terminal.answer("Directory", "/proc/nothing")
         terminal.until("no such file")
-        terminal.answer("Folder", "web")
+        terminal.answer("Directory", "web")
         assert terminal.code() == 0
     assert (tmp_path / "web" / "corosync.conf").exists()
 
@@ -123,7 +123,7 @@ def test_the_answers_survive_a_full_disk(tmp_path: Path, home: Path) -> None:
         answered(terminal)
         terminal.accept("folder=small/web")
         terminal.until("no space left")
-        terminal.answer("Folder", "web")
+        terminal.answer("Directory", "web")
         assert terminal.code() == 0
     assert (tmp_path / "web" / "cluster.toml").exists()
 
@@ -132,11 +132,11 @@ def test_a_mistake_that_shows_at_the_end(tmp_path: Path, home: Path) -> None:
     """Names of resources are compared once all are known."""
     with Terminal(cwd=tmp_path, home=home) as terminal:
         for question, text in CLUSTER:
-            terminal.answer(question, f"n1={text}" if "Floating" in question else text)
+            terminal.answer(question, f"n1={text}" if "Virtual" in question else text)
         terminal.accept()
         terminal.until("'n1' is used twice")
         for question, text in CLUSTER:
-            terminal.answer(question, text if "Floating" in question else "")
+            terminal.answer(question, text if "Virtual" in question else "")
         terminal.accept()
         assert terminal.code() == 0
 

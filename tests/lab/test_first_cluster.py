@@ -100,7 +100,7 @@ def test_from_the_questions_to_a_client(lab: Lab, agent: str, shell: str) -> Non
         user.terminal.sendline("hadoctor generate")
         for question, answer in (
             ("All nodes", f"n1 n2={second.address(0)},{second.address(1)}"),
-            ("Floating addresses", NGINX.address),
+            ("Virtual IPs", NGINX.address),
             ("Services", agent),
             ("Fence agent", "fence_lab"),
             ("fence device of n1", ""),
