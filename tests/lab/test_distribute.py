@@ -180,7 +180,7 @@ def test_an_interruption_leaves_whole_files(cluster, seed):
     command = [*one.enter(), "env", "--default-signal", "sh", "-c", script, "sh", *FIX, *ALLOW]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         pid = process.stdout.readline().strip()
-        assert any(line.startswith("- install") for line in process.stdout)
+        assert any(line.startswith("- copy") for line in process.stdout)
         while not reached():
             assert process.poll() is None
             time.sleep(0.001)

@@ -39,7 +39,7 @@ def test_a_question_on_the_terminal(nodes, tmp_path, edited):
             file.write_text(other)
         terminal.sendline("y")
         if edited:
-            terminal.expect_exact("Change 1 now has different steps:")
+            terminal.expect_exact("Change 1 has different steps now:")
         while terminal.expect_exact([pexpect.EOF, "[y/N]"]):
             terminal.sendline("n")
     assert terminal.exitstatus == int(edited)
