@@ -40,7 +40,6 @@ LEFT = {
 }
 """Faults that it does not repair completely, and the finding that stays."""
 INTENDED = {
-    "maintenance": "PCM004",
     "stop-all": "PCM004",
     "both-in-standby": "PCM005",
     "moved": "CON002",
@@ -54,6 +53,8 @@ INTENDED = {
     "masked": "RUN001",
 }
 """A person may have wanted these, so they end only with these codes after --select."""
+RISKY = {"maintenance": "PCM004"}
+"""A Dummy cannot be searched for, so it might run twice afterwards. Only a saved plan accepts that."""
 ADVICE = {"unknown-property": "PCM002", "threshold-misspelt": "RES004", "stop-timeout": "OPS002"}
 """These edits of the CIB act later, so they need --select too."""
 DIAGNOSE = ("diagnose", "--on", "n1")
@@ -71,6 +72,12 @@ def test_one_command_repairs_it(lab: Lab, case: Case) -> None:
             harmless(unasked := repair(cluster, *EVERYTHING_ALLOWED))
             assert "this may be intentional" in unasked.ran.err
             harmless(repair(cluster, *EVERYTHING_ALLOWED, "--select", INTENDED[case.name]))
+        if case.name in RISKY:
+            selected, plan = ("--select", RISKY[case.name]), "/root/plan.json"
+            harmless(refused := repair(cluster, *EVERYTHING_ALLOWED, *selected))
+            assert "or an approved plan" in refused.ran.err
+            harmless(repair(cluster, *selected, "--dry-run", "--output", f"plan={plan}"))
+            harmless(repair(cluster, *selected, "--approve", plan))
         if case.name in ADVICE:
             harmless(unasked := repair(cluster, *EVERYTHING_ALLOWED))
             assert "this needs your judgement" in unasked.ran.err

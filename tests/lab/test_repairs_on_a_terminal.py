@@ -85,20 +85,20 @@ FAULTS = (
         f"mkdir -p {UNITS}/corosync.service.d; printf '[Service]\\nLimitNOFILE=12\\n'"
         f" > {UNITS}/corosync.service.d/lab.conf; {RELOAD}; {_RESTART}",
         "RUN017",
-        "start corosync without the settings in",
+        "lab.conf permanently, and start corosync",
     ),
     Fault(
         "deleted-script",
         f"mkdir -p {UNITS}/corosync.service.d; printf '[Service]\\nExecStartPre=/opt/gone.sh\\n'"
         f" > {UNITS}/corosync.service.d/lab.conf; {RELOAD}; {_RESTART}",
         "RUN017",
-        "start corosync without the settings in",
+        "lab.conf permanently, and start corosync",
     ),
     Fault(
         "other-file",
         f"echo 'COROSYNC_OPTIONS=\"-c /etc/lab.conf\"' >> {_DEFAULTS}; {_RESTART}",
         "RUN017",
-        f"start corosync without the settings in {_DEFAULTS}",
+        f"remove the settings in {_DEFAULTS} permanently, and start corosync",
     ),
     Fault(
         "unknown-option",
