@@ -45,7 +45,6 @@ INTENDED = {
     "moved": "CON002",
     "banned-everywhere": "CON002",
     "stopped": "RES022",
-    "unmanaged": "RES022",
     "fence-device-stopped": "FEN008,RES022",
     "stack-is-down": "RUN001",
     "pacemaker-is-down": "RUN001",
@@ -53,7 +52,7 @@ INTENDED = {
     "masked": "RUN001",
 }
 """A person may have wanted these, so they end only with these codes after --select."""
-RISKY = {"maintenance": "PCM004"}
+RISKY = {"maintenance": "PCM004", "unmanaged": "RES022"}
 """A Dummy cannot be searched for, so it might run twice afterwards. Only a saved plan accepts that."""
 ADVICE = {"unknown-property": "PCM002", "threshold-misspelt": "RES004", "stop-timeout": "OPS002"}
 """These edits of the CIB act later, so they need --select too."""

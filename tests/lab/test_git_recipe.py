@@ -168,6 +168,6 @@ def test_on_the_production_site_with_pcs(lab: Lab) -> None:
         cluster["n2"].sh(f"sed -i 's/^totem {{/&\\n token: 9000/' {CONF}", check=True)
         mail = answers(cluster.desk, *as_cron)
         assert "corosync.conf on node2:" in mail
-        assert "ends the standby of node2" in mail
+        assert "will take node2 out of standby" in mail
         user.paste_below(APPLY, mail)
         assert answers(cluster.desk, *as_cron) == ""

@@ -154,14 +154,17 @@ def test_a_script_that_follows_next_comes_to_an_end(lab: Lab) -> None:
 
         command, seen, left_out = "hadoctor diagnose --all", [], []
         while command.startswith("hadoctor diagnose"):
-            assert command not in seen, "a circle"
-            seen.append(command)
+            is_repaired = any("--approve" in earlier for earlier, _ in seen)
+            assert (command, is_repaired) not in seen, "a circle"
+            seen.append((command, is_repaired))
             words = shlex.split(command)[1:]
-            if "--fix" in words and "--dry-run" not in words:
+            if "--fix" in words and {"--dry-run", "--approve"}.isdisjoint(words):
                 words += ["--fix-cluster", "--yes", "--allow", "failover"]
             summary = json.loads(in_a_script(one, *words, "--format", "json-summary").out)
             command = summary["next"]["command"]
             left_out += summary.get("left_out", ())
         assert [item["why"] for item in left_out] == [
-            "it needs a terminal, or the correction on n1"
+            "it needs a terminal without --yes, or an approved plan",
+            "this is a dry run",
         ]
+        assert NGINX.answers(cluster)
