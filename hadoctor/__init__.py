@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
     from hadoctor.engine import Report
 
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 
 
 def check(
