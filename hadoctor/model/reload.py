@@ -101,7 +101,7 @@ def describe_needs(option: Option) -> str:
     """Returns the action that a new value of an option needs in general, when there is no file to
     compare."""
     path, stop = option.path, "a stop of corosync on all nodes"
-    stop_or_rolling = f"{stop}, or restarts in turn if another knet link stays as it is"
+    stop_or_rolling = f"{stop}, or a rolling restart if another knet link is unchanged"
     if path == f"{NODE_PATH}.nodeid":
         return f"{stop}; a reload only adds or removes a node"
     if path == f"{NODE_PATH}.ringX_addr":

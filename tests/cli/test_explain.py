@@ -67,7 +67,7 @@ def test_every_word_has_a_page() -> None:
 @pytest.mark.parametrize(
     ("word", "needs"),
     [
-        ("nodelist.node.ring0_addr", "a stop of corosync on all nodes, or restarts in turn"),
+        ("nodelist.node.ring0_addr", "a stop of corosync on all nodes, or a rolling restart"),
         ("nodelist.node.nodeid", "a stop of corosync on all nodes; a reload only adds"),
         ("totem.transport", "a stop of corosync on all nodes\n"),
         ("quorum.device.net.host", "corosync-cfgtool -R, then a restart of corosync-qdevice"),

@@ -50,7 +50,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.link_mode",
         Kind.WORD,
-        "how several links are used: the best one, all at once, or one after the other",
+        "how knet uses multiple links: the highest-priority link, all links at once, or round-robin",
         default="passive",
         words=("passive", "active", "rr"),
         rejection_stage="load",
@@ -73,7 +73,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.knet_pmtud_interval",
         Kind.U32,
-        "how often the MTU of the network is detected",
+        "how often knet runs path MTU discovery",
         default="30",
         high=86400,
         unit="s",
@@ -86,7 +86,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.knet_compression_model",
         Kind.WORD,
-        "library that compresses the traffic; it must be installed",
+        "compression library for cluster traffic, which must be installed",
         default="none",
         words=("none", *COMPRESSION_MODELS),
         since="3.0",
@@ -99,7 +99,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.knet_compression_model",
         Kind.WORD,
-        "library that compresses the traffic; it must be installed; by default nothing is compressed",
+        "compression library for cluster traffic, which must be installed (no compression by default)",
         words=COMPRESSION_MODELS,
         rejection_stage="load",
         since="3.1.3",
@@ -122,7 +122,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.knet_compression_level",
         Kind.I32,
-        "level handed to the compression library; what it means depends on the library",
+        "compression level, whose meaning depends on the compression library",
         default="0",
         since="3.0",
         transports="knet",
@@ -132,7 +132,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.ringnumber",
         Kind.U8,
-        "which ring the section describes; the second one needs rrp_mode",
+        "number of the ring that this section configures; a second ring requires rrp_mode",
         default="0",
         low=0,
         high=1,
@@ -142,7 +142,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.ringnumber",
         Kind.TEXT,
-        "which ring the section describes, in corosync 2",
+        "number of the ring that this section configures in corosync 2",
         since="3.0",
         why_ignored="linknumber replaces it; without linknumber, a section configures link 0",
         source="daemon",
@@ -150,7 +150,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.linknumber",
         Kind.U8,
-        "which link the section tunes",
+        "number of the link that this section configures",
         default="0",
         low=0,
         high=7,
@@ -167,7 +167,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.bindnetaddr",
         Kind.ADDRESS,
-        "address or network of the local interface; the required nodelist takes precedence",
+        "address or network of the local interface; the nodelist is required and takes precedence",
         since="3.0",
         until="3.1.11",
         transports="udp",
@@ -194,7 +194,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.mcastaddr",
         Kind.ADDRESS,
-        "multicast address; must be an address with any transport",
+        "multicast address, which must be a valid address regardless of the transport",
         default="derived from cluster_name",
         since="3.0",
         until="3.1.11",
@@ -204,7 +204,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.mcastaddr",
         Kind.ADDRESS,
-        "multicast address; must still be an address",
+        "multicast address, which must be a valid address even though it is not used",
         since="3.1.11",
         transports="udp",
         why_ignored=_UDP_NOT_BUILT,
@@ -213,7 +213,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.broadcast",
         Kind.WORD,
-        "broadcast instead of multicast; only exactly yes turns it on, for all rings",
+        "use broadcast instead of multicast on all rings (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         until="3.0",
@@ -223,7 +223,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.broadcast",
         Kind.WORD,
-        "broadcast instead of multicast; only exactly yes turns it on",
+        "use broadcast instead of multicast (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         since="3.0",
@@ -233,7 +233,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.mcastport",
         Kind.U16,
-        "UDP port; udp also uses the one below",
+        "UDP port of the ring; the udp transport also uses mcastport - 1",
         default="5405",
         low=1,
         high=65535,
@@ -245,7 +245,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.mcastport",
         Kind.U16,
-        "UDP port of the link, also with knet; udp also uses the one below",
+        "UDP port of the link, including knet links; the udp transport also uses mcastport - 1",
         default="5405 + linknumber",
         low=1,
         high=65535,
@@ -255,7 +255,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.ttl",
         Kind.U8,
-        "how many routers a multicast packet may pass; only udp accepts other values than 1",
+        "time to live (TTL) of multicast packets, which must be 1 unless the transport is udp",
         default="1",
         until="3.1.11",
         transports="udp",
@@ -264,7 +264,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.interface.ttl",
         Kind.U8,
-        "how many routers a multicast packet may pass; knet accepts only 1",
+        "time to live (TTL) of multicast packets, which must be 1 with knet",
         default="1",
         low=1,
         high=1,
@@ -275,41 +275,41 @@ OPTIONS: tuple[Option, ...] = (
     _knet_link_option(
         "knet_link_priority",
         Kind.U8,
-        "rank of the link when link_mode is passive; the highest one that is up is used",
+        "priority of the link; if link_mode is passive, knet uses the highest-priority link that is up",
         "1",
     ),
     _knet_link_option(
         "knet_ping_interval",
         Kind.U32,
-        "time between two pings on the link; set it together with knet_ping_timeout",
+        "interval between pings on the link; set it together with knet_ping_timeout",
         "token / (2 * knet_pong_count)",
         "ms",
     ),
     _knet_link_option(
         "knet_ping_timeout",
         Kind.U32,
-        "time without an answer after which the link is down",
+        "how long knet waits for a reply to a ping before it marks the link as down",
         "token / knet_pong_count",
         "ms",
     ),
     _knet_link_option(
         "knet_ping_precision",
         Kind.U32,
-        "how many measurements make up the average latency of the link",
+        "number of samples used to calculate the link's average latency",
         "2048",
     ),
     # corosync stores the count in 32 bits, but libknet uses only 8 of them; hence the maximum of 255.
     _knet_link_option(
         "knet_pong_count",
         Kind.U32,
-        "how many answers in a row bring the link up",
+        "number of consecutive ping replies before knet marks the link as up",
         "2",
         high=255,
     ),
     Option(
         "totem.interface.knet_transport",
         Kind.WORD,
-        "protocol below knet on this link; sctp is being phased out",
+        "transport protocol that knet uses on this link (sctp is being phased out)",
         default="udp",
         words=("udp", "sctp"),
         rejection_stage="load",

@@ -58,36 +58,41 @@ def _log_output_options(section: str, top: bool, refused_at: str = "load") -> tu
         make_option("to_stderr", "log to standard error", BOOLEAN_WORDS, "yes" if top else ""),
         make_option("to_syslog", "log to syslog", BOOLEAN_WORDS, "yes" if top else ""),
         make_option(
-            "to_logfile", "log to the file named by logfile", BOOLEAN_WORDS, "no" if top else ""
+            "to_logfile", "log to the file specified by logfile", BOOLEAN_WORDS, "no" if top else ""
         ),
         make_option(
             "to_file",
-            "obsolete name of to_logfile; without to_logfile nothing is written",
+            "obsolete name of to_logfile; no log file is written unless to_logfile is also set",
             BOOLEAN_WORDS,
         ),
         Option(
             f"{section}.logfile",
             Kind.PATH,
-            "the log file; opened at start even when to_logfile is off",
+            "path of the log file, which corosync opens at startup even if to_logfile is off",
             reloadable=True,
             source=MANUAL,
         ),
         make_option(
             "logfile_priority",
-            "least important messages that still go to the log file",
+            "lowest priority of messages that are written to the log file",
             PRIORITIES,
             "info" if top else "",
         ),
-        make_option("syslog_facility", "facility of the messages in syslog", FACILITIES, "daemon"),
+        make_option("syslog_facility", "syslog facility for log messages", FACILITIES, "daemon"),
         make_option(
             "syslog_priority",
-            "least important messages that still go to syslog",
+            "lowest priority of messages that are sent to syslog",
             PRIORITIES,
             "info" if top else "",
         ),
-        make_option("syslog_level", "obsolete name of syslog_priority; still works", PRIORITIES),
         make_option(
-            "debug", "log debug messages too; trace logs still more", ("on", "off", "trace"), "off"
+            "syslog_level", "obsolete name of syslog_priority that is still supported", PRIORITIES
+        ),
+        make_option(
+            "debug",
+            "enable debug logging (trace is more verbose than on)",
+            ("on", "off", "trace"),
+            "off",
         ),
     )
 
@@ -95,7 +100,7 @@ def _log_output_options(section: str, top: bool, refused_at: str = "load") -> tu
 _TIMESTAMP = Option(
     "logging.timestamp",
     Kind.WORD,
-    "put the time before every message",
+    "add a timestamp to every log message",
     default="off",
     words=ON_OFF,
     rejection_stage="load",
@@ -108,25 +113,31 @@ OPTIONS: tuple[Option, ...] = (
     *_log_output_options("logging", top=True),
     _TIMESTAMP,
     _TIMESTAMP._replace(
-        meaning="put the time before every message, by the second or with milliseconds (hires)",
+        meaning="add a timestamp to every log message (hires includes milliseconds)",
         default="hires",
         words=(*ON_OFF, "hires"),
         since="3.0",
         until="",
     ),
     _keyword_option(
-        "logging.fileline", "put source file and line before every message", ON_OFF, "off"
+        "logging.fileline",
+        "add the source file and line number to every log message",
+        ON_OFF,
+        "off",
     ),
     _keyword_option(
-        "logging.function_name", "put the function's name before every message", ON_OFF, "off"
+        "logging.function_name", "add the function name to every log message", ON_OFF, "off"
     ),
     _keyword_option(
-        "logging.blackbox", "keep the last messages in memory for corosync-blackbox", ON_OFF, "on"
+        "logging.blackbox",
+        "keep the most recent log messages in memory for corosync-blackbox",
+        ON_OFF,
+        "on",
     ),
     Option(
         "logging.logger_subsys.subsys",
         Kind.TEXT,
-        "the subsystem that the section is for, in capitals, such as TOTEM or QUORUM; required",
+        "subsystem that this section configures, in upper case, such as TOTEM or QUORUM (required)",
         reloadable=True,
         source=MANUAL,
     ),
@@ -136,14 +147,14 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "logging.logging_daemon.name",
         Kind.TEXT,
-        "the program that the section is for (required); with corosync, it acts like the section logging",
+        "daemon that this section configures (required); for corosync, the section acts like logging",
         reloadable=True,
         source="daemon",
     ),
     Option(
         "logging.logging_daemon.subsys",
         Kind.TEXT,
-        "the subsystem of that program that the section is for",
+        "the daemon's subsystem that this section configures",
         reloadable=True,
         source="daemon",
     ),

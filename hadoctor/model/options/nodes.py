@@ -60,7 +60,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.ringX_addr",
         Kind.ADDRESS,
-        "address or host name of the node on ring X, 0 or 1",
+        "address or host name of the node on ring X, where X is 0 or 1",
         until="3.0",
         reloadable=True,
         source=NODELIST_MANUAL,
@@ -68,7 +68,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.ringX_addr",
         Kind.ADDRESS,
-        "address or host name of the node on link X; knet supports links 0 to 7, others only 0",
+        "address or host name of the node on link X (0 to 7 with knet, only 0 with other transports)",
         since="3.0",
         reloadable=True,
         source=NODELIST_MANUAL,
@@ -76,7 +76,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.nodeid",
         Kind.U32,
-        "id of the node; with IPv4 the daemon can generate it",
+        "node id, which corosync can generate if the node uses IPv4",
         default="generated from ring0_addr",
         until="3.0",
         reloadable=True,
@@ -85,7 +85,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.nodeid",
         Kind.U32,
-        "unique id of the node; knet requires it",
+        "unique node id (required with knet)",
         default="udp and udpu: generated from ring0_addr",
         since="3.0",
         until="3.1.11",
@@ -95,7 +95,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.nodeid",
         Kind.U32,
-        "unique id of the node; required",
+        "unique node id (required)",
         low=1,
         high=65535,
         since="3.1.11",
@@ -113,7 +113,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "nodelist.node.name",
         Kind.TEXT,
-        "name of the node, by which it identifies itself; required with more than one link",
+        "node name, which corosync uses to identify the local node (required with more than one link)",
         since="3.0",
         reloadable=True,
         source=NODELIST_MANUAL,
@@ -129,7 +129,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.provider",
         Kind.WORD,
-        "the quorum service; without it there is no quorum",
+        "quorum algorithm to use; if it is not set, corosync does not calculate quorum",
         words=("corosync_votequorum", "corosync_ykd"),
         rejection_stage="start",
         source="daemon",
@@ -137,7 +137,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.expected_votes",
         Kind.U32,
-        "votes of the whole cluster; overrides what the nodelist adds up to",
+        "total number of votes in the cluster, which overrides the sum of the votes in the nodelist",
         default="sum of quorum_votes",
         reloadable=True,
         source=QUORUM_MANUAL,
@@ -145,24 +145,25 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.votes",
         Kind.U32,
-        "votes of this node; used only without a nodelist",
+        "number of votes that this node has (used only if there is no nodelist)",
         default="1",
         reloadable=True,
         source=QUORUM_MANUAL,
     ),
     _quorum_flag(
         "two_node",
-        "one of two nodes is enough for quorum; enables wait_for_all",
+        "let a two-node cluster stay quorate with one node (also enables wait_for_all)",
         reloadable=True,
     ),
     _quorum_flag(
         "wait_for_all",
-        "quorate for the first time only after all nodes have been seen together",
-        default="as two_node",
+        "the cluster becomes quorate for the first time only after all nodes are online at the same time",
+        default="same as two_node",
     ),
     _quorum_flag(
         "last_man_standing",
-        "recalculate votes after node failures, so that few nodes can continue; use with wait_for_all",
+        "recalculate expected_votes after nodes fail, so that fewer nodes keep quorum (use with"
+        " wait_for_all)",
     ),
     Option(
         "quorum.last_man_standing_window",
@@ -174,12 +175,12 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _quorum_flag(
         "auto_tie_breaker",
-        "after an even split, the half with the tie breaker node continues; not with a quorum device",
+        "in an even split, the half with the tie breaker node keeps quorum (cannot be used with qdevice)",
     ),
     Option(
         "quorum.auto_tie_breaker_node",
         Kind.TEXT,
-        "the tie breaker: lowest, highest, or node ids separated by blanks, in order of preference",
+        "the tie breaker node: lowest, highest, or a space-separated list of node ids in order of preference",
         default="lowest",
         words=("lowest", "highest"),
         source=QUORUM_MANUAL,
@@ -195,7 +196,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.leaving_timeout",
         Kind.U32,
-        "time to wait when a node leaves, in earlier releases",
+        "in earlier versions, how long to wait when a node leaves",
         unit="ms",
         why_ignored="corosync checks the value but never uses it",
         source="daemon",
@@ -203,7 +204,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.cancel_wait_for_all",
         Kind.TEXT,
-        "ends the wait of wait_for_all in a running cluster",
+        "tell a running cluster to stop waiting for all nodes (see wait_for_all)",
         why_ignored="works only with corosync-cmapctl on a running corosync, not in the file",
         source="daemon",
     ),
@@ -218,7 +219,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.votes",
         Kind.U32,
-        "votes of the device; must be 1 with ffsplit; best left out with lms",
+        "number of votes that the quorum device has (must be 1 with ffsplit, best left unset with lms)",
         default="votes of the nodes - 1",
         reloadable=True,
         source=DEVICE_MANUAL,
@@ -226,7 +227,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.timeout",
         Kind.U32,
-        "time without contact to corosync-qdevice after which the device's vote is lost",
+        "how long corosync waits for corosync-qdevice before it drops the quorum device's vote",
         default="10000",
         unit="ms",
         source=DEVICE_MANUAL,
@@ -234,7 +235,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.sync_timeout",
         Kind.U32,
-        "the same timeout while a membership forms",
+        "timeout that is used instead of quorum.device.timeout while a new membership is forming",
         default="30000",
         unit="ms",
         source=DEVICE_MANUAL,
@@ -242,14 +243,14 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.master_wins",
         Kind.U8,
-        "let the node that gets the vote of the device continue alone",
-        why_ignored="corosync checks the value but never uses it; corosync-qdevice has its own",
+        "let the node that has the quorum device's vote stay quorate on its own",
+        why_ignored="corosync checks the value but never uses it; corosync-qdevice has its own setting",
         source="daemon",
     ),
     Option(
         "quorum.device.net.host",
         Kind.ADDRESS,
-        "address or name of the qnetd server; required",
+        "address or host name of the qnetd server (required)",
         source=DEVICE_MANUAL,
     ),
     Option(
@@ -264,7 +265,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.net.algorithm",
         Kind.WORD,
-        "how the server gives its vote: to one half, or to the last node standing",
+        "how qnetd chooses the partition that gets its vote: fifty-fifty split or last man standing",
         default="ffsplit",
         words=("ffsplit", "lms", "2nodelms", "test"),
         source=DEVICE_MANUAL,
@@ -272,7 +273,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.net.tls",
         Kind.WORD,
-        "encrypt the connection to the server: when it can, never, or always",
+        "use TLS for the connection to qnetd: if possible (on), never (off) or always (required)",
         default="on",
         words=(*_ON_WORDS, *_OFF_WORDS, "required"),
         source=DEVICE_MANUAL,
@@ -287,7 +288,7 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _device_timer(
         "net.connect_timeout",
-        "how long to wait for a connection to the server",
+        "how long to wait for a connection to the qnetd server",
         "0.8 * quorum.device.timeout",
         120000,
         reloadable=False,
@@ -295,7 +296,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.net.force_ip_version",
         Kind.WORD,
-        "address family for the connection to the server; 0 prefers IPv6",
+        "IP version for the connection to the qnetd server (0 tries IPv6 first)",
         default="0",
         words=("0", "4", "6"),
         source=DEVICE_MANUAL,
@@ -305,7 +306,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.net.keep_active_partition_tie_breaker",
         Kind.WORD,
-        "in a tie, prefer the partition that was quorate before; only for ffsplit",
+        "in a tie, prefer the partition that was quorate before (ffsplit only)",
         default="on",
         words=(*_ON_WORDS, *_OFF_WORDS),
         since="3.0",
@@ -314,7 +315,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "quorum.device.heuristics.mode",
         Kind.WORD,
-        "run the node's own checks: always, only when the membership changes, or never",
+        "when to run the heuristics: always (on), only when the membership changes (sync) or never (off)",
         default="off",
         words=(*_ON_WORDS, "sync", *_OFF_WORDS),
         reloadable=True,
@@ -322,26 +323,26 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _device_timer(
         "heuristics.timeout",
-        "how long the regular checks may take",
+        "timeout for the regular runs of the heuristics",
         "quorum.device.timeout / 2",
         120000,
     ),
     _device_timer(
         "heuristics.sync_timeout",
-        "how long the checks may take while the membership changes",
+        "timeout for the heuristics during a membership change",
         "quorum.device.sync_timeout / 2",
         120000,
     ),
     _device_timer(
         "heuristics.interval",
-        "time between two regular checks",
+        "interval between regular runs of the heuristics",
         "3 * quorum.device.timeout",
         3600000,
     ),
     Option(
         "quorum.device.heuristics.exec_NAME",
         Kind.TEXT,
-        "command with its absolute path that must succeed; quoting as in the shell",
+        "command that must succeed for the heuristics to pass (use an absolute path and shell-style quoting)",
         reloadable=True,
         source=DEVICE_MANUAL,
     ),

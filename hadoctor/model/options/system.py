@@ -9,12 +9,14 @@ from __future__ import annotations
 from hadoctor.model.option import Kind, Option
 
 MANUAL = "corosync.conf(5)"
-_IPC_MEANING = "how programs on the node talk to the daemon; native uses shared memory if possible"
-_CGROUP_MEANING = "move the daemon to the root control group, where real-time priority is allowed"
+_IPC_MEANING = (
+    "IPC mechanism between local clients and corosync (native uses shared memory if possible)"
+)
+_CGROUP_MEANING = "move corosync to the root cgroup, where real-time scheduling is allowed"
 
 
 _POLL_PERIOD_IGNORED = (
-    "corosync resets it to 3000 on startup: it reads only a text, but stores a number"
+    "corosync resets it to 3000 at startup, because it stores a number but expects a string"
 )
 """Why a poll period has no effect; the comment above `_RESOURCE_OPTIONS` explains it."""
 
@@ -23,7 +25,7 @@ def _recovery_option(path: str, resource: str) -> Option:
     return Option(
         f"{path}.recovery",
         Kind.WORD,
-        f"what happens when {resource} fails: nothing, the watchdog fires, or the node goes down",
+        f"what to do if {resource} check fails: nothing, trigger the watchdog, or take the node down",
         words=("none", "watchdog", "quit", "reboot", "shutdown"),
         reloadable=True,
         source="daemon",
@@ -59,7 +61,7 @@ _PROCESS = "resources.process.NAME"
 _RESOURCE_OPTIONS = (
     _recovery_option(_LOAD, "the load"),
     _maximum_option(
-        f"{_LOAD}.max", "load of the last 15 minutes above which the resource has failed"
+        f"{_LOAD}.max", "15-minute load average above which the resource is considered failed"
     ),
     _poll_period_option(_LOAD, "the load", "3000", Kind.TEXT)._replace(until="3.0"),
     _poll_period_option(_LOAD, "the load", "3000")._replace(
@@ -67,13 +69,15 @@ _RESOURCE_OPTIONS = (
     ),
     _recovery_option(_MEMORY, "the memory"),
     _maximum_option(
-        f"{_MEMORY}.max", "share of memory in use above which the resource has failed", "%"
+        f"{_MEMORY}.max",
+        "percentage of used memory above which the resource is considered failed",
+        "%",
     ),
     _poll_period_option(_MEMORY, "the memory", "3000")._replace(why_ignored=_POLL_PERIOD_IGNORED),
     _recovery_option(_PROCESS, "the process"),
     _poll_period_option(_PROCESS, "the process", "6000", Kind.TEXT)._replace(
         until="3.0",
-        why_ignored="corosync resets it to 6000 on startup: it reads only a number, but stores a text",
+        why_ignored="corosync resets it to 6000 at startup, because it stores a string but expects a number",
     ),
     _poll_period_option(_PROCESS, "the process", "6000")._replace(since="3.0"),
     Option(
@@ -120,30 +124,30 @@ def _rrp_option(
 _RRP_OPTIONS = (
     _rrp_option(
         "rrp_problem_count_timeout",
-        "time after which one problem of a ring is forgotten",
+        "how long to wait before a ring's problem count is decreased by 1",
         "2000",
         30,
         "ms",
     ),
     _rrp_option(
-        "rrp_problem_count_threshold", "problems after which a ring is marked faulty", "10", 2
+        "rrp_problem_count_threshold", "problem count at which a ring is marked faulty", "10", 2
     ),
     _rrp_option(
         "rrp_problem_count_mcast_threshold",
-        "multicast problems after which a passive ring is marked faulty",
+        "multicast problem count at which a ring is marked faulty in passive mode",
         "10 * rrp_problem_count_threshold",
         2,
     ),
     _rrp_option(
         "rrp_token_expired_timeout",
-        "time without a token from all rings that counts as a problem",
+        "how long to wait for the token from all rings before the problem count is increased",
         "token_retransmit",
         30,
         "ms",
     ),
     _rrp_option(
         "rrp_autorecovery_check_timeout",
-        "how often a faulty ring is retried",
+        "how often corosync checks whether a faulty ring has recovered",
         "1000",
         unit="ms",
     ),
@@ -184,7 +188,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.priority",
         Kind.TEXT,
-        "priority of the process when sched_rr is no: max, min, or a number as for nice(1)",
+        "process priority if sched_rr is no: max, min, or a nice(1) value",
         words=("max", "min"),
         rejection_stage="start",
         since="3.0",
@@ -204,7 +208,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.move_to_root_cgroup",
         Kind.WORD,
-        "move the daemon to the root control group; auto does so when real-time priority needs it",
+        "move corosync to the root cgroup (with auto, only if real-time scheduling requires it)",
         default="auto",
         words=("yes", "no", "auto"),
         rejection_stage="load",
@@ -214,7 +218,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.allow_knet_handle_fallback",
         Kind.WORD,
-        "start even when the process lacks the privileges that knet wants, as in a container",
+        "start even if corosync lacks the privileges that knet normally needs, for example in a container",
         default="no",
         words=("yes", "no"),
         rejection_stage="load",
@@ -225,7 +229,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.state_dir",
         Kind.PATH,
-        "directory for state files and the blackbox; must exist",
+        "existing directory for state files and the blackbox",
         default="/var/lib/corosync",
         since="3.0",
         until="3.1.10",
@@ -234,7 +238,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.state_dir",
         Kind.PATH,
-        "directory for state files and the blackbox; must exist",
+        "existing directory for state files and the blackbox",
         default="$STATE_DIRECTORY or /var/lib/corosync",
         since="3.1.10",
         source="daemon",
@@ -242,21 +246,21 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "uidgid.uid",
         Kind.TEXT,
-        "user besides root, by name or number, who may connect to corosync",
+        "name or UID of a user who may connect to corosync in addition to root",
         reloadable=True,
         source="daemon",
     ),
     Option(
         "uidgid.gid",
         Kind.TEXT,
-        "group, by name or number, that may connect to the daemon",
+        "name or GID of a group that may connect to corosync",
         reloadable=True,
         source="daemon",
     ),
     Option(
         "resources.watchdog_device",
         Kind.PATH,
-        "watchdog device that the daemon feeds; off for none",
+        "watchdog device that corosync uses (off disables the watchdog)",
         default="/dev/watchdog",
         until="3.0",
         source="daemon",
@@ -264,7 +268,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "resources.watchdog_device",
         Kind.PATH,
-        "watchdog device that the daemon feeds; off or unset for none",
+        "watchdog device that corosync uses (the watchdog is disabled if this is off or unset)",
         default="off",
         since="3.0",
         source=MANUAL,
@@ -272,7 +276,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "resources.watchdog_timeout",
         Kind.U32,
-        "time without the daemon after which the watchdog resets the node",
+        "how long corosync may be unresponsive before the watchdog resets the node",
         default="6",
         low=2,
         high=120,
@@ -283,14 +287,22 @@ OPTIONS: tuple[Option, ...] = (
     *_RESOURCE_OPTIONS,
     _nozzle_option("name", Kind.TEXT, "name of the virtual network device, at most 15 characters"),
     _nozzle_option(
-        "ipaddr", Kind.ADDRESS, "network of the device; the node id becomes its last part"
+        "ipaddr",
+        Kind.ADDRESS,
+        "IP address of the device; corosync replaces the host part with the node id",
     ),
-    _nozzle_option("ipprefix", Kind.TEXT, "length of the network prefix: 8 to 30, with IPv6 to 64"),
-    _nozzle_option("macaddr", Kind.TEXT, "MAC address of the device; the node id becomes its end"),
+    _nozzle_option(
+        "ipprefix", Kind.TEXT, "network prefix length (8 to 30 for IPv4, 8 to 64 for IPv6)"
+    ),
+    _nozzle_option(
+        "macaddr",
+        Kind.TEXT,
+        "MAC address of the device; corosync replaces the last bytes with the node id",
+    ),
     Option(
         "totem.rrp_mode",
         Kind.WORD,
-        "how two rings are used: not at all, both at once, or in turn",
+        "redundant ring mode: one ring (none), both rings at once (active) or alternating (passive)",
         default="none",
         words=("none", "active", "passive"),
         rejection_stage="load",
@@ -300,7 +312,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.rrp_mode",
         Kind.TEXT,
-        "how two rings are used, in corosync 2",
+        "redundant ring mode in corosync 2",
         since="3.0",
         why_ignored=_RRP_REMOVED,
         source="daemon",
@@ -323,7 +335,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.threads",
         Kind.U32,
-        "number of threads that encrypt and send, in earlier releases",
+        "in earlier versions, the number of threads that encrypt and send messages",
         why_ignored="corosync accepts the value but never uses it",
         source="daemon",
     ),

@@ -36,23 +36,24 @@ def _counter_option(key: str, meaning: str, default: str) -> Option:
 
 
 _TOKEN_MEANING = (
-    "time without a token after which a node counts as lost; grows with the number of nodes"
+    "how long to wait for the token before a node is considered lost (increases with the"
+    " number of nodes)"
 )
-_HOLD_MEANING = "how long the token rests on one node while there is nothing to send"
+_HOLD_MEANING = "how long a node holds the token when there are no messages to send"
 
 OPTIONS: tuple[Option, ...] = (
     _timer_option("token", _TOKEN_MEANING, "1000", until="3.1"),
     _timer_option("token", _TOKEN_MEANING, "3000", since="3.1"),
     _timer_option(
         "token_coefficient",
-        "what every node beyond the second adds to the token timeout",
+        "time that is added to the token timeout for each node after the first two",
         "650",
         low=None,
     ),
     Option(
         "totem.token_warning",
         Kind.U32,
-        "share of the token timeout after which a missing token is logged; 0 for never",
+        "log a warning if the token has not arrived after this percentage of its timeout (0 disables it)",
         default="75",
         low=0,
         high=100,
@@ -63,12 +64,12 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _timer_option(
         "token_retransmit",
-        "time without a token after which the last one is retransmitted",
+        "how long to wait for the token before it is retransmitted",
         "token / (token_retransmits_before_loss_const + 0.2)",
     ),
     _counter_option(
         "token_retransmits_before_loss_const",
-        "how often the token is retransmitted before the node counts as lost",
+        "how many times the token is retransmitted before a node is considered lost",
         "4",
     ),
     _timer_option("hold", _HOLD_MEANING, "0.8 * token_retransmit - 10", until="3.0"),
@@ -82,52 +83,58 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _timer_option(
         "consensus",
-        "how long to wait for agreement before a new round of membership; not less than join",
+        "how long to wait for consensus before a new membership round starts (must not be less than join)",
         "1.2 * token",
     ),
     _timer_option(
-        "merge", "how long to wait before looking for a partition when nothing is sent", "200"
+        "merge",
+        "how long to wait before checking for a partition when no messages are being sent",
+        "200",
     ),
     _timer_option(
-        "downcheck", "how long to wait before checking that a lost interface is back", "1000"
+        "downcheck",
+        "how long to wait before checking whether a network interface that went down is up again",
+        "1000",
     ),
     _counter_option(
         "fail_recv_const",
-        "token rotations without expected messages after which a new membership forms",
+        "how many token rotations may pass without the expected messages before a new membership forms",
         "2500",
     ),
     _counter_option(
         "seqno_unchanged_const",
-        "token rotations without new messages after which the token is held",
+        "how many token rotations may pass without new messages before the token is held",
         "30",
     ),
     _counter_option(
         "heartbeat_failures_allowed",
-        "missed heartbeats that are tolerated; 0 turns the heartbeat off",
+        "number of missed heartbeats that are tolerated (0 disables heartbeats)",
         "0",
         # corosync reads it only at startup (totemsrp_initialize), although its cmap shows the new value
         # after a reload.
     )._replace(reloadable=False),
     _timer_option(
         "max_network_delay",
-        "maximum time that a packet takes from node to node, for the heartbeat",
+        "maximum network delay between nodes, used for heartbeat failure detection",
         "50",
     ),
     _counter_option(
         "window_size", "maximum number of messages sent during one token rotation", "50"
     ),
     _counter_option(
-        "max_messages", "maximum number of messages that one node sends per token", "17"
+        "max_messages",
+        "maximum number of messages that a node may send each time it receives the token",
+        "17",
     ),
     _counter_option(
         "miss_count_const",
-        "how often a message is found missing before it is requested again",
+        "how many times a message is found missing before its retransmission is requested",
         "5",
     ),
     Option(
         "totem.cancel_token_hold_on_retransmit",
         Kind.WORD,
-        "never hold the token while messages are being retransmitted; only exactly yes turns it on",
+        "do not hold the token while messages are being retransmitted (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         since="2.4.6",
@@ -138,7 +145,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.cancel_token_hold_on_retransmit",
         Kind.WORD,
-        "never hold the token while messages are being retransmitted; only exactly yes turns it on",
+        "do not hold the token while messages are being retransmitted (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         since="3.1.6",

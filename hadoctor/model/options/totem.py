@@ -30,7 +30,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.version",
         Kind.U32,
-        "version of the file format; required, must be 2",
+        "version of the file format, which is required and must be 2",
         low=2,
         high=2,
         source=MANUAL,
@@ -38,20 +38,20 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.cluster_name",
         Kind.TEXT,
-        "name of the cluster; udp derives its multicast address from it, a quorum device requires it",
+        "cluster name, which a quorum device requires and from which udp derives its multicast address",
         source=MANUAL,
     ),
     # pcs uses it to recognise its own clusters; the daemon just stores the key.
     Option(
         "totem.cluster_uuid",
         Kind.TEXT,
-        "identity of the cluster for pcs; corosync itself ignores it",
+        "unique id of the cluster, which pcs uses and corosync ignores",
         source="pcs(8)",
     ),
     Option(
         "totem.config_version",
         Kind.U64,
-        "number of this version of the file; a node that joins with an older one stops",
+        "version number of the configuration; corosync exits if the node joins with an older version",
         default="0",
         reloadable=True,
         source=MANUAL,
@@ -61,7 +61,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.transport",
         Kind.WORD,
-        "how the nodes talk to each other: multicast, unicast or InfiniBand",
+        "transport for cluster traffic: UDP multicast (udp), UDP unicast (udpu) or InfiniBand (iba)",
         default="udp",
         words=("udp", "udpu", "iba"),
         until="3.0",
@@ -70,7 +70,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.transport",
         Kind.WORD,
-        "how the nodes talk to each other; encryption and more than one link need knet",
+        "transport for cluster traffic; encryption and multiple links require knet",
         default="knet",
         words=("knet", "udpu", "udp"),
         since="3.0",
@@ -80,7 +80,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.transport",
         Kind.WORD,
-        "how the nodes talk to each other; encryption and more than one link need knet",
+        "transport for cluster traffic; encryption and multiple links require knet",
         default="knet",
         words=("knet", "udpu", "udp"),
         rejection_stage="load",
@@ -92,7 +92,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.transport",
         Kind.WORD,
-        "how the nodes talk to each other; by default only knet is built",
+        "transport for cluster traffic; by default, corosync is built with knet only",
         default="knet",
         words=("knet",),
         rejection_stage="load",
@@ -112,8 +112,8 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.ip_version",
         Kind.WORD,
-        "which address to use when a name has several; a pair names the preferred family first",
-        default="ipv6-4, with udp ipv4",
+        "IP version to use when a host name is resolved (ipv4-6 tries IPv4 first, ipv6-4 tries IPv6 first)",
+        default="ipv6-4, or ipv4 with the udp transport",
         words=("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
         rejection_stage="load",
         since="3.0",
@@ -123,7 +123,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.ip_version",
         Kind.WORD,
-        "which address to use when a name has several; a pair names the preferred family first",
+        "IP version to use when a host name is resolved (ipv4-6 tries IPv4 first, ipv6-4 tries IPv6 first)",
         default="ipv6-4",
         words=("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
         rejection_stage="load",
@@ -133,7 +133,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.ip_dscp",
         Kind.DSCP,
-        "DSCP mark of the cluster's packets, for traffic shaping; a number or a name such as ef",
+        "DSCP value that marks cluster packets for traffic shaping (a number, or a name such as ef)",
         default="0",
         since="3.1.10",
         source=MANUAL,
@@ -141,7 +141,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.netmtu",
         Kind.U32,
-        "largest packet in bytes that the network between the nodes supports",
+        "MTU of the network between the nodes, in bytes",
         default="1500",
         unit="bytes",
         until="3.0",
@@ -150,7 +150,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.netmtu",
         Kind.U32,
-        "largest packet in bytes; with knet, before knet splits it",
+        "maximum packet size in bytes (with knet, the size before knet fragments the packet)",
         default="65536 with knet, 1500 with udp and udpu",
         unit="bytes",
         since="3.0",
@@ -160,7 +160,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.netmtu",
         Kind.U32,
-        "largest packet in bytes, before knet splits it",
+        "maximum packet size in bytes, before knet fragments the packet",
         default="65536",
         unit="bytes",
         since="3.1.11",
@@ -169,7 +169,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.clear_node_high_bit",
         Kind.WORD,
-        "keep generated node ids below 2^31; only exactly yes turns it on",
+        "keep generated node ids below 2^31 (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         until="3.0",
@@ -178,7 +178,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.clear_node_high_bit",
         Kind.WORD,
-        "keep generated node ids below 2^31; only exactly yes turns it on",
+        "keep generated node ids below 2^31 (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         since="3.0",
@@ -189,7 +189,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.clear_node_high_bit",
         Kind.WORD,
-        "keep generated node ids below 2^31; only exactly yes turns it on",
+        "keep generated node ids below 2^31 (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
         since="3.1.11",
@@ -200,7 +200,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.block_unlisted_ips",
         Kind.WORD,
-        "drop packets from addresses that are not in the nodelist; only exactly no turns it off",
+        "drop packets from addresses that are not in the nodelist (disabled only by the exact value no)",
         default="yes",
         words=("yes", "no"),
         since="2.4.5",
@@ -212,7 +212,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.block_unlisted_ips",
         Kind.WORD,
-        "drop packets from addresses that are not in the nodelist; only exactly no turns it off",
+        "drop packets from addresses that are not in the nodelist (disabled only by the exact value no)",
         default="yes",
         words=("yes", "no"),
         since="3.0.2",
@@ -230,7 +230,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.nodeid",
         Kind.U32,
-        "id of this node in earlier releases",
+        "in earlier versions, the id of this node",
         since="3.1.5",
         why_ignored="corosync uses the nodeid from the nodelist, or a generated one, and logs a warning",
         source="daemon",
@@ -240,7 +240,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.secauth",
         Kind.WORD,
-        "encrypt and authenticate all traffic; only exactly off turns it off",
+        "encrypt and authenticate all traffic (disabled only by the exact value off)",
         default="on",
         words=("on", "off"),
         until="3.0",
@@ -249,7 +249,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.secauth",
         Kind.WORD,
-        "short for cipher aes256 and hash sha256; only exactly on turns it on",
+        "shorthand for crypto_cipher aes256 and crypto_hash sha256 (enabled only by the exact value on)",
         default="off",
         words=("on", "off"),
         since="3.0.2",
@@ -260,7 +260,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.secauth",
         Kind.WORD,
-        "short for cipher aes256 and hash sha256; only exactly on turns it on",
+        "shorthand for crypto_cipher aes256 and crypto_hash sha256 (enabled only by the exact value on)",
         default="off",
         words=("on", "off"),
         since="3.1",
@@ -272,7 +272,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.secauth",
         Kind.WORD,
-        "short for cipher aes256 and hash sha256; anything but on requires both to be set",
+        "shorthand for crypto_cipher aes256 and crypto_hash sha256; unless it is on, you must set both",
         default="on",
         words=("on", "off"),
         since="3.1.11",
@@ -283,7 +283,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.crypto_cipher",
         Kind.WORD,
-        "cipher of the traffic between the nodes",
+        "cipher for cluster traffic",
         default="aes256",
         words=("none", *CIPHERS, "3des"),
         rejection_stage="load",
@@ -318,7 +318,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.crypto_cipher",
         Kind.WORD,
-        "cipher of the traffic between the nodes",
+        "cipher for cluster traffic",
         default="aes256",
         words=(*CIPHERS, *KNET_CIPHERS),
         rejection_stage="load",
@@ -378,7 +378,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.crypto_type",
         Kind.WORD,
-        "cryptographic library or cipher in earlier releases",
+        "in earlier versions, the cryptographic library or cipher",
         words=("nss", *CIPHERS, "3des"),
         rejection_stage="load",
         until="3.0",
@@ -413,7 +413,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.keyfile",
         Kind.PATH,
-        "file with the key that all nodes share; read only when cipher or hash is in use",
+        "path of the key that all nodes share, which corosync reads only if a cipher or hash is enabled",
         default="/etc/corosync/authkey",
         until="3.0",
         source=MANUAL,
@@ -421,7 +421,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.keyfile",
         Kind.PATH,
-        "file with the key that all nodes share; read only when cipher or hash is in use",
+        "path of the key that all nodes share, which corosync reads only if a cipher or hash is enabled",
         default="/etc/corosync/authkey",
         since="3.0",
         until="3.1",
@@ -431,7 +431,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.keyfile",
         Kind.PATH,
-        "file with the key that all nodes share; read only when cipher or hash is in use",
+        "path of the key that all nodes share, which corosync reads only if a cipher or hash is enabled",
         default="/etc/corosync/authkey",
         since="3.1",
         transports="knet",
@@ -441,14 +441,14 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.key",
         Kind.TEXT,
-        "the shared key itself, at most 127 characters; used only without keyfile",
+        "the shared key itself, at most 127 characters long (used only if keyfile is not set)",
         until="3.0",
         source="daemon",
     ),
     Option(
         "totem.key",
         Kind.TEXT,
-        "the shared key itself, at least 127 characters; used only without keyfile",
+        "the shared key itself, at least 127 characters long (used only if keyfile is not set)",
         since="3.0",
         until="3.1",
         transports="knet",
@@ -457,7 +457,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "totem.key",
         Kind.TEXT,
-        "the shared key itself, at least 127 characters; used only without keyfile",
+        "the shared key itself, at least 127 characters long (used only if keyfile is not set)",
         since="3.1",
         transports="knet",
         reloadable=True,

@@ -11,28 +11,26 @@ _BUNDLE_PROMOTED_MAX = PacemakerOption(
     Place.CONTAINER,
     "promoted-max",
     OptionType.INTEGER,
-    "containers whose resource may be promoted; above 0 the resource is promotable",
+    "how many replicas may be promoted; a value above 0 makes the resource promotable",
     "0",
 )
 
 BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
-    PacemakerOption(
-        Place.CONTAINER, "image", OptionType.TEXT, "the image of the container; needed"
-    ),
+    PacemakerOption(Place.CONTAINER, "image", OptionType.TEXT, "container image (required)"),
     PacemakerOption(
         Place.CONTAINER,
         "replicas",
         OptionType.POSITIVE,
-        "how many containers there are",
+        "number of container instances to run",
         "promoted-max, otherwise 1",
     ),
     PacemakerOption(
         Place.CONTAINER,
         "replicas-per-host",
         OptionType.POSITIVE,
-        "containers that may run on one node",
+        "how many container instances may run on one node",
         "1",
-        note="with control-port but without ip-range-start, only 1 works",
+        note="must be 1 if control-port is set and ip-range-start is not",
     ),
     _BUNDLE_PROMOTED_MAX._replace(old_names=("masters",), until="2.1.8"),
     _BUNDLE_PROMOTED_MAX._replace(
@@ -43,27 +41,27 @@ BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.CONTAINER,
         "network",
         OptionType.TEXT,
-        "network of the container, as the container program names it",
+        "name of the container runtime's network that the container uses",
     ),
     PacemakerOption(
         Place.CONTAINER,
         "run-command",
         OptionType.TEXT,
-        "what runs in the container",
-        "pacemaker-remoted with a resource inside, otherwise the command of the image",
+        "command to run in the container",
+        "pacemaker-remoted if the bundle contains a resource, otherwise the image's command",
     ),
     PacemakerOption(
         Place.CONTAINER,
         "options",
         OptionType.TEXT,
-        "further options for the command that creates the container",
+        "extra options for the command that creates the container",
     ),
     PacemakerOption(
         Place.NETWORK,
         "ip-range-start",
         OptionType.TEXT,
-        "address of the first container; each further one gets the next",
-        note="a resource inside needs this or control-port",
+        "IP address of the first container; the other containers get the following addresses",
+        note="if the bundle contains a resource, either ip-range-start or control-port is required",
     ),
     PacemakerOption(
         Place.NETWORK,
@@ -73,24 +71,31 @@ BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
         "3121",
     ),
     PacemakerOption(
-        Place.NETWORK, "host-netmask", OptionType.INTEGER, "prefix length for the addresses", "32"
+        Place.NETWORK,
+        "host-netmask",
+        OptionType.INTEGER,
+        "prefix length of the containers' IP addresses",
+        "32",
     ),
     PacemakerOption(
         Place.NETWORK,
         "host-interface",
         OptionType.TEXT,
-        "interface of the node for the addresses",
-        "the one that has the network",
+        "host interface on which the containers' IP addresses are created",
+        "the interface that is on the same subnet",
     ),
     PacemakerOption(
         Place.NETWORK,
         "add-host",
         OptionType.BOOLEAN,
-        "the containers' names go into their /etc/hosts",
+        "add the containers' names to /etc/hosts in each container",
         "true",
     ),
     PacemakerOption(
-        Place.PORT_MAPPING, "port", OptionType.PORT, "port on the address of the container"
+        Place.PORT_MAPPING,
+        "port",
+        OptionType.PORT,
+        "port on the container's IP address that is forwarded to the container",
     ),
     PacemakerOption(
         Place.PORT_MAPPING, "internal-port", OptionType.PORT, "port inside the container", "port"
@@ -99,18 +104,17 @@ BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.PORT_MAPPING,
         "range",
         OptionType.TEXT,
-        "ports from-to, the same inside and outside; instead of port",
+        "range of ports (first-last) to forward to the same ports in the container, used instead of port",
     ),
     PacemakerOption(Place.STORAGE_MAPPING, "source-dir", OptionType.TEXT, "path on the node"),
     PacemakerOption(
         Place.STORAGE_MAPPING,
         "source-dir-root",
         OptionType.TEXT,
-        "path on the node below which each container has a directory of its own; instead of"
-        " source-dir",
+        "path on the node under which each container gets its own subdirectory, used instead of source-dir",
     ),
     PacemakerOption(Place.STORAGE_MAPPING, "target-dir", OptionType.TEXT, "path in the container"),
     PacemakerOption(
-        Place.STORAGE_MAPPING, "options", OptionType.TEXT, "options of the mount: rw, ro, Z"
+        Place.STORAGE_MAPPING, "options", OptionType.TEXT, "mount options, such as rw, ro or Z"
     ),
 )

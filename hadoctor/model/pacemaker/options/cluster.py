@@ -83,8 +83,8 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "stop",
         words=_NO_QUORUM_POLICIES,
         until="2.1.9",
-        note="with ignore, both halves of a split cluster run all resources; GFS2, OCFS2 and the DLM need"
-        " freeze",
+        note="with ignore, every partition of a split cluster will run all resources; GFS2, OCFS2"
+        " and DLM require freeze",
     ),
     _property(
         "no-quorum-policy",
@@ -93,22 +93,22 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "stop",
         words=(*_NO_QUORUM_POLICIES, "fence"),
         since="2.1.9",
-        note="suicide is called fence since 2.1.9; with ignore, both halves of a split cluster run all"
-        " resources",
+        note="2.1.9 renamed suicide to fence; with ignore, every partition of a split cluster will"
+        " run all resources",
     ),
     _property(
         "symmetric-cluster",
         OptionType.BOOLEAN,
         "resources may run on every node unless a constraint forbids it",
         "true",
-        note="with false, a resource without a location constraint runs nowhere",
+        note="if false, a resource without a location constraint cannot run on any node",
     ),
     _property(
         "maintenance-mode",
         OptionType.BOOLEAN,
-        "leave all resources alone: no start, no stop, no monitoring",
+        "do not start, stop or monitor any resource",
         "false",
-        note="nothing is recovered while it is true",
+        note="failed resources are not recovered while the cluster is in maintenance mode",
     ),
     _property("stop-all-resources", OptionType.BOOLEAN, "stop every resource", "false"),
     _property(
@@ -116,12 +116,12 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "one failed start bans the resource from the node",
         "true",
-        note="with false, migration-threshold also applies to failed starts",
+        note="if false, migration-threshold also applies to failed starts",
     ),
     _property(
         "enable-startup-probes",
         OptionType.BOOLEAN,
-        "check what already runs on a node that joins",
+        "probe for resources that are already running when a node joins",
         "true",
         deprecated_since="3.0.2",
         note="3.0.2 warns if it is false",
@@ -129,11 +129,14 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     _property(
         "shutdown-lock",
         OptionType.BOOLEAN,
-        "resources of a node that was shut down cleanly wait for it to return",
+        "when a node is shut down cleanly, keep its resources stopped until it rejoins",
         "false",
     ),
     _property(
-        "shutdown-lock-limit", OptionType.INTERVAL, "how long shutdown-lock waits; 0: forever", "0"
+        "shutdown-lock-limit",
+        OptionType.INTERVAL,
+        "how long shutdown-lock keeps resources locked to a node (0 means no limit)",
+        "0",
     ),
     _property(
         "enable-acl", OptionType.BOOLEAN, "apply the access control lists of the CIB", "false"
@@ -179,11 +182,11 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     _property(
         "remove-after-stop",
         OptionType.BOOLEAN,
-        "forget a resource in the executor once it has stopped",
+        "remove a resource from the executor after it has stopped",
         "false",
         until="3.0",
         deprecated_since="2.1",
-        note="warned about if it is true",
+        note="Pacemaker warns if it is true",
     ),
     _property(
         "placement-strategy",
@@ -199,22 +202,22 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     _property(
         "migration-limit",
         OptionType.INTEGER,
-        "live migrations at once on a node; -1: no limit",
+        "how many live migrations may run at once on a node (-1 means no limit)",
         "-1",
     ),
     _property(
         "node-action-limit",
         OptionType.INTEGER,
-        "actions at once on a node; 0: twice its processor cores",
+        "how many actions may run at once on a node (0 means twice the number of CPU cores)",
         "0",
     ),
     _property(
         "load-threshold",
         OptionType.PERCENTAGE,
-        "above this load of a node, the cluster starts fewer actions",
+        "if a node's load exceeds this threshold, the cluster starts fewer actions",
         "80%",
-        note="without the % sign the value is invalid, and the default applies; crm_verify reports it"
-        " since 2.1.10",
+        note="a value without the % sign is invalid, so the default applies (crm_verify reports this"
+        " since 2.1.10)",
     ),
     _property(
         "cluster-delay",
@@ -223,74 +226,80 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "60s",
     ),
     _property(
-        "dc-deadtime", OptionType.INTERVAL, "how long a starting node waits for others", "20s"
+        "dc-deadtime",
+        OptionType.INTERVAL,
+        "how long a node waits for a response from other nodes at startup",
+        "20s",
     ),
     _property(
         "cluster-recheck-interval",
         OptionType.INTERVAL,
-        "how often date rules are checked when nothing else happens; 0: never",
+        "how often time-based rules are rechecked if no other event occurs (0 disables the recheck)",
         "15min",
     ),
     _property(
         "election-timeout",
         OptionType.INTERVAL,
-        "time limit for an election",
+        "timeout for the election of a Designated Controller (DC)",
         "2min",
         is_for_experts=True,
     ),
     _property(
         "shutdown-escalation",
         OptionType.INTERVAL,
-        "time limit for the shutdown of a node; after it, Pacemaker exits at once",
+        "how long a graceful shutdown may take before Pacemaker exits immediately",
         "20min",
         is_for_experts=True,
     ),
     *_renamed_crmd_option(
         "join-integration-timeout",
-        "time limit for the answer of a joining node",
+        "how long to wait for a response from a joining node",
         "3min",
         "crmd-integration-timeout",
     ),
     *_renamed_crmd_option(
         "join-finalization-timeout",
-        "time limit for joining",
+        "how long a node may take to finish joining the cluster",
         "30min",
         "crmd-finalization-timeout",
     ),
     *_renamed_crmd_option(
         "transition-delay",
-        "how long to wait for further events before acting; slows down every recovery",
+        "how long to wait for more events before starting a transition, which delays every recovery",
         "0s",
         "crmd-transition-delay",
     ),
     _property(
         "cluster-ipc-limit",
         OptionType.POSITIVE,
-        "messages that may wait for a client before it is disconnected",
+        "how many IPC messages may be queued for a client before it is disconnected",
         "500",
         until="3.0.2",
     ),
     _property(
         "cluster-ipc-limit",
         OptionType.POSITIVE,
-        "formerly a limit for messages to a client; ignored",
+        "former limit on the IPC messages queued for a client, now ignored",
         since="3.0.2",
         deprecated_since="3.0.2",
     ),
     _property(
         "pe-error-series-max",
         OptionType.INTEGER,
-        "scheduler inputs with errors to keep; -1: all",
+        "number of scheduler inputs with errors to keep (-1 keeps all)",
         "-1",
     ),
     _property(
         "pe-warn-series-max",
         OptionType.INTEGER,
-        "scheduler inputs with warnings to keep; -1: all",
+        "number of scheduler inputs with warnings to keep (-1 keeps all)",
         "5000",
     ),
     _property(
-        "pe-input-series-max", OptionType.INTEGER, "other scheduler inputs to keep; -1: all", "4000"
+        "pe-input-series-max",
+        OptionType.INTEGER,
+        "number of scheduler inputs without errors or warnings to keep (-1 keeps all)",
+        "4000",
     ),
     _property(
         "node-health-strategy",
@@ -299,24 +308,37 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "none",
         words=("none", "migrate-on-red", "only-green", "progressive", "custom"),
     ),
-    _property("node-health-base", OptionType.SCORE, "initial health score; with progressive", "0"),
     _property(
-        "node-health-green", OptionType.SCORE, "score of green; with progressive and custom", "0"
+        "node-health-base",
+        OptionType.SCORE,
+        "base health score of a node, if node-health-strategy is progressive",
+        "0",
     ),
     _property(
-        "node-health-yellow", OptionType.SCORE, "score of yellow; with progressive and custom", "0"
+        "node-health-green",
+        OptionType.SCORE,
+        "score of a green health attribute, if node-health-strategy is progressive or custom",
+        "0",
+    ),
+    _property(
+        "node-health-yellow",
+        OptionType.SCORE,
+        "score of a yellow health attribute, if node-health-strategy is progressive or custom",
+        "0",
     ),
     _property(
         "node-health-red",
         OptionType.SCORE,
-        "score of red; with progressive and custom",
+        "score of a red health attribute, if node-health-strategy is progressive or custom",
         "-INFINITY",
     ),
-    _property("cluster-name", OptionType.TEXT, "a name; in rules it is #cluster-name"),
+    _property(
+        "cluster-name", OptionType.TEXT, "name of the cluster, which rules can use as #cluster-name"
+    ),
     _property(
         "dc-version",
         OptionType.TEXT,
-        "release of Pacemaker on the controlling node",
+        "Pacemaker version on the Designated Controller (DC)",
         is_set_by_cluster=True,
     ),
     _property(
@@ -329,7 +351,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
     _property(
         "last-lrm-refresh",
         OptionType.TEXT,
-        "time of the last resource cleanup; only makes the cluster check again",
+        "time of the last resource cleanup; a change only triggers a new scheduler run",
         is_set_by_cluster=True,
     ),
 )

@@ -17,7 +17,7 @@ _TIMEOUT = PacemakerOption(
     Place.OPERATION,
     "timeout",
     OptionType.TIMEOUT,
-    "an operation that takes longer has failed",
+    "how long the operation may take before it is considered failed",
     "20s",
 )
 
@@ -26,25 +26,27 @@ OPERATION_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.OPERATION,
         "interval",
         OptionType.INTERVAL,
-        "how often the operation runs; 0: only when needed",
+        "how often the operation runs (0 means only when needed)",
         "0",
         value_if_invalid="0",
-        note="only monitors recur; without a unit it means seconds; with an invalid value (10x, 1d) the"
-        " monitor never runs",
+        note="only monitors recur, and a monitor with an invalid interval (10x, 1d) never runs; the"
+        " default unit is seconds",
     ),
     _TIMEOUT._replace(
         until="2.1.8",
-        note="without a unit it means seconds; no ISO 8601, no sign before the number",
+        note="the default unit is seconds; ISO 8601 durations and signed numbers are not accepted",
     ),
     _TIMEOUT._replace(
-        since="2.1.8", note="without a unit it means seconds; no ISO 8601; 0 means the default"
+        since="2.1.8",
+        note="the default unit is seconds, and 0 selects the default timeout; ISO 8601 durations are"
+        " not accepted",
     ),
     PacemakerOption(
         Place.OPERATION,
         "on-fail",
         OptionType.WORD,
         "what to do when the operation fails",
-        "restart; for stop: fence if fencing is on, otherwise block",
+        "restart; for a stop operation, fence if fencing is enabled, otherwise block",
         words=(
             *("ignore", "block", "demote", "stop", "restart", "standby", "fence"),
             "restart-container",
@@ -67,7 +69,7 @@ OPERATION_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.OPERATION,
         "start-delay",
         OptionType.TIMEOUT,
-        "wait before the first run",
+        "how long to wait before the operation runs for the first time",
         "0",
         value_if_invalid="0",
     ),
@@ -76,18 +78,18 @@ OPERATION_OPTIONS: tuple[PacemakerOption, ...] = (
         "interval-origin",
         OptionType.DATE,
         "runs are scheduled relative to this time (ISO 8601)",
-        note="not together with start-delay",
+        note="cannot be combined with start-delay",
     ),
     _RECORD_PENDING._replace(until="3.0"),
     _RECORD_PENDING._replace(since="3.0", deprecated_since="3.0"),
-    PacemakerOption(Place.OPERATION, "name", OptionType.TEXT, "the action of the agent; needed"),
+    PacemakerOption(Place.OPERATION, "name", OptionType.TEXT, "agent action to run (required)"),
     PacemakerOption(Place.OPERATION, "description", OptionType.TEXT, "a comment"),
     PacemakerOption(
         Place.OPERATION,
         "OCF_CHECK_LEVEL",
         OptionType.INTEGER,
-        "how thorough the agent's monitor is; an instance attribute of the operation",
+        "how thorough the agent's monitor is (set as an instance attribute of the operation)",
         "0",
-        note="the agent's meta-data list the levels as depth",
+        note="the depth attributes in the agent's meta-data show the supported levels",
     ),
 )

@@ -15,10 +15,10 @@ _THRESHOLD = PacemakerOption(
     Place.RESOURCE,
     "migration-threshold",
     OptionType.SCORE,
-    "number of failures after which the resource leaves the node",
+    "number of failures after which the resource is banned from the node",
     "INFINITY",
-    note="0 and INFINITY turn it off; without failure-timeout the ban lasts until a cleanup; one"
-    " failed start is enough unless start-failure-is-fatal is false",
+    note="0 and INFINITY disable the threshold; without failure-timeout, the ban lasts until a"
+    " cleanup; one failed start causes a ban unless start-failure-is-fatal is false",
 )
 _MANAGED = PacemakerOption(
     Place.RESOURCE,
@@ -27,7 +27,8 @@ _MANAGED = PacemakerOption(
     "the cluster may start and stop the resource; monitors continue in any case",
     "true",
     value_if_invalid="false",
-    note="with false, failures are not recovered; easily forgotten",
+    note="if false, the resource is not recovered after a failure; it is easy to forget to set"
+    " it back to true",
 )
 _TARGET_ROLE = PacemakerOption(
     Place.RESOURCE,
@@ -36,14 +37,14 @@ _TARGET_ROLE = PacemakerOption(
     "the state that the cluster keeps the resource in",
     "Started",
     words=ROLES,
-    note="Master and Slave are the old names of Promoted and Unpromoted, which work only for"
-    " promotable clones; set by `crm resource stop`, and easily forgotten",
+    note="Promoted and Unpromoted (formerly Master and Slave) apply only to promotable clones;"
+    " `crm resource stop` sets target-role, and it is easy to forget to reset it",
 )
 _PRIORITY = PacemakerOption(
     Place.RESOURCE,
     "priority",
     OptionType.SCORE,
-    "importance: if not all resources can run, those with a lower priority are stopped first",
+    "if not all resources can run, those with a lower priority are stopped first",
     "0",
 )
 
@@ -64,7 +65,7 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "maintenance",
         OptionType.BOOLEAN,
-        "leave the resource alone: no start, no stop, no monitoring",
+        "do not start, stop or monitor the resource",
         "false",
     ),
     PacemakerOption(
@@ -73,18 +74,18 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.SCORE,
         "how strongly the resource prefers its current node",
         "0; 1 for the instances of a clone",
-        note="with INFINITY it never moves back, whatever the location constraints say",
+        note="with INFINITY, the resource never fails back, regardless of location preferences",
         value_if_invalid="0",
     ),
     PacemakerOption(
         Place.RESOURCE,
         "requires",
         OptionType.WORD,
-        "what the resource waits for before it starts",
-        "unfencing if the cluster uses it; otherwise fencing, or quorum if fencing is off; quorum"
-        " for fence devices",
+        "condition that must be met before the resource can start",
+        "unfencing if the cluster uses it; otherwise fencing, or quorum if fencing is disabled;"
+        " quorum for fence devices",
         words=("nothing", "quorum", "fencing", "unfencing"),
-        note="with nothing, every partition of a split cluster starts it",
+        note="with requires=nothing, every partition of a split cluster will start the resource",
     ),
     _THRESHOLD._replace(until="2.1.9", value_if_invalid="0; a negative number counts as 1"),
     _THRESHOLD._replace(since="2.1.9", until="3.0", value_if_invalid=""),
@@ -93,10 +94,10 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "failure-timeout",
         OptionType.INTERVAL,
-        "failures expire after this time; 0: never",
+        "time after which failures expire (0 means never)",
         "0",
         value_if_invalid="0",
-        note="checked at least every cluster-recheck-interval",
+        note="Pacemaker checks for expired failures at least once per cluster-recheck-interval",
     ),
     PacemakerOption(
         Place.RESOURCE,
@@ -110,7 +111,8 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "allow-migrate",
         OptionType.BOOLEAN,
-        "move the resource without stopping it; the agent needs migrate_to and migrate_from",
+        "live-migrate the resource instead of restarting it (the agent must support migrate_to"
+        " and migrate_from)",
         "false; true for ocf:pacemaker:remote",
         value_if_invalid="false",
     ),
@@ -126,18 +128,21 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "container-attribute-target",
         OptionType.TEXT,
-        "host: attributes of a resource in a bundle are set on the node, not on the container",
+        "if set to host, a bundled resource's node attributes are set on the host, not on the container",
     ),
     PacemakerOption(
         Place.RESOURCE,
         "remote-node",
         OptionType.TEXT,
-        "the resource is a virtual machine or container that joins the cluster as a node with this"
-        " name",
+        "name under which this virtual machine or container joins the cluster as a guest node",
         note="no other node or resource may have this name",
     ),
     PacemakerOption(
-        Place.RESOURCE, "remote-addr", OptionType.TEXT, "address of the guest node", "its name"
+        Place.RESOURCE,
+        "remote-addr",
+        OptionType.TEXT,
+        "address of the guest node",
+        "the guest node's name",
     ),
     PacemakerOption(
         Place.RESOURCE,
@@ -157,7 +162,7 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "remote-allow-migrate",
         OptionType.BOOLEAN,
-        "the connection of the guest node moves with it without a stop",
+        "allow the connection to the guest node to be live-migrated along with the guest",
         "true",
         value_if_invalid="false",
     ),
@@ -165,7 +170,8 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "restart-type",
         OptionType.WORD,
-        "whether the resource restarts together with one that it follows in an optional order",
+        "whether the resource restarts along with a resource that precedes it in an optional"
+        " order constraint",
         "ignore",
         words=("ignore", "restart"),
         until="3.0",
@@ -176,8 +182,8 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.RESOURCE,
         "provides",
         OptionType.TEXT,
-        "unfencing: a fence device that must turn nodes on before they can run resources",
-        note="not needed if the agent's meta-data say so",
+        "if set to unfencing, this fence device must unfence a node before the node can run resources",
+        note="not needed if the agent's meta-data already declare unfencing",
     ),
 )
 
@@ -195,7 +201,7 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.GROUP,
         "collocated",
         OptionType.BOOLEAN,
-        "members run on one node",
+        "all members run on the same node",
         "true",
         deprecated_since="2.1",
         note="a resource set in a constraint does the same",
@@ -204,29 +210,29 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.GROUP,
         "container",
         OptionType.TEXT,
-        "the resource whose node the members run in",
+        "the resource that provides the guest node on which the members run",
         note="set by Pacemaker for guest nodes",
     ),
 )
 
 
 _CLONE_PROMOTED_MAX = PacemakerOption(
-    Place.CLONE, "promoted-max", OptionType.INTEGER, "instances that may be promoted", "1"
+    Place.CLONE, "promoted-max", OptionType.INTEGER, "how many instances may be promoted", "1"
 )
 _PROMOTED_NODE_MAX = PacemakerOption(
     Place.CLONE,
     "promoted-node-max",
     OptionType.INTEGER,
-    "instances that may be promoted on one node",
+    "how many instances may be promoted on one node",
     "1",
 )
 _GLOBALLY_UNIQUE = PacemakerOption(
     Place.CLONE,
     "globally-unique",
     OptionType.BOOLEAN,
-    "the instances differ from each other",
+    "each instance has its own identity, so the instances are not interchangeable",
     "false",
-    note="required for clone-node-max above 1",
+    note="must be true if clone-node-max is above 1",
 )
 
 
@@ -235,10 +241,10 @@ CLONE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.CLONE,
         "clone-max",
         OptionType.INTEGER,
-        "how many instances there are",
+        "number of instances to run",
         "the number of nodes",
         value_if_invalid="0",
-        note="with 0 there are none",
+        note="with 0, no instance runs",
     ),
     PacemakerOption(
         Place.CLONE,
@@ -252,8 +258,8 @@ CLONE_OPTIONS: tuple[PacemakerOption, ...] = (
         Place.CLONE,
         "clone-min",
         OptionType.INTEGER,
-        "instances that must run before resources ordered after the clone can start",
-        "0: all",
+        "how many instances must be running before resources ordered after the clone can start",
+        "0 (all instances)",
     ),
     _GLOBALLY_UNIQUE._replace(until="3.0"),
     _GLOBALLY_UNIQUE._replace(
@@ -280,13 +286,14 @@ CLONE_OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "an instance depends only on the instance of the other clone on the same node",
         "false",
-        note="without it, a dependent clone restarts everywhere when one instance restarts",
+        note="if false, a dependent clone restarts on all nodes when one instance of the other clone"
+        " restarts",
     ),
     PacemakerOption(
         Place.CLONE,
         "promotable",
         OptionType.BOOLEAN,
-        "instances can be promoted; the agent needs promote and demote",
+        "instances can be promoted (the agent must support promote and demote)",
         "false; true for ms",
     ),
     _CLONE_PROMOTED_MAX._replace(old_names=("master-max",), until="2.1.8"),

@@ -38,8 +38,8 @@ REPLACEMENTS: Mapping[tuple[Place, str], str] = MappingProxyType(
         (Place.RESOURCE, "isolation-host"): "a bundle",
         (Place.RESOURCE, "isolation-instance"): "a bundle",
         (Place.RESOURCE, "isolation-wrapper"): "a bundle",
-        (Place.OPERATION, "requires"): "requires of the resource",
-        (Place.OPERATION, "prereq"): "requires of the resource",
+        (Place.OPERATION, "requires"): "the resource's requires meta attribute",
+        (Place.OPERATION, "prereq"): "the resource's requires meta attribute",
         (Place.OPERATION, "can_fail"): "on-fail=ignore",
         (Place.OPERATION, "role_after_failure"): "on-fail",
     }
