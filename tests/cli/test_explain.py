@@ -14,7 +14,7 @@ from hadoctor.report.explain.pacemaker import pacemaker_words
     ("word", "shown"),
     [
         ("totem.token", "totem.token\n"),
-        ("totem", "sections in it: totem.interface"),
+        ("totem", "subsections: totem.interface"),
         ("totem", "\n  token "),
         ("device", "section quorum.device\n"),
         ("nodelist.node.0", "\n  ringX_addr "),
@@ -23,7 +23,7 @@ from hadoctor.report.explain.pacemaker import pacemaker_words
         ("meta.target-role", "meta.target-role\n"),
         ("op.timeout", "default: 20s"),
         ("stonith-enabled", "pacemaker until 3.0.2"),
-        ("fencing-enabled", "older name, still read, with a warning: stonith-enabled"),
+        ("fencing-enabled", "old name (still accepted, with a warning): stonith-enabled"),
         ("default-resource-stickiness", "resource-stickiness in rsc_defaults"),
         ("master-max", "clone.promoted-max"),
         ("ocf:heartbeat:IPaddr2", "ip                        string, required, unique"),
@@ -76,4 +76,4 @@ def test_every_word_has_a_page() -> None:
     ],
 )
 def test_what_a_change_needs(word: str, needs: str) -> None:
-    assert f"a change needs: {needs}" in (explain_text(word) or "")
+    assert f"a change requires: {needs}" in (explain_text(word) or "")

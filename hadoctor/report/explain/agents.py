@@ -15,6 +15,7 @@ from hadoctor.model.pacemaker.agents import (
     names,
     releases,
 )
+from hadoctor.phrase import either
 from hadoctor.report.explain.agent_descriptions import description_of
 
 _ACTIONS_FOR_TOOLS = ("meta-data", "metadata", "validate-all")
@@ -59,7 +60,7 @@ def _agent_page(metadata: Agent) -> Iterator[str]:
     if description.summary:
         yield f"  {description.summary}"
     if metadata.is_presumed_copy:
-        yield f"  unknown provider: this page describes {original}, and a copy may differ"
+        yield f"  unknown provider: this page describes {original}, and your agent might differ"
     elif metadata.copied_from:
         yield f"  the same agent as {original}"
     yield from (
@@ -69,9 +70,9 @@ def _agent_page(metadata: Agent) -> Iterator[str]:
     if metadata.promotable:
         yield "  can be promoted"
     if metadata.migratable:
-        yield "  can move without a stop (allow-migrate)"
+        yield "  supports live migration (allow-migrate)"
     if metadata.unfencing:
-        yield "  turns nodes on before they may do anything (unfencing)"
+        yield "  requires unfencing: a node must be unfenced before it can run resources"
     parameters = [
         parameter for parameter in metadata.parameters.values() if not parameter.deprecated
     ]
@@ -87,7 +88,7 @@ def _agent_page(metadata: Agent) -> Iterator[str]:
         yield f"  deprecated parameters: {', '.join(old)}"
     actions = [action for action in metadata.actions if action.name not in _ACTIONS_FOR_TOOLS]
     if actions:
-        yield "  actions, with the advised times:"
+        yield "  actions, with the recommended intervals and timeouts:"
         yield from (f"    {_format_action(action)}" for action in actions)
     for release in releases(*_split_name(metadata.name)):
         file = f" ({' '.join(release.source.split())})" if release.source else ""
@@ -98,9 +99,11 @@ def _requirements(agent_traits: AgentTraits) -> Iterator[str]:
     if agent_traits.required_clone_kind:
         yield f"  must run as a {agent_traits.required_clone_kind}"
     for need in agent_traits.clone_requirements:
-        waived = f", or {need.waiver_parameter} is set" if need.waiver_parameter else ""
+        waived = (
+            f" or the parameter {need.waiver_parameter} is set" if need.waiver_parameter else ""
+        )
         effect = "does not work properly" if need.malfunction else "refuses to run"
-        yield f"  {effect} unless the clone's {need.name} is {' or '.join(need.allowed_values)}{waived}"
+        yield f"  {effect} unless the clone's {need.name} is {either(need.allowed_values)}{waived}"
     if agent_traits.monitor == "forbidden":
         yield "  must not have a recurring monitor"
 
@@ -116,9 +119,9 @@ def summarize_parameter(parameter: Parameter) -> str:
     if parameter.default:
         parts.append("default " + parameter.default.replace("\n", " "))
     if parameter.since:
-        parts.append(f"since {parameter.since}")
+        parts.append(f"added in {parameter.since}")
     if parameter.obsoletes:
-        parts.append(f"once {parameter.obsoletes}")
+        parts.append(f"replaces {parameter.obsoletes}")
     return ", ".join(parts)
 
 

@@ -49,13 +49,13 @@ def _section_page(path: str) -> Iterator[str]:
     inside = [name for name in _SECTIONS if name.startswith(f"{path}.")]
     yield f"section {path}"
     if inside:
-        yield f"  sections in it: {', '.join(inside)}"
+        yield f"  subsections: {', '.join(inside)}"
     for key, row in rows.items():
         if not row.why_ignored:
             yield f"  {key:{KEY_WIDTH}}  {row.meaning}"
     ignored = [key for key, row in rows.items() if row.why_ignored]
     if ignored:
-        yield f"  without effect in the newest release: {', '.join(ignored)}"
+        yield f"  options that have no effect in the latest version: {', '.join(ignored)}"
 
 
 def corosync_words() -> Iterator[str]:
@@ -82,24 +82,24 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
             yield margin + row.meaning
             meaning = row.meaning
         if row.why_ignored:
-            yield f"{margin}no effect: {row.why_ignored}"
-        yield f"{margin}takes: {_describe_values(row)}"
+            yield f"{margin}has no effect: {row.why_ignored}"
+        yield f"{margin}allowed values: {_describe_values(row)}"
         if row.default:
             default = f"{row.default} {row.unit}" if row.default.isdigit() else row.default
             yield f"{margin}default: {default.strip()}"
         if row.transports:
-            yield f"{margin}counts for transport: {row.transports.replace(' ', ', ')}"
+            yield f"{margin}applies to transports: {row.transports.replace(' ', ', ')}"
         if not row.why_ignored:
-            yield f"{margin}a change needs: {describe_needs(row)}"
+            yield f"{margin}a change requires: {describe_needs(row)}"
     if len(versions) == 1 and (versions[0].since or versions[0].until):
-        yield f"  known to: corosync {release_range(versions[0].since, versions[0].until)}"
+        yield f"  available in: corosync {release_range(versions[0].since, versions[0].until)}"
     supported = [
         name
         for name, target in COROSYNC_TARGETS.items()
         if any(row.applies_to(target) for row in versions)
     ]
     if len(supported) < len(COROSYNC_TARGETS):
-        yield f"  for --target corosync={'|'.join(supported)}; an unknown, ignored key for the others"
+        yield f"  applies to --target corosync={'|'.join(supported)} (unknown and ignored on other targets)"
     yield f"  source: {versions[-1].source}"
 
 
@@ -107,15 +107,20 @@ def _describe_values(row: Option) -> str:
     if row.words:
         words = ", ".join(row.words)
         other_values = {
-            "load": "anything else is refused",
-            "start": "with anything else the daemon does not start",
+            "load": "corosync rejects any other value",
+            "start": "corosync will not start with any other value",
         }
-        effect = other_values.get(row.rejection_stage, "anything else silently means the default")
+        effect = other_values.get(
+            row.rejection_stage, "corosync silently uses the default for any other value"
+        )
         return f"{words} ({effect})"
     bounds = row.kind.bounds
     if bounds is None:
         labels = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
-        return labels.get(row.kind, "0..63 or a symbolic name" if row.kind is Kind.DSCP else "text")
+        return labels.get(
+            row.kind,
+            "a number from 0 to 63, or a symbolic name" if row.kind is Kind.DSCP else "text",
+        )
     low = bounds[0] if row.low is None else row.low
     high = bounds[1] if row.high is None else row.high
-    return f"a whole number {low}..{high}" + (f" in {row.unit}" if row.unit else "")
+    return f"a whole number from {low} to {high}" + (f", in {row.unit}" if row.unit else "")

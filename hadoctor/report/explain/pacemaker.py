@@ -18,28 +18,28 @@ _PLACES = {place.value: place for place in Place} | {
 }
 _PLACE_DESCRIPTIONS = {
     Place.PROPERTY: "a cluster property",
-    Place.RESOURCE: "a meta-attribute of resources; in rsc_defaults for all",
-    Place.GROUP: "a meta-attribute of groups",
-    Place.CLONE: "a meta-attribute of clones",
-    Place.BUNDLE: "a meta-attribute of bundles",
-    Place.CONTAINER: "an attribute of the container of a bundle",
-    Place.NETWORK: "an attribute of the network of a bundle",
-    Place.PORT_MAPPING: "an attribute of a port-mapping of a bundle",
-    Place.STORAGE_MAPPING: "an attribute of a storage-mapping of a bundle",
-    Place.OPERATION: "an attribute of operations; in op_defaults for all",
-    Place.FENCE: "a parameter of every fence device",
+    Place.RESOURCE: "a resource meta-attribute (set it in rsc_defaults to apply it to all resources)",
+    Place.GROUP: "a group meta-attribute",
+    Place.CLONE: "a clone meta-attribute",
+    Place.BUNDLE: "a bundle meta-attribute",
+    Place.CONTAINER: "an attribute of a bundle's container",
+    Place.NETWORK: "an attribute of a bundle's network",
+    Place.PORT_MAPPING: "an attribute of a bundle's port-mapping",
+    Place.STORAGE_MAPPING: "an attribute of a bundle's storage-mapping",
+    Place.OPERATION: "an operation attribute (set it in op_defaults to apply it to all operations)",
+    Place.FENCE: "a parameter that all fence devices support",
     Place.NODE: "a node attribute",
 }
-_UNITS = "a number with s, ms, us, m or h; seconds without"
+_UNITS = "a number with an optional unit (us, ms, s, m or h; the default is seconds)"
 _TYPE_DESCRIPTIONS = {
-    OptionType.BOOLEAN: "true, on, yes, y, 1, false, off, no, n or 0, in any case",
-    OptionType.SCORE: "a whole number or INFINITY, with + or -; INFINITY is 1000000",
-    OptionType.INTERVAL: f"{_UNITS}; or an ISO 8601 duration such as PT5M",
+    OptionType.BOOLEAN: "true, on, yes, y, 1, false, off, no, n or 0 (case-insensitive)",
+    OptionType.SCORE: "a whole number or INFINITY (equal to 1000000), with an optional + or - sign",
+    OptionType.INTERVAL: f"{_UNITS}, or an ISO 8601 duration such as PT5M",
     OptionType.TIMEOUT: _UNITS,
-    OptionType.SIGNED_TIMEOUT: f"{_UNITS}; a negative number means automatic",
-    OptionType.PERCENTAGE: "a whole number and %",
-    OptionType.PORT: "a port, 0..65535",
-    OptionType.DATE: "a date, ISO 8601",
+    OptionType.SIGNED_TIMEOUT: f"{_UNITS}, or a negative number for an automatic value",
+    OptionType.PERCENTAGE: "a whole number followed by %",
+    OptionType.PORT: "a port number from 0 to 65535",
+    OptionType.DATE: "a date in ISO 8601 format",
 }
 
 
@@ -55,7 +55,7 @@ def pacemaker_pages(word: str) -> Iterator[str]:
             if _names_option(word, place, name):
                 path = name if place is Place.PROPERTY else f"{place.value}.{name}"
                 yield _join_lines(
-                    (path, f"  no effect since pacemaker 2; write instead: {instead}")
+                    (path, f"  has no effect since pacemaker 2 (use {instead} instead)")
                 )
 
 
@@ -114,34 +114,34 @@ def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
             previous = (row.meaning, row.note)
         yield from (margin + line for line in _option_details(row))
     if len(rows) == 1 and (rows[0].since or rows[0].until):
-        yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
+        yield f"  available in: pacemaker {release_range(rows[0].since, rows[0].until)}"
     supported = [
         name
         for name, target in PACEMAKER_TARGETS.items()
         if any(row.applies_to(target) for row in rows)
     ]
     if len(supported) < len(PACEMAKER_TARGETS):
-        yield f"  for --target pacemaker={'|'.join(supported)}; an unknown, ignored name for the others"
+        yield f"  applies to --target pacemaker={'|'.join(supported)} (unknown and ignored on other targets)"
 
 
 def _option_details(row: PacemakerOption) -> Iterator[str]:
     if row.words:
-        yield f"takes: {', '.join(row.words)}"
+        yield f"allowed values: {', '.join(row.words)}"
     else:
-        yield f"takes: {_TYPE_DESCRIPTIONS.get(row.type, row.type.value)}"
+        yield f"allowed values: {_TYPE_DESCRIPTIONS.get(row.type, row.type.value)}"
     if row.default:
         yield f"default: {row.default}"
     if row.value_if_invalid:
-        yield f"a value that cannot be read counts as: {row.value_if_invalid}"
+        yield f"an invalid value is treated as {row.value_if_invalid}"
     if row.old_names:
         warned = ", with a warning" if row.warns_of_old_names else ""
-        yield f"older name, still read{warned}: {', '.join(row.old_names)}"
+        yield f"old name (still accepted{warned}): {', '.join(row.old_names)}"
     if row.deprecated_since:
-        yield f"deprecated from {row.deprecated_since} on"
+        yield f"deprecated since pacemaker {row.deprecated_since}"
     if row.is_set_by_cluster:
-        yield "written by the cluster itself"
+        yield "set automatically by the cluster"
     if row.is_for_experts:
-        yield "its authors advise to leave it alone unless you know why"
+        yield "advanced option: the Pacemaker developers recommend that most users do not change it"
 
 
 def _join_lines(lines: Iterator[str] | tuple[str, ...]) -> str:
