@@ -9,13 +9,15 @@ Columns for people count characters.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import MutableSequence
+from collections.abc import Callable, MutableSequence
 from functools import cached_property, lru_cache
-from typing import NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.util.encoding import encoding_of
 from hadoctor.util.secret_values import starred
 from hadoctor.util.secrets import secret_places
+
+_T = TypeVar("_T")
 
 LARGE_TEXT_BYTES = 1_000_000
 """The size in bytes above which line offsets are kept in an array. For smaller texts, the saved memory is
@@ -44,6 +46,18 @@ class Source:
     def file(self) -> Source:
         """Returns the user's file from which this source was derived; by default, the source itself."""
         return self
+
+    def cached(self, derive: Callable[[Source], _T]) -> _T:
+        """Returns `derive(self)`. The result is kept with this source, so all stages of a run share one
+        call."""
+        if derive not in self._derived:
+            self._derived[derive] = derive(self)
+        result: _T = self._derived[derive]
+        return result
+
+    @cached_property
+    def _derived(self) -> dict[Callable[[Source], Any], Any]:
+        return {}
 
     @cached_property
     def text(self) -> str:

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from bench import nodes, plan, tasks, verdict, why
+from hadoctor.collect.inputs import embedded
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.scheduler.simulate import Scheduler
@@ -195,3 +196,17 @@ def test_task_files_with_findings(command, tmp_path):
         return command(f"check --format json {project.name}", "often")
 
     assert_linear(prepare, 3, 9, spare_calls=300)
+
+
+def test_a_script_is_not_followed_again_for_each_release(cli, tmp_path, monkeypatch):
+    """A mistake in a directory is tried on other releases, and the report withholds the file's values."""
+    extract, sources = embedded._extract_parts, []
+
+    def counted(source):
+        sources.append(source)
+        return extract(source)
+
+    monkeypatch.setattr(embedded, "_extract_parts", counted)
+    (tmp_path / "web.sh").write_text(SCRIPT.format(i=1).replace("netmask", "netmsk"))
+    assert "RES003" in cli("check .").out
+    assert len(sources) == len(set(sources)) > 0

@@ -20,6 +20,7 @@ from hadoctor.collect.inputs.notations import (
     may_be_typeset,
     may_have_placeholders,
 )
+from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import too_large
 from hadoctor.collect.inputs.unknown_text import unknown_text
@@ -384,7 +385,7 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
         from hadoctor.facts.input_facts import SecretsFile
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
-        known[SecretsFile] = SecretsFile(is_in_git(path))
+        known[SecretsFile] = SecretsFile(read_once(is_in_git, path))
     # If the folder has a corosync.conf or a template for one, that file may be missing from the run.
     # `facts/pairing.py` then pairs this configuration with the corosync.conf of another folder only if their
     # cluster names agree.

@@ -9,7 +9,6 @@ import re
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
-from weakref import WeakKeyDictionary
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.model.public import parts_of
@@ -21,20 +20,16 @@ if TYPE_CHECKING:
 
 _FILE_WITH_COMMENTS = r"(?:^|[/:])(?:hosts|sbd|corosync|pacemaker)\Z"
 """Matches the names of the other files that reports quote."""
-_parts_by_source: WeakKeyDictionary[Source, tuple[Part, ...]] = WeakKeyDictionary()
-_shown_by_source: WeakKeyDictionary[Source, bytes] = WeakKeyDictionary()
 
 
 def file_parts(source: Source) -> tuple[Part, ...]:
-    if source not in _parts_by_source:
-        _parts_by_source[source] = tuple(_file_parts(source))
-    return _parts_by_source[source]
+    return source.cached(_find_parts)
 
 
 def withhold(source: Source, start: int, text: bytes) -> bytes:
     """Returns `text` with stars for what is withheld. It is the part of a file that begins at `start`, and
     may already have stars for its secrets."""
-    shown = _shown_text(source)[start : start + len(text)]
+    shown = source.cached(_shown_text)[start : start + len(text)]
     if shown == source.data[start : start + len(text)]:
         return text
     return bytes(new if new == ord("*") else old for old, new in zip(text, shown, strict=True))
@@ -42,17 +37,16 @@ def withhold(source: Source, start: int, text: bytes) -> bytes:
 
 def is_withheld(at: Span) -> bool:
     """Returns whether a report withholds any part of a span."""
-    return _shown_text(at.source)[at.start : at.end] != at.source.data[at.start : at.end]
+    shown = at.source.cached(_shown_text)
+    return shown[at.start : at.end] != at.source.data[at.start : at.end]
 
 
 def _shown_text(source: Source) -> bytes:
-    if source not in _shown_by_source:
-        shown, parts = bytearray(source.data), file_parts(source)
-        for start, end, *_ in (part for part in parts if not part.is_public):
-            shown[start:end] = stars(source.data[start:end])
-        _mask_repeats(source, parts, shown)
-        _shown_by_source[source] = bytes(shown)
-    return _shown_by_source[source]
+    shown, parts = bytearray(source.data), file_parts(source)
+    for start, end, *_ in (part for part in parts if not part.is_public):
+        shown[start:end] = stars(source.data[start:end])
+    _mask_repeats(source, parts, shown)
+    return bytes(shown)
 
 
 def _mask_repeats(source: Source, parts: Iterable[Part], shown: bytearray) -> None:
@@ -64,16 +58,15 @@ def _mask_repeats(source: Source, parts: Iterable[Part], shown: bytearray) -> No
             shown[:] = repeats.mask_bytes(bytes(shown))
 
 
-def _file_parts(source: Source) -> Iterator[Part]:
+def _find_parts(source: Source) -> tuple[Part, ...]:
     if isinstance(source, Evidence) or source.file is not source:
-        yield from parts_of(source.data)
-    elif embedded.container_kind(source):
-        yield from _embedded_parts(source)
-    elif re.search(_FILE_WITH_COMMENTS, source.name) and b"totem" not in source.data:
-        for line in re.finditer(rb"(?m)^[^#\n]*[^#\s][ \t]*#(.*)", source.data):
-            yield from comment(source.data, *line.span(1))
-    else:
-        yield from parts_of(source.data, source.name)
+        return parts_of(source.data)
+    if embedded.container_kind(source):
+        return tuple(_embedded_parts(source))
+    if re.search(_FILE_WITH_COMMENTS, source.name) and b"totem" not in source.data:
+        lines = re.finditer(rb"(?m)^[^#\n]*[^#\s][ \t]*#(.*)", source.data)
+        return tuple(part for line in lines for part in comment(source.data, *line.span(1)))
+    return parts_of(source.data, source.name)
 
 
 def _embedded_parts(source: Source) -> Iterator[Part]:

@@ -83,7 +83,13 @@ def container_kind(source: Source) -> str:
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations embedded in a file; none if it is not a script, document or playbook.
-    Raises TooLargeError."""
+    Raises TooLargeError.
+
+    The list is shared, because a file is read again for other releases and for withholding its values."""
+    return source.cached(_extract_parts)
+
+
+def _extract_parts(source: Source) -> list[EmbeddedPart]:
     if not (name := container_kind(source)):
         return []
     # Finding the configurations takes long, so the limits of the first program that is named come first.
