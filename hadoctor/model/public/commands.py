@@ -58,7 +58,7 @@ _TOKEN = re.compile(
     rb"(?P<end>\n)|\\[ \t]*\r?\n"
     rb"|(?<!\S)#+(?![ \t]*(?:sudo )?(?:pcs|crm|primitive|params)\b|(?:uname|kind|id|ra|health|is_dc"
     rb"|cluster-name|site-name)\b)(?P<comment>[^\r\n]*)"
-    rb"|(?P<word>(?:%s|%s|\\[^\r\n]|(?!\xc2\xa0)[^\s\\])+)" % (_TAG, _QUOTED)
+    rb"|(?P<word>(?:[\w=.:/-]+|%s|%s|\\[^\r\n]|(?!\xc2\xa0)[^\s\\])+)" % (_TAG, _QUOTED)
 )
 _PAIR = re.compile(rb"[\"'(]?(-{0,2}[$#]?(?:[\w.:-]|\{\{[\w. ]*\}\}|[\x80-\xff])*)[\"']?=")
 _NOT_A_STATEMENT = re.compile(
@@ -153,13 +153,14 @@ class _Reader:
                 position = self._skip_other_line(position)
             if not (token := _TOKEN.search(data, position, end)):
                 return
-            if token["comment"]:
+            kind = token.lastgroup
+            if kind == "comment":
                 self._parts += comment(data, *token.span("comment"))
-            elif token["word"] and not _STATEMENT_TAG.fullmatch(token["word"]):
+            elif kind == "word" and not _STATEMENT_TAG.fullmatch(token[0]):
                 if begins_line:
                     self._begin_line(token, is_indented=token.start() > position)
                 self._word(*token.span())
-            begins_line = bool(token["end"]) and not is_one_statement
+            begins_line = kind == "end" and not is_one_statement
             position = token.end()
 
     def _skip_other_line(self, start: int) -> int:
@@ -188,7 +189,7 @@ class _Reader:
     def _word(self, start: int, end: int) -> None:
         raw = self._data[start:end]
         text = raw.decode("latin-1").strip("\"'")
-        pair = _PAIR.match(self._data, start, end)
+        pair = _PAIR.match(self._data, start, end) if "=" in text else None
         awaited, self._awaited = self._awaited, None
         previous, self._previous_word = self._previous_word, text
         # A quoted value may look like a pair.
@@ -200,7 +201,7 @@ class _Reader:
         elif self._is_constraint and re.fullmatch(r"(?:\w+:)?(?:eq|ne)", text):
             # The other operators compare numbers, versions and dates.
             self._compared_attribute = previous
-        elif _PROGRAM.fullmatch(text):
+        elif text.endswith(("pcs", "crm")) and _PROGRAM.fullmatch(text):
             self.begin_command()
         elif raw == b"=":
             self._awaited = awaited or previous

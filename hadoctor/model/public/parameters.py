@@ -60,6 +60,8 @@ _MOUNT_OPTION = (
     rb"|mountpoint|(?:[ug]id|(?:nfs)?vers|[rw]size|timeo|retrans)=[\d.]+"
     rb"|(?:no_)?(?:root_squash|all_squash|subtree_check)|subvol(?:id)?=[^\s\"',]*)(?![^\s\"',])"
 )
+_ONE_PLAIN_WORD = re.compile(rb"[^\s:]*")
+"""Matches a value that can have neither a URL nor a further parameter, as most values do."""
 _NEXT_PAIR = re.compile(rb"\s-{0,2}([A-Za-z][\w.-]{0,99})=")
 _URL = re.compile(rb"://([^/?\s@]*@)?[^/?\s]*/?([^?\s]*\??)")
 
@@ -158,6 +160,8 @@ def _withheld_items(data: bytes, start: int, end: int) -> Iterator[Part]:
 def _end_of_public_text(data: bytes, name: str, start: int, end: int) -> int:
     """Returns where a public value continues with something else: the path or query of a URL, or a further
     parameter after a quote that was not closed."""
+    if _ONE_PLAIN_WORD.fullmatch(data, start, end):
+        return end
     ends = [end]
     if url := _URL.search(data, start, end):
         is_web = data.endswith((b"http", b"https"), start, url.start())
