@@ -261,7 +261,7 @@ DEFAULT_TARGETS = Targets()
 def release_range(since: str, until: str) -> str:
     """Returns the range of releases that support an option, in words; either limit may be empty."""
     if since and until:
-        return f"from {since} until {until}"
+        return f"{since} and later, before {until}"
     if since:
-        return f"from {since} on"
-    return f"until {until}" if until else "2.x and 3.x"
+        return f"{since} and later"
+    return f"before {until}" if until else "2.x and 3.x"

@@ -22,7 +22,8 @@ from hadoctor.report.explain.pacemaker import pacemaker_words
         ("migration-threshold", "default: INFINITY"),
         ("meta.target-role", "meta.target-role\n"),
         ("op.timeout", "default: 20s"),
-        ("stonith-enabled", "pacemaker until 3.0.2"),
+        ("stonith-enabled", "renamed to fencing-enabled in pacemaker 3.0.2, but the old name"),
+        ("fencing-enabled", "available in: pacemaker 3.0.2 and later"),
         ("fencing-enabled", "old name (still accepted, with a warning): stonith-enabled"),
         ("default-resource-stickiness", "resource-stickiness in rsc_defaults"),
         ("master-max", "clone.promoted-max"),
@@ -77,3 +78,9 @@ def test_every_word_has_a_page() -> None:
 )
 def test_what_a_change_needs(word: str, needs: str) -> None:
     assert f"a change requires: {needs}" in (explain_text(word) or "")
+
+
+def test_a_renamed_option_is_not_called_unknown() -> None:
+    page_of_old_name = (explain_text("stonith-enabled") or "").partition("\nfencing-enabled\n")[0]
+    assert "allowed values" in page_of_old_name
+    assert "unknown and ignored" not in page_of_old_name

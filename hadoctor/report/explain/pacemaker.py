@@ -113,12 +113,20 @@ def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
                 yield margin + row.note
             previous = (row.meaning, row.note)
         yield from (margin + line for line in _option_details(row))
-    if len(rows) == 1 and (rows[0].since or rows[0].until):
+    renamed = [
+        option
+        for option in PACEMAKER_OPTIONS
+        if option.place is rows[0].place and rows[0].name in option.old_names
+    ]
+    if renamed:
+        when = f" in pacemaker {renamed[0].since}" if renamed[0].since else ""
+        yield f"  renamed to {renamed[0].name}{when}, but the old name is still accepted"
+    elif len(rows) == 1 and (rows[0].since or rows[0].until):
         yield f"  available in: pacemaker {release_range(rows[0].since, rows[0].until)}"
     supported = [
         name
         for name, target in PACEMAKER_TARGETS.items()
-        if any(row.applies_to(target) for row in rows)
+        if any(row.applies_to(target) for row in (*rows, *renamed))
     ]
     if len(supported) < len(PACEMAKER_TARGETS):
         yield f"  applies to --target pacemaker={'|'.join(supported)} (unknown and ignored on other targets)"

@@ -87,7 +87,7 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         words=("nothing", "quorum", "fencing", "unfencing"),
         note="with requires=nothing, every partition of a split cluster will start the resource",
     ),
-    _THRESHOLD._replace(until="2.1.9", value_if_invalid="0; a negative number counts as 1"),
+    _THRESHOLD._replace(until="2.1.9", value_if_invalid="0, and a negative number as 1"),
     _THRESHOLD._replace(since="2.1.9", until="3.0", value_if_invalid=""),
     _THRESHOLD._replace(since="3.0"),
     PacemakerOption(
