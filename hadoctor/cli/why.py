@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -403,6 +404,13 @@ def _give_up(
 ) -> NoReturn:
     """Ends the program with the reason why there is no answer. For an unknown name, it suggests similar
     ones."""
+    if not query.inputs and os.path.exists(query.name):
+        say(
+            instruction(
+                "to read this path instead of the live cluster, give a resource or node first",
+                sh("hadoctor why NAME -- {}", query.name),
+            )
+        )
     if diagnosis and service_overview(diagnosis.snapshots).services:
         nodes, resources = known_names(diagnosis)
         _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")

@@ -9,6 +9,7 @@ import pytest
 from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
 from hadoctor.collect import sudo_user
 from hadoctor.collect.probe import configuration
+from hadoctor.facts import Unknown
 from hadoctor.scheduler import simulate
 from tests.scheduler.verdict import available
 from tests.scheduler.why.clusters import FIXTURES, NODES, PROPERTIES, WEB
@@ -56,6 +57,14 @@ def test_json(cli):
     assert found["topics"][0]["remedies"][1]["steps"][0]["commands"] == [
         "crm_standby --node beta --delete"
     ]
+
+
+def test_a_path_in_place_of_the_name_shows_the_order_of_the_arguments(cli, tmp_path, monkeypatch):
+    monkeypatch.setattr("hadoctor.cli.why.read_cluster", lambda *_: Unknown("no cluster"))
+    monkeypatch.setattr("hadoctor.cli.why._read_history", lambda _: None)
+    (tmp_path / "a.crm").write_text(NODES)
+    assert "hadoctor why NAME a.crm" in cli("why a.crm").err
+    assert "hadoctor why NAME" not in cli("why web").err
 
 
 def test_a_configuration_without_a_status(cli, tmp_path):
