@@ -74,7 +74,7 @@ class Incident(NamedTuple):
 
     trigger: Trigger
     cause: str
-    """One sentence, without the time."""
+    """What happened, without the time and the final full stop."""
     node: str | None
     """The node that was at fault, or that a command was aimed at."""
     start: float

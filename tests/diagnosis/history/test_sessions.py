@@ -14,7 +14,11 @@ SESSIONS = {
         ("command", "n2", "'pg' was promoted on n1 instead of n2.* someone put n2 in standby"),
         ("command", "n1", "'www' was restarted on n1 because someone changed passwd on 'www'"),
         ("command", "n1", "'www' was restarted on n1 because someone changed passwd on 'www'"),
-        ("failure", "n1", "not running on n1; then the start of 'www' on n1 failed.*disk is full"),
+        (
+            "failure",
+            "n1",
+            "not running on n1\\. Then the start of 'www' on n1 failed.*disk is full",
+        ),
         (
             "failure",
             "n1",

@@ -223,7 +223,7 @@ def _with_suspect(
     cause: AbsenceCause, suspect: suspects.NetworkSuspect, node_at_fault: str
 ) -> AbsenceCause:
     return cause._replace(
-        text=f"{cause.text}; the problem probably began when {suspect.text}",
+        text=f"{cause.text}. The problem probably began when {suspect.text}",
         start=min(cause.start, suspect.steps[0].time),
         steps=(*cause.steps, *suspect.steps),
         open_questions=("whether the suspected event was the cause (only the timing suggests it)",),

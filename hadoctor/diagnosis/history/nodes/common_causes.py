@@ -129,7 +129,7 @@ def _describe_split(group: Sequence[ExplainedAbsence], names: str) -> tuple[str,
     suspects = {item.cause.suspect for item in group if item.cause.suspect}
     if len(suspects) == 1:
         (suspect,) = suspects
-        return f"{text}; the problem probably began when {suspect.text}", suspect.node
+        return f"{text}. The problem probably began when {suspect.text}", suspect.node
     return text, None
 
 
@@ -184,5 +184,5 @@ def _with_fence_race(explained: ExplainedAbsence) -> Incident:
         f"it was reset while it tried to fence {opponent}"
     )
     if suspect := explained.cause.suspect:
-        cause += f"; the problem probably began when {suspect.text}"
+        cause += f". The problem probably began when {suspect.text}"
     return incident._replace(cause=cause, steps=tuple(steps))

@@ -134,7 +134,7 @@ def near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Inciden
     elif suspect := find_network_suspect(index, list(index.logs), start, main_sign.time + 1):
         trigger, node = Trigger.CUT_OFF, suspect.node
         text, advice = (
-            f"{text}; the problem probably began when {suspect.text}",
+            f"{text}. The problem probably began when {suspect.text}",
             suspect.advice or advice,
         )
         unknown = "whether the suspected event was the cause (only the timing suggests it)"

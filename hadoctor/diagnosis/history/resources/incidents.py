@@ -187,7 +187,7 @@ def _failure_with_reason(operation: LoggedOperation) -> str:
 
 
 def _later_failure_clause(chain: CausalChain) -> str:
-    """Returns the end of the incident's sentence if a further operation failed or a node was fenced, or
+    """Returns the end of the incident's cause if a further operation failed or a node was fenced, or
     else an empty string."""
     root = chain.root
     task = root.task if isinstance(root, LoggedOperation) else ""
@@ -199,7 +199,7 @@ def _later_failure_clause(chain: CausalChain) -> str:
     worst = next(
         (failure for failure in later if failure.task == "stop"), later[0] if later else None
     )
-    text = f"; then {_failure_with_reason(worst)}" if worst else ""
+    text = f". Then {_failure_with_reason(worst)}" if worst else ""
     fenced = [node for loss in chain.losses if loss is not root for node in loss.incident.fenced]
     if isinstance(root, NodeLoss):
         fenced = [node for node in fenced if node not in root.incident.fenced]
