@@ -79,10 +79,11 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
     has_services = any(not is_address(service) for service in pacemaker.services)
     names = quoted([vip.id for vip in lone_vips])
     verb = "is" if len(lone_vips) == 1 else "are"
+    noun, pronoun = ("IP", "it") if len(lone_vips) == 1 else ("IPs", "them")
     yield Finding(
         f"{names} {verb} not tied to a service by a group or colocation"
         if has_services
-        else f"the cluster manages only the virtual IP {names}, not the service behind it",
+        else f"the cluster manages only the virtual {noun} {names}, not the service behind {pronoun}",
         lone_vips[0].id_at,
         tuple(Occurrence(vip.id_at, "this one, too") for vip in lone_vips[1:]),
         why="the virtual IP will not move when the service fails",
