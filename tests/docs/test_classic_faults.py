@@ -48,7 +48,7 @@ ON_FILES = {
     ("bindnetaddr", "finds one outside the nodes' network"): [
         Run(WRONG_BINDNETADDR, CHECK, "NET006", 0)
     ],
-    ("bindnetaddr", "reports it, but lets the commit pass, as corosync 3 ignores this key"): [
+    ("bindnetaddr", "reports it, but lets the commit pass, because corosync 3 ignores this key"): [
         Run(WRONG_BINDNETADDR, HOOK, "NET006", 0),
     ],
     ("mcastaddr", "finds two clusters that share one, given both files"): [

@@ -242,7 +242,7 @@ def prepare(cluster: Cluster) -> None:
 def add(cluster: Cluster, shell: str) -> None:
     first = cluster["n1"]
     recipe = Recipe(cluster, "nodes.md", "Add it to the cluster", shell)
-    by_hand = Recipe(cluster, "nodes.md", "Join by hand")
+    by_hand = Recipe(cluster, "nodes.md", "Join manually")
     recipe.type(1)
     conf = first.read(CONF).replace("    two_node: 1\n", "")
     conf = conf.replace("}\n\nquorum", f"{NEW_NODE}}}\n\nquorum")
@@ -263,7 +263,7 @@ def replace(cluster: Cluster) -> None:
     first = cluster["n1"]
     recipe = Recipe(cluster, "nodes.md", "Add it to the cluster")
     recipe.type(1)
-    Recipe(cluster, "nodes.md", "Join by hand").type(2, 3)
+    Recipe(cluster, "nodes.md", "Join manually").type(2, 3)
     wait_for("Online: [ n1 n2 n3 ]", first)
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))
     # The lab's fence agent has no address to change.
