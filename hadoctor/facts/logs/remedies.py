@@ -137,7 +137,9 @@ def _paths(line: str) -> list[str]:
 def missing_path(line: str) -> str:
     """Returns the path that a line reports as missing, if any. For a file to create, that is its folder."""
     if not _MISSING.search(line) and (named := _NOT_FOUND.search(line)):
-        return "" if _CREATES.search(named[0]) else named[1] or named[2]
+        # MariaDB calls any file that it cannot open "not found", and then gives the real error.
+        has_other_reason = _CREATES.search(named[0]) or _DENIED.search(line)
+        return "" if has_other_reason else named[1] or named[2]
     paths = _paths(line) if _MISSING.search(line) else []
     return "".join(map(posixpath.dirname, paths[-1:]) if _CREATES.search(line) else paths[-1:])
 

@@ -56,6 +56,7 @@ def test_the_state_of_a_unit_is_not_a_headline():
         ("parsing [/etc/haproxy/haproxy.cfg:10] : unknown keyword 'balanse'", "correct line 10"),
         ('open() "/etc/nginx/a.conf" failed (2: No such file or directory)', "/etc/nginx/a.conf"),
         ('could not open file "/srv/pg/a.conf": Permission denied', "namei -l /srv/pg/a.conf"),
+        ("File '/srv/db/a' not found (Errcode: 13 \"Permission denied\")", "namei -l /srv/db/a"),
         ('could not read block 0 in file "base/1/2": Input/output error', "dmesg"),
         ("Metadata query for ocf:site:logs failed: Input/output error", ""),
         ("Error performing operation: Input/output error", ""),
