@@ -18,9 +18,11 @@ from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
+from hadoctor.engine.withholding import places_of
 from hadoctor.facts.subject import HOST, SYNTAX, Subject
 from hadoctor.facts.subject_streams import split_optional, with_parts
 from hadoctor.finding import Severity
+from hadoctor.source import Span
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -135,16 +137,18 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
 
 
 def _has_inherited_findings(report: Report) -> bool:
-    """Returns whether an error or warning is on a line that the commit does not change, or in a file that it
-    adds."""
+    """Returns whether an error or warning is only about lines that the commit does not change, or about
+    files that it adds."""
     lines_of = cache(committed_lines)
-    for reported in report.findings:
-        at = reported.finding.at
-        if reported.severity > Severity.INFO:
-            lines = lines_of(at.source.name)
-            if lines is None or at.source.line_bytes(at.line) in lines:
-                return True
-    return False
+
+    def may_be_old(at: Span) -> bool:
+        lines = lines_of(at.source.name)
+        return lines is None or at.source.line_bytes(at.line) in lines
+
+    return any(
+        reported.severity > Severity.INFO and all(map(may_be_old, places_of([reported])))
+        for reported in report.findings
+    )
 
 
 def _without_explained_unread(report: Report) -> Report:

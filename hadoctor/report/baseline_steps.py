@@ -14,7 +14,7 @@ from hadoctor.report.text import HANG, Piece, printable
 
 _NEW_BASELINE = "hadoctor-baseline.json"
 _OUTSIDE_COMMIT = "the commit is only blocked by files that it does not change"
-_INHERITED = "you can accept existing findings with a baseline"
+_INHERITED = "if these findings are older than your change, you can accept them with a baseline"
 _WITHOUT_COMMIT = "these findings would block every commit"
 
 

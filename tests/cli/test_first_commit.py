@@ -97,6 +97,15 @@ class TestWithoutGit:
         write(files)
         assert "baseline" not in cli("check --pre-commit").out
 
+    def test_a_new_line_that_breaks_an_old_one_gets_no_steps(self, cli, write, monkeypatch):
+        old = "node 1: n1\nnode 2: n2\nproperty stonith-enabled=true\n"
+        device = "primitive f stonith:fence_xvm params pcmk_host_list=n1 op monitor interval=60s\n"
+        monkeypatch.setattr(check, "committed_lines", lambda _: set(old.encode().splitlines()))
+        write({"new.crm": old + device})
+        out = cli("check --pre-commit").out
+        assert "new.crm:2:9: error FEN009" in out
+        assert "baseline" not in out
+
     def test_an_existing_baseline_is_written_again(self, cli, write):
         write({"off.sh": ADVICE})
         cli("check --pre-commit --write-baseline known.json")
