@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 import subprocess
 import sys
 import xml.etree.ElementTree as ET
@@ -75,7 +76,7 @@ def test_failed_resources_in_a_cib_are_mentioned(cli):
     assert done.code == 0
     *_, sentence, command = done.out.splitlines()
     assert "letters (start on oak1, start on oak2)" in sentence
-    assert command == f"  hadoctor diagnose {path}"
+    assert command == f"  hadoctor diagnose {shlex.quote(str(path))}"
     assert "letters" in cli(f"check {path} --format brief").err
     put("cib.xml", path.read_text().replace('rc-code="5"', 'rc-code="0"'))
     assert "failed resource" not in cli("check cib.xml").out
