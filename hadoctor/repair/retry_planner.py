@@ -88,9 +88,13 @@ class _RetryPlanner:
             return [self._failed]
         if state.pacemaker.resources[name].has_single_primary:
             # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
-            newest = data_ages(state, name).newest
-            in_order = sorted(retryable, key=lambda node: node not in newest)
-            return [[node] for node in in_order] if newest else [self._failed]
+            ages = data_ages(state, name)
+            if not (ages.newest or ages.followers):
+                return [self._failed]
+            in_order = sorted(
+                retryable, key=lambda node: (node not in ages.newest, node not in ages.followers)
+            )
+            return [[node] for node in in_order]
         if retryable == self._failed:
             return [retryable]
         # A cleanup lets Pacemaker find a copy that was started by hand, but only on the nodes that it clears.

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 
 from hadoctor.repair.observe.health import resource_health
-from hadoctor.repair.observe.last_primary import data_ages
+from hadoctor.repair.observe.last_primary import DataAges, data_ages
 from tests.repair.fake_cluster import APP, DATABASE, Cluster, nvset
 from tests.repair.tables import table
 
@@ -17,9 +17,10 @@ def health(cluster):
     return resource_health(cluster.access, cluster.status)
 
 
-def without_primary(histories, noted="", running=""):
-    """The agent has `noted` that these nodes have the latest data."""
+def without_primary(histories, noted="", running="", following=""):
+    """The agent has `noted` that these nodes have the latest data, and that those are `following`."""
     cluster = Cluster("12").running(DATABASE._replace(on=running, promoted=""))
+    cluster = cluster.on(following, attributes={"db-data-status": "STREAMING|ASYNC"})
     state = health(cluster.on(noted, attributes={"db-data-status": "LATEST"}))
     cib = ET.fromstring(state.cib)
     for history, entries in zip(cib.iter("lrm_resource"), histories, strict=True):
@@ -44,11 +45,21 @@ def without_primary(histories, noted="", running=""):
     "nothing is known": ([[], []], {}, set(), set()),
 })  # fmt: skip
 def test_which_nodes_have_the_newest_data(histories, facts, newest, older):
-    assert data_ages(without_primary(histories, **facts), "db") == (newest, older)
+    assert data_ages(without_primary(histories, **facts), "db") == DataAges(newest, older)
+
+
+@table("histories, facts, newest", {
+    "the agent names the primary": ([[], []], {"noted": "1"}, {"n1"}),
+    "the history names it": ([PRIMARY_AT_50, STOPPED_AT_30], {}, {"n1"}),
+    "the primary is not known": ([[], []], {}, set()),
+})  # fmt: skip
+def test_a_follower_may_lack_the_last_writes(histories, facts, newest):
+    state = without_primary(histories, following="2", **facts)
+    assert data_ages(state, "db") == DataAges(newest, followers={"n2"})
 
 
 def test_a_resource_without_replicas_has_no_newest_data():
-    assert data_ages(health(Cluster("12").running(APP)), "app") == (set(), set())
+    assert data_ages(health(Cluster("12").running(APP)), "app") == DataAges()
 
 
 @table("meta, expected", {

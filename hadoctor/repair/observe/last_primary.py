@@ -6,17 +6,22 @@ from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import best_member_view
-from hadoctor.facts.node.replication import read_replications
+from hadoctor.facts.node.replication import CopyState, read_replications
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.scheduler.history import role_records
 
 
 class DataAges(NamedTuple):
-    """Of a node in neither set, nothing is known."""
+    """Nothing is known about a node that is in none of these sets."""
 
     newest: frozenset[str] = frozenset()
+    """The last primary, according to Pacemaker's history or the agent."""
     older: frozenset[str] = frozenset()
+    """The nodes that stopped before the last primary did."""
+    followers: frozenset[str] = frozenset()
+    """The replicas that were following when the agent last checked. They may lack the last writes, because
+    replication can be asynchronous, and can break between two monitors."""
 
 
 def has_replicas(resource: str, snapshots: Snapshots) -> bool:
@@ -32,15 +37,18 @@ def data_ages(state: ResourceHealth, resource: str) -> DataAges:
 
     A node whose history is gone, or begins too late, may have been the primary after all the others."""
     replication = read_replications(state.cluster, state.pacemaker).by_id.get(resource)
-    noted = frozenset(replication.current if replication else ())
+    copies = replication.copies if replication else ()
+    noted = frozenset(copy.node for copy in copies if copy.report.state is CopyState.LATEST)
+    followers = frozenset(copy.node for copy in copies if copy.report.state is CopyState.FOLLOWS)
     records = role_records(state.cib, resource)
     moment = max((record.promoted for record in records.values()), default=0.0)
     if not moment:
-        return DataAges(noted)
+        return DataAges(noted, followers=followers)
     latest = frozenset(node for node, record in records.items() if record.promoted == moment)
     running = {copy.node for copy in replication.replicas} if replication else set()
     stopped_before = frozenset(node for node, record in records.items() if record.last <= moment)
     members = [node.name for node in state.cluster.nodes if node.type == "member"]
     is_complete = all(node in records and records[node].first <= moment for node in members)
     newest = noted | latest if is_complete else noted
-    return DataAges(newest, stopped_before - latest - running - noted)
+    older = stopped_before - latest - running - noted - followers
+    return DataAges(newest, older, followers - newest)

@@ -11,7 +11,7 @@ from hadoctor.repair.gate.handover import starts_without_primary
 from hadoctor.repair.gate.prediction import Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind, resource_health
-from hadoctor.repair.observe.last_primary import data_ages
+from hadoctor.repair.observe.last_primary import DataAges, data_ages
 from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import question
@@ -55,7 +55,7 @@ def health(resource, histories=(), failed=True):
     "none was promoted": ([FAILED_START_AT_60, FAILED_START_AT_60], set(), set()),
 })  # fmt: skip
 def test_which_replica_has_the_newest_data(histories, newest, older):
-    assert data_ages(health(REPLICAS, histories), "db") == (newest, older)
+    assert data_ages(health(REPLICAS, histories), "db") == DataAges(newest, older)
 
 
 def with_one_instance(state):
