@@ -23,7 +23,7 @@ from .plan import FLOATING
 from .polling import until
 from .released import on_lab_nodes
 from .service_faults import failed
-from .services import REDIS, options, settle
+from .services import PAF, REDIS, options, settle
 from .shop import SHOPS, WAIT, WithShops, configured, copies, stops_during
 from .terminal import no_to
 
@@ -323,6 +323,31 @@ def test_a_retry_promotes_the_replica_with_the_last_write(lab: Lab) -> None:
         crash_both("before-the-command")
         sh(one, cleanup(REDIS.resource))
         print("the typed command has kept the write:", has_kept("before-the-command"))
+
+
+def test_a_replica_that_followed_is_not_taken_for_the_last_primary(lab: Lab) -> None:
+    """PAF's scores outlast a stop. They say that the replica followed, but not that it has every write."""
+    lab.close()
+    with lab.cluster(**options(PAF) | {"links": 1}) as cluster:
+        PAF.fail_over(cluster)
+        primary, replica = PAF.active(cluster), PAF.standby(cluster)
+        assert [replica, primary] == list(cluster.nodes), "the order of the nodes must not decide"
+        data = "/var/lib/postgresql/*/main"
+        everywhere(cluster, f"chmod 770 {data}")
+        for role in ("Stopped", "Started"):
+            sh(replica, set_meta(f"{PAF.resource}-clone", "target-role", role), WAIT)
+        assert all(failed(cluster, node) for node in cluster.nodes)
+
+        sh(replica, f"chmod 700 {data}")
+        session = in_person(replica, *FIX, "--all", policy=no_to(LOST_WRITES))
+        assert [LOST_WRITES in question.text for question in session.about_changes] == [False, True]
+        assert not PAF.nodes(cluster, PAF.role)
+
+        sh(primary, f"chmod 700 {data}")
+        session = in_person(replica, *FIX, "--all", policy=no_to(LOST_WRITES))
+        assert "cannot be promoted" not in session.text, "the stopped replica is no new loss"
+        assert PAF.nodes(cluster, PAF.role) == [primary]
+        assert until(lambda: PAF.replicas(cluster), bool, LIMIT)
 
 
 def is_quorate(node: Node) -> bool:

@@ -26,6 +26,7 @@ from tests.repair.tables import table
 
 CLONE = APP._replace(on="12", clone=True)
 DRBD = DATABASE._replace(agent="ocf:linbit:drbd")
+WITHOUT_REPLICA = DATABASE._replace(on="1")
 FAILED = ("app", "monitor", "n1")
 UDPU = "transport: udpu"
 STALE = {"db-data-status": "DISCONNECT"}
@@ -127,6 +128,12 @@ def test_neither_an_old_fault_nor_a_recovery_is_a_loss(before, after):
     "a replica moves": (running(DATABASE), running(DATABASE._replace(on="13")), "MOVE db"),
     "a fence device moves": (running(POWER), running(POWER._replace(on="3")), ""),
     "a resource that ran twice runs once": (running(APP._replace(on="12")), running(APP), ""),
+    "the agent withdraws the score of a replica that was stopped already":
+        (running(WITHOUT_REPLICA).on("2", permanent={"master-db": "1000"}),
+         running(WITHOUT_REPLICA).on("2", permanent={"master-db": "-1000"}), ""),
+    "it withdraws the score of a replica that has stopped since":
+        (without_score("1000"), running(WITHOUT_REPLICA).on("2", permanent={"master-db": "-1000"}),
+         "INSTANCE db, REPLICA db"),
     "a score gets lower": (running(DATABASE), score("0"), ""),
     "a transient score counts before a permanent one":
         (running(DATABASE), running(DATABASE).on("2", permanent={"master-db": "-5"}), ""),

@@ -270,10 +270,15 @@ def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:
 
 
 def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
-    current = promotable_nodes(after)
-    for resource, old in promotable_nodes(before).items():
-        if len(current.get(resource, ())) < len(old):
-            nodes = listed(sorted(old - current.get(resource, set())))
+    """Ignores a node whose instance is stopped in both states. It could not take over before either, although
+    it keeps its old score until a primary's agent withdraws that."""
+    offered = promotable_nodes(after)
+    places = [active_nodes(state.cluster, before.pacemaker) for state in (before, after)]
+    for resource, offered_before in promotable_nodes(before).items():
+        running = {node for place in places if resource in place for node in place[resource].nodes}
+        old, new = offered_before & running, offered.get(resource, set()) & running
+        if len(new) < len(old):
+            nodes = listed(sorted(old - new))
             yield LiveLoss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
 
 
