@@ -138,7 +138,9 @@ def test_the_last_primary_is_tried_first(resource, newest, causes, expected, mon
     "it is not": (set(), {"n2"}, ["n2", "n1", "n3"]),
 })  # fmt: skip
 def test_a_follower_is_tried_after_the_last_primary(newest, followers, expected, monkeypatch):
-    monkeypatch.setattr(retry_planner, "data_ages", lambda *_: DataAges(newest, followers=followers))
+    monkeypatch.setattr(
+        retry_planner, "data_ages", lambda *_: DataAges(newest, followers=followers)
+    )
     assert cleared(REPLICA, "? ? ?", nodes="123") == expected
 
 
