@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import xml.etree.ElementTree as ET
 from itertools import chain, repeat
 
 import pytest
 
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.tasks.redis import RedisReplication
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.observe.health import (
@@ -16,10 +19,12 @@ from hadoctor.repair.observe.health import (
     describe_losses,
     losses,
     read_health,
+    resource_losses,
 )
 from hadoctor.repair.verify import client_requests
 from hadoctor.repair.verify.verification import RECOVERY_TIMEOUT, Baseline
 from hadoctor.repair.work.step import Disruption
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, POWER, QDEVICE, Cluster, corosync_only
 from tests.repair.tables import table
@@ -319,3 +324,23 @@ def test_an_accepted_outage_needs_no_answer(monkeypatch):
 def test_a_busy_cluster_without_losses_is_not_awaited_for_long(clock):
     assert Baseline(make_busy(Cluster()).access, [].append).losses(RESTART) == []
     assert clock.elapsed < LATE
+
+
+def test_a_replica_in_a_bundle_has_its_score_on_the_host():
+    def in_a_bundle(cluster):
+        state = read_health(cluster.access, cluster.status).resources
+        cib = ET.fromstring(state.cib)
+        bundle = cib.find("configuration/resources/clone")
+        bundle.tag = "bundle"
+        ET.SubElement(bundle, "podman", {"image": "db", "replicas": "2", "promoted-max": "1"})
+        guests = [
+            instance._replace(nodes=tuple(f"guest-{node}" for node in instance.nodes))
+            for instance in state.cluster.resources
+        ]
+        return state._replace(
+            pacemaker=pacemaker_of(NodeText("cib.xml", ET.tostring(cib)), DEFAULT_TARGETS),
+            cluster=state.cluster._replace(resources=tuple(guests)),
+        )
+
+    found = resource_losses(in_a_bundle(score("10")), in_a_bundle(score("-1000")))
+    assert summary(found) == "REPLICA db"

@@ -23,7 +23,7 @@ from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import COROSYNC
 from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import active_nodes, find_moves
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.stopped import find_stopped
 
 VETO = "-INFINITY"
@@ -274,9 +274,14 @@ def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
     it keeps its old score until a primary's agent withdraws that."""
     offered = promotable_nodes(after)
     places = [active_nodes(state.cluster, before.pacemaker) for state in (before, after)]
-    for resource, offered_before in promotable_nodes(before).items():
-        running = {node for place in places if resource in place for node in place[resource].nodes}
-        old, new = offered_before & running, offered.get(resource, set()) & running
+    for resource, old in promotable_nodes(before).items():
+        new = offered.get(resource, set())
+        # In a bundle, the instances run on guest nodes, but their scores may be on the hosts.
+        if before.pacemaker.resources[resource].outermost.kind != "bundle":
+            running = {
+                node for place in places for node in place.get(resource, ActiveNodes()).nodes
+            }
+            old, new = old & running, new & running
         if len(new) < len(old):
             nodes = listed(sorted(old - new))
             yield LiveLoss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
