@@ -89,7 +89,7 @@ class _RetryPlanner:
         if state.pacemaker.resources[name].has_single_primary:
             # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
             ages = data_ages(state, name)
-            if not (ages.newest or ages.followers):
+            if not ages.newest:
                 return [self._failed]
             in_order = sorted(
                 retryable, key=lambda node: (node not in ages.newest, node not in ages.followers)

@@ -33,8 +33,10 @@ def without_primary(histories, noted="", running="", following=""):
 
 @table("histories, facts, newest, older", {
     "only the history is known": ([PRIMARY_AT_50, STOPPED_AT_30], {}, {"n1"}, {"n2"}),
-    "the agent says that the other is current too":
-        ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "2"}, {"n1", "n2"}, set()),
+    "the agent and the history name the same primary":
+        ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "1"}, {"n1"}, {"n2"}),
+    "they name different ones": ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "2"}, set(), set()),
+    "the agent names two": ([[], []], {"noted": "12"}, set(), set()),
     "the other still runs, and so has followed":
         ([PRIMARY_AT_50, [("start", 5)]], {"running": "2"}, {"n1"}, set()),
     "it has stopped in the second of the promotion":
@@ -56,6 +58,18 @@ def test_which_nodes_have_the_newest_data(histories, facts, newest, older):
 def test_a_follower_may_lack_the_last_writes(histories, facts, newest):
     state = without_primary(histories, following="2", **facts)
     assert data_ages(state, "db") == DataAges(newest, followers={"n2"})
+
+
+@table("mode, status, newest", {
+    "it is synchronous": ("sync", "STREAMING|SYNC", {"n1", "n2"}),
+    "it has only just connected": ("sync", "STREAMING|ASYNC", {"n1"}),
+    "the agent does not control the mode": ("async", "STREAMING|SYNC", {"n1"}),
+})  # fmt: skip
+def test_a_synchronous_replica_has_every_confirmed_write(mode, status, newest):
+    database = DATABASE._replace(on="", promoted="", parameters={"rep_mode": mode})
+    cluster = Cluster("12").running(database).on("1", attributes={"db-data-status": "LATEST"})
+    state = health(cluster.on("2", attributes={"db-data-status": status}))
+    assert data_ages(state, "db").newest == newest
 
 
 def test_a_resource_without_replicas_has_no_newest_data():

@@ -127,6 +127,8 @@ class DataCopy(NamedTuple):
     report: ReplicaReport
     why_not_promotable: str = ""
     """Why a running replica must not be promoted; empty if nothing is known against that."""
+    is_synchronous: bool = False
+    """Whether the agent guarantees that the copy has every confirmed write."""
 
     @property
     def is_current(self) -> bool:
@@ -360,7 +362,13 @@ class _CopyReader:
             score=score,
             report=report,
             why_not_promotable=objection if running and not promoted else "",
+            is_synchronous=report.state is CopyState.FOLLOWS and self._is_synchronous(known),
         )
+
+    def _is_synchronous(self, known: Mapping[str, str]) -> bool:
+        """In this mode, the agent pgsql changes the attribute before it lets the primary commit alone."""
+        status = known.get(f"{self.id}-data-status")
+        return self._parameter("rep_mode") == "sync" and status == "STREAMING|SYNC"
 
     def _parameter(self, name: str) -> str:
         return setting_text(self.resource.param(name)) if self.resource else ""

@@ -156,7 +156,7 @@ def starts_without_primary(
             continue
         ages = data_ages(live, service.id)
         instances = instances_in(service.id, live.cluster)
-        has_failed = instances and nodes_with_failures(instances, live.cluster)
+        failed = nodes_with_failures(instances, live.cluster) if instances else ()
         if older := [name for name in started if name in ages.older]:
             text = (
                 f"{service.id} may be promoted on {listed(older)}, which stopped before the last"
@@ -173,8 +173,11 @@ def starts_without_primary(
                 f"first let it start on {either(sorted(ages.newest))}, which has the newest data"
             )
             risks.append(risk._replace(way_out=way_out if ages.newest else ""))
-        elif has_failed or len(new.nodes) < _replica_count(service, live):
-            unknown = [name for name in started if name not in ages.newest]
+        elif failed or len(new.nodes) < _replica_count(service, live):
+            # If the newest copy starts too, the agent prefers it to a follower. One that has failed may not.
+            is_newest_started = bool(ages.newest.intersection(started).difference(failed))
+            safe = ages.newest | ages.followers if is_newest_started else ages.newest
+            unknown = [name for name in started if name not in safe]
             gaps += [_unknown_age(service, unknown)] if unknown else []
     return Prediction(unchecked=tuple(gaps)).with_risks(risks)
 

@@ -16,12 +16,12 @@ class DataAges(NamedTuple):
     """Nothing is known about a node that is in none of these sets."""
 
     newest: frozenset[str] = frozenset()
-    """The last primary, according to Pacemaker's history or the agent."""
+    """The last primary, and its synchronous replicas."""
     older: frozenset[str] = frozenset()
     """The nodes that stopped before the last primary did."""
     followers: frozenset[str] = frozenset()
-    """The replicas that were following when the agent last checked. They may lack the last writes, because
-    replication can be asynchronous, and can break between two monitors."""
+    """The other replicas that were following when the agent last checked. They may lack the last writes,
+    because their replication may be asynchronous, and can break between two monitors."""
 
 
 def has_replicas(resource: str, snapshots: Snapshots) -> bool:
@@ -35,20 +35,27 @@ def has_replicas(resource: str, snapshots: Snapshots) -> bool:
 def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     """Reads Pacemaker's history, and what the agent has noted about the copies.
 
-    A node whose history is gone, or begins too late, may have been the primary after all the others."""
+    Either can be out of date, so the last primary is only known if together they name a single node."""
     replication = read_replications(state.cluster, state.pacemaker).by_id.get(resource)
     copies = replication.copies if replication else ()
     noted = frozenset(copy.node for copy in copies if copy.report.state is CopyState.LATEST)
     followers = frozenset(copy.node for copy in copies if copy.report.state is CopyState.FOLLOWS)
+    synchronous = frozenset(copy.node for copy in copies if copy.is_synchronous)
+    running = {copy.node for copy in replication.replicas} if replication else set()
+    recorded = _ages_in_history(state, resource)
+    candidates = noted | recorded.newest
+    newest = (candidates if len(candidates) == 1 else frozenset()) | synchronous
+    return DataAges(newest, recorded.older - running - noted - followers, followers - newest)
+
+
+def _ages_in_history(state: ResourceHealth, resource: str) -> DataAges:
+    """A node whose history is gone, or begins too late, may have been the primary after all the others."""
     records = role_records(state.cib, resource)
     moment = max((record.promoted for record in records.values()), default=0.0)
     if not moment:
-        return DataAges(noted, followers=followers)
+        return DataAges()
     latest = frozenset(node for node, record in records.items() if record.promoted == moment)
-    running = {copy.node for copy in replication.replicas} if replication else set()
     stopped_before = frozenset(node for node, record in records.items() if record.last <= moment)
     members = [node.name for node in state.cluster.nodes if node.type == "member"]
     is_complete = all(node in records and records[node].first <= moment for node in members)
-    newest = noted | latest if is_complete else noted
-    older = stopped_before - latest - running - noted - followers
-    return DataAges(newest, older, followers - newest)
+    return DataAges(latest if is_complete else frozenset(), stopped_before - latest)

@@ -135,7 +135,7 @@ def test_the_last_primary_is_tried_first(resource, newest, causes, expected, mon
 
 @table("newest, followers, expected", {
     "the primary is known": ({"n3"}, {"n2"}, ["n3", "n2", "n1"]),
-    "it is not": (set(), {"n2"}, ["n2", "n1", "n3"]),
+    "it is not, so the agent chooses": (set(), {"n2"}, ["n1 n2 n3"]),
 })  # fmt: skip
 def test_a_follower_is_tried_after_the_last_primary(newest, followers, expected, monkeypatch):
     monkeypatch.setattr(

@@ -58,6 +58,20 @@ def test_which_replica_has_the_newest_data(histories, newest, older):
     assert data_ages(health(REPLICAS, histories), "db") == DataAges(newest, older)
 
 
+@table("failed, started, names_writes", {
+    "the follower starts alone": ("n2", "2", True),
+    "the last primary starts too": ("n2", "12", False),
+    "but it may fail again": ("n1", "12", True),
+})  # fmt: skip
+def test_a_follower_may_be_promoted_unless_the_last_primary_starts(failed, started, names_writes):
+    cluster = Cluster("12").running(REPLICAS).having(failures=(("db", "start", failed),))
+    cluster = cluster.on("1", attributes={"db-data-status": "LATEST"})
+    cluster = cluster.on("2", attributes={"db-data-status": "STREAMING|ASYNC"})
+    before = resource_health(cluster.access, cluster.status)
+    prediction = starts_without_primary(before, health(REPLICAS._replace(on=started)), before)
+    assert [gap.harm for gap in prediction.unchecked] == [Harm.WRITES] * names_writes
+
+
 def with_one_instance(state):
     limit = b'<nvpair id="limit" name="clone-max" value="1"/></meta_attributes><primitive'
     cib = state.cib.replace(b"</meta_attributes><primitive", limit)
