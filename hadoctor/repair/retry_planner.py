@@ -90,7 +90,7 @@ class _RetryPlanner:
             # The first replica to start becomes the primary. If none is known to be right, its agent chooses.
             ages = data_ages(state, name)
             if not ages.newest:
-                return [self._failed]
+                return [retryable if ages.followers and len(retryable) == 1 else self._failed]
             in_order = sorted(
                 retryable, key=lambda node: (node not in ages.newest, node not in ages.followers)
             )

@@ -17,9 +17,9 @@ def health(cluster):
     return resource_health(cluster.access, cluster.status)
 
 
-def without_primary(histories, noted="", running="", following=""):
+def without_primary(histories, noted="", running="", following="", nodes="12"):
     """The agent has `noted` that these nodes have the latest data, and that those are `following`."""
-    cluster = Cluster("12").running(DATABASE._replace(on=running, promoted=""))
+    cluster = Cluster(nodes).running(DATABASE._replace(on=running, promoted=""))
     cluster = cluster.on(following, attributes={"db-data-status": "STREAMING|ASYNC"})
     state = health(cluster.on(noted, attributes={"db-data-status": "LATEST"}))
     cib = ET.fromstring(state.cib)
@@ -70,6 +70,11 @@ def test_a_synchronous_replica_has_every_confirmed_write(mode, status, newest):
     cluster = Cluster("12").running(database).on("1", attributes={"db-data-status": "LATEST"})
     state = health(cluster.on("2", attributes={"db-data-status": status}))
     assert data_ages(state, "db").newest == newest
+
+
+def test_an_outdated_note_is_noticed_although_a_third_node_has_no_history():
+    state = without_primary([PRIMARY_AT_50, STOPPED_AT_30, []], noted="2", nodes="123")
+    assert data_ages(state, "db") == DataAges()
 
 
 def test_a_resource_without_replicas_has_no_newest_data():

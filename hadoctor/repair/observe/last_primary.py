@@ -35,7 +35,7 @@ def has_replicas(resource: str, snapshots: Snapshots) -> bool:
 def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     """Reads Pacemaker's history, and what the agent has noted about the copies.
 
-    Either can be out of date, so the last primary is only known if together they name a single node."""
+    Either can be out of date, so the last primary is only known if they do not contradict each other."""
     replication = read_replications(state.cluster, state.pacemaker).by_id.get(resource)
     copies = replication.copies if replication else ()
     noted = frozenset(copy.node for copy in copies if copy.report.state is CopyState.LATEST)
@@ -44,7 +44,8 @@ def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     running = {copy.node for copy in replication.replicas} if replication else set()
     recorded = _ages_in_history(state, resource)
     candidates = noted | recorded.newest
-    newest = (candidates if len(candidates) == 1 else frozenset()) | synchronous
+    is_known = len(candidates) == 1 and not candidates & recorded.older
+    newest = candidates | synchronous if is_known else synchronous
     return DataAges(newest, recorded.older - running - noted - followers, followers - newest)
 
 

@@ -133,15 +133,18 @@ def test_the_last_primary_is_tried_first(resource, newest, causes, expected, mon
     assert cleared(resource, causes) == expected
 
 
-@table("newest, followers, expected", {
-    "the primary is known": ({"n3"}, {"n2"}, ["n3", "n2", "n1"]),
-    "it is not, so the agent chooses": (set(), {"n2"}, ["n1 n2 n3"]),
+@table("newest, followers, causes, expected", {
+    "the primary is known": ({"n3"}, {"n2"}, "? ? ?", ["n3", "n2", "n1"]),
+    "it is not, so the agent chooses": (set(), {"n2"}, "? ? ?", ["n1 n2 n3"]),
+    "only the follower can start": (set(), {"n2"}, "there ? there", ["n2"]),
 })  # fmt: skip
-def test_a_follower_is_tried_after_the_last_primary(newest, followers, expected, monkeypatch):
+def test_a_follower_is_tried_after_the_last_primary(
+    newest, followers, causes, expected, monkeypatch
+):
     monkeypatch.setattr(
         retry_planner, "data_ages", lambda *_: DataAges(newest, followers=followers)
     )
-    assert cleared(REPLICA, "? ? ?", nodes="123") == expected
+    assert cleared(REPLICA, causes, nodes="123") == expected
 
 
 @table("resource, causes, fields, expected", {
