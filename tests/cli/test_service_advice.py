@@ -32,13 +32,16 @@ CIB = """<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_update
 <primitive id="other" class="ocf" provider="heartbeat" type="Dummy">
 <meta_attributes id="o"><nvpair id="c" name="clone-max" value="2"/></meta_attributes></primitive>
 </resources><constraints/></configuration><status/></cib>"""
+LAST_START = """<status><node_state id="2" uname="n2"><lrm><lrm_resources><lrm_resource id="db">
+<lrm_rsc_op id="db_last_0" operation="start" rc-code="0" last-rc-change="{}" exec-time="30000"/>
+</lrm_resource></lrm_resources></lrm></node_state></status>"""
 
 
 @pytest.fixture
 def database(cli, tmp_path):
     """Returns the report for the roles and promotion scores of n1 and n2."""
 
-    def report(roles, scores, *options, managed=True):
+    def report(roles, scores, *options, managed=True, started_ago=None):
         names = ("n1", "n2")
         state = {
             "dc": "n1",
@@ -59,7 +62,10 @@ def database(cli, tmp_path):
             ],
         }
         saved = json.loads((SERVICES / "address-left-behind/n1.json").read_text())
-        saved["texts"]["cib.xml"]["text"], saved["facts"]["ClusterState"] = CIB, state
+        cib = CIB
+        if started_ago is not None:
+            cib = CIB.replace("<status/>", LAST_START.format(int(saved["taken"] - started_ago)))
+        saved["texts"]["cib.xml"]["text"], saved["facts"]["ClusterState"] = cib, state
         (path := tmp_path / "n1.json").write_text(json.dumps(saved))
         return cli(f"diagnose {path} {' '.join(options)}").out
 
@@ -93,6 +99,13 @@ def test_a_database_without_a_fit_replica_is_not_healthy(database, score, is_unf
     assert ("warning RUN440" in database(*state)) is is_unfit
     verdict = database(*state, "--ignore RUN,RES,FEN,OPS,PCM", "--format json")
     assert ("no replica of 'db' can take over" in verdict) is is_unfit
+
+
+@pytest.mark.parametrize(("started_ago", "is_new"), [(35, True), (300, False), (-3600, False)])
+def test_a_replica_that_has_just_started_gets_time_to_connect(database, started_ago, is_new):
+    report = database("Promoted Unpromoted", "1001 -1000", "-v", started_ago=started_ago)
+    assert ("has just started" in " ".join(report.split())) is is_new
+    assert ("warning RUN440" in report) is not is_new
 
 
 @pytest.mark.parametrize("managed", [True, False])

@@ -346,6 +346,7 @@ def test_a_replica_that_followed_is_not_taken_for_the_last_primary(lab: Lab) -> 
         sh(primary, f"chmod 700 {data}")
         session = in_person(replica, *FIX, "--all", policy=no_to(LOST_WRITES))
         assert "cannot be promoted" not in session.text, "the stopped replica is no new loss"
+        assert "RUN440" not in session.text, "the replica has only just started"
         assert PAF.nodes(cluster, PAF.role) == [primary]
         assert until(lambda: PAF.replicas(cluster), bool, LIMIT)
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from enum import Enum
+from functools import cache
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
@@ -15,6 +16,7 @@ from hadoctor.facts.input_facts import CollectionTime
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.facts.node.recorded_operations import last_operations_in
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.stored_names import stored_as
 from hadoctor.model.pacemaker import values
@@ -185,7 +187,7 @@ class Replications(NamedTuple):
         return read_replications(
             cluster,
             None if isinstance(pacemaker, Unknown) else pacemaker,
-            None if isinstance(file, Unknown) else file.cib,
+            None if isinstance(file, Unknown) else file.source.data,
             () if isinstance(asked, Unknown) else asked.reports,
             0 if isinstance(taken, Unknown) else taken.seconds,
             drbd=None if isinstance(drbd, Unknown) else drbd,
@@ -213,7 +215,7 @@ def score_attribute(resource: str) -> str:
 def read_replications(
     cluster: ClusterState,
     pacemaker: Pacemaker | None,
-    cib: Element | None = None,
+    cib_xml: bytes | None = None,
     reports: Collection[ReplicaReport] = (),
     now: float = 0,
     attributes: Attributes | None = None,
@@ -221,10 +223,11 @@ def read_replications(
 ) -> Replications:
     """Returns the replication of each promotable resource of a cluster.
 
-    Without a configuration, as in a pasted status, only attributes with unmistakable names count. `cib` and
-    `now` tell how long ago the roles have changed. `attributes`, if given, replaces the node attributes in
-    `cluster` and `pacemaker`. Without `drbd`, any fence constraint counts as valid."""
+    Without a configuration, as in a pasted status, only attributes with unmistakable names count. `cib_xml`
+    and `now` tell how long ago the roles have changed. `attributes`, if given, replaces the node attributes
+    in `cluster` and `pacemaker`. Without `drbd`, any fence constraint counts as valid."""
     replications = {}
+    role_changes = cache(lambda: _last_role_changes(cib_xml or b""))
     for instances in by_resource(cluster):
         resource = pacemaker.resources.get(instances.id) if pacemaker else None
         roles = {instance.role.lower() for instance in instances.instances}
@@ -234,7 +237,9 @@ def read_replications(
             asked = {report.node: report for report in reports if report.resource == instances.id}
             leftover = reader.leftover_fence(drbd, asked.values())
             copies = reader.copies([node.name for node in cluster.nodes], asked, leftover)
-            recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
+            age = now - role_changes().get(instances.id, 0)
+            # A time far in the future comes from a wrong clock.
+            recent = abs(age) < _settling_seconds(resource, asked)
             settling = cluster.in_transition or (recent and now > 0)
             replications[instances.id] = Replication(
                 instances.id, reader.kind, copies, settling, reader.drbd_resource, leftover
@@ -254,20 +259,14 @@ def _node_attributes(cluster: ClusterState, pacemaker: Pacemaker | None) -> Attr
     return by_node
 
 
-def _last_role_change(cib: Element | None, resource: str) -> float:
-    """Returns when the last start, promotion or demotion of a resource ended, in seconds since the epoch."""
-    status = cib.first("status") if cib is not None else None
-    if status is None:
-        return 0
-    ends = (
-        (values.integer(operation.get("last-rc-change") or "") or 0)
-        + (values.integer(operation.get("exec-time") or "") or 0) / 1000
-        for history in status.walk()
-        if history.tag == "lrm_resource" and without_instance_number(history.id) == resource
-        for operation in history.children
-        if operation.get("operation") in ("start", "promote", "demote")
-    )
-    return max(ends, default=0)
+def _last_role_changes(cib_xml: bytes) -> dict[str, float]:
+    """Returns when the last start, promotion or demotion of each resource ended, as a Unix time."""
+    times: dict[str, float] = {}
+    for operation in last_operations_in(cib_xml):
+        if operation.task in ("start", "promote", "demote"):
+            end = operation.time + operation.duration
+            times[operation.resource] = max(end, times.get(operation.resource, 0))
+    return times
 
 
 def _settling_seconds(resource: Resource | None, asked: Collection[str]) -> float:

@@ -3,7 +3,6 @@ that they stand for, in facts/logs/messages/."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
@@ -13,6 +12,7 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.recorded_operations import last_operations_in
 from hadoctor.facts.node.running_corosync import RunningMap, RunningNode
 
 SHUTDOWN_SECONDS = 120.0
@@ -148,17 +148,13 @@ def _resource_onsets(
     }
     failures: dict[str, list[float]] = {}
     stops: dict[str, list[float]] = {}
-    for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib_xml):
-        attributes = dict(re.findall(r' ([\w-]+)="([^"]*)"', tag.decode("utf-8", "replace")))
-        name, _, suffix = attributes.get("id", "").rpartition("_last_")
-        time = attributes.get("last-rc-change", "")
-        if re.fullmatch(r"[0-9]{1,11}", time):
-            # `…_last_failure_0` also records a probe that found the resource running (0) or promoted (8),
-            # which is no failure.
-            if suffix == "failure_0" and attributes.get("rc-code") not in ("0", "8"):
-                failures.setdefault(without_instance_number(name), []).append(float(time))
-            elif attributes.get("operation") == "stop":
-                stops.setdefault(without_instance_number(name), []).append(float(time))
+    for operation in last_operations_in(cib_xml):
+        # The entry for failures also records a probe that found the resource running (0) or promoted (8),
+        # which is no failure.
+        if operation.is_failure_entry and operation.exit_code not in ("0", "8"):
+            failures.setdefault(operation.resource, []).append(operation.time)
+        elif operation.task == "stop":
+            stops.setdefault(operation.resource, []).append(operation.time)
     for name in sorted((failed & failures.keys()) | ((stopped - failed) & stops.keys())):
         resource_events = [event for event in events if event.values.get("resource") == name]
         began = (
