@@ -7,6 +7,7 @@ import pytest
 
 from bench import nodes, plan, tasks, verdict, why
 from hadoctor.collect.inputs import embedded
+from hadoctor.collect.inputs.embedded import ansible_role
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.scheduler.simulate import Scheduler
@@ -183,6 +184,22 @@ def test_task_files_of_a_role(command, tmp_path):
         return command(f"check {tasks.role(tmp_path, count).name}", f"in {count} files")
 
     assert_linear(prepare, 4, 20, spare_calls=300)
+
+
+def test_a_role_with_more_files_than_the_limit_is_not_read_again_for_each(
+    cli, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(ansible_role, "MAX_ROLE_FILES", 10)
+    index, indexed = ansible_role._CommandIndex, []
+
+    def counted(commands):
+        indexed.append(commands)
+        return index(commands)
+
+    monkeypatch.setattr(ansible_role, "_CommandIndex", counted)
+    assert "in 10 files" in cli(f"check {tasks.role(tmp_path, 10).name}").out
+    # With main.yml, one file is beyond the limit. It is read once to recognise it, and once to check it.
+    assert len(indexed) == 3
 
 
 @pytest.mark.slow

@@ -106,7 +106,7 @@ class _RoleScript:
         The text in an editor may not be that of the file."""
         stored = [self._commands[number].text for number in self._numbers_by_path.get(path, ())]
         return (
-            len(self._conditions_by_path) < MAX_ROLE_FILES
+            (path in self._conditions_by_path or len(self._conditions_by_path) < MAX_ROLE_FILES)
             and path not in self._paths_with_includes
             and all(command.pieces for command in own)
             and stored == [command.text for command in own]
