@@ -82,8 +82,8 @@ def diagnose(
         typer.Option(
             "--fix",
             help="Show a repair plan, ask, then apply and verify it. Asks before connecting to"
-            " other nodes. In a script, repairs only this node, or with --all or --on only"
-            " corosync.conf and the authkey.",
+            " other nodes. With --yes, it only repairs this node. With --yes and --all or --on, it only"
+            " copies corosync.conf and the authkey between the nodes; for more, use --fix-cluster.",
         ),
     ] = False,
     fix_cluster: Annotated[
@@ -122,8 +122,8 @@ def diagnose(
         typer.Option(
             "--yes",
             help="With --fix: apply repairs without asking, if their predicted disruption is"
-            " within --allow. This includes letting nodes rejoin, which can have effects that"
-            " hadoctor does not predict. It never accepts a known risk of lost data, a second"
+            " within --allow. This includes bringing nodes back into the cluster, after which"
+            " Pacemaker may start or move resources. It never accepts a known risk of lost data, a second"
             " instance or fencing.",
         ),
     ] = False,
@@ -147,8 +147,8 @@ def diagnose(
             metavar="SECONDS",
             min=0,
             max=86400,
-            help="Wait up to this long for the cluster to be working and idle, with current"
-            " replicas. The exit code only shows whether it is ready.",
+            help="Wait up to this long until the cluster is working and idle, and its replicas have"
+            " caught up. The exit code only shows whether it is ready.",
         ),
     ] = None,
     interval: Annotated[

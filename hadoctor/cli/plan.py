@@ -56,7 +56,7 @@ def plan(
             "--stop",
             metavar="NODE",
             help="Check whether it is safe to stop or reboot this node now. Repeat the option for"
-            " several nodes at once. Add --all to check the nodes that would take over.",
+            " several nodes. --all also checks the remaining nodes, and stops none.",
         ),
     ] = None,
     fail_on: Annotated[
@@ -64,9 +64,9 @@ def plan(
         choice_option(
             "--fail-on",
             FAIL_ON_CHOICES,
-            "When to exit with 1. With --stop: moves (if resources will move, or the stop is"
-            " unsafe) or unsafe (only if it is unsafe). With files: change (if the cluster differs"
-            " from them).",
+            "When to exit with 1. By default, any disruptive change or move does that. With --stop,"
+            " 'unsafe' accepts moves, and only fails if the stop is unsafe. With files, 'change' fails"
+            " if the cluster differs from them.",
         ),
     ] = FAIL_ON_CHOICES[0],
     against: Annotated[

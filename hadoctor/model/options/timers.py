@@ -83,7 +83,8 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _timer_option(
         "consensus",
-        "how long to wait for consensus before a new membership round starts (must not be less than join)",
+        "how long to wait for consensus before a new membership round starts; it must be at least"
+        " totem.join, and should exceed totem.token with three or more nodes",
         "1.2 * token",
     ),
     _timer_option(

@@ -152,7 +152,8 @@ class Adviser:
                 )
             elif (banned and banned.get("where") == node) or failure.fail_count == "INFINITY":
                 yield in_order(
-                    f"'{resource}' will stay banned from {node} until its failure expires or you clear it",
+                    f"unless it has a failure-timeout, '{resource}' cannot run on {node} until you clear"
+                    " its failure",
                     cleanup,
                 )
             else:

@@ -72,6 +72,10 @@ def _renamed_crmd_option(
 
 _NO_QUORUM_POLICIES = ("stop", "freeze", "ignore", "demote", "suicide")
 _NO_QUORUM_MEANING = "what a partition without quorum does with its resources"
+_NO_QUORUM_NOTE = (
+    "with ignore, every partition of a split cluster will run all resources; freeze keeps resources"
+    " running but recovers none from other partitions, and is required for GFS2, OCFS2 and DLM"
+)
 _ORPHAN_RESOURCES_MEANING = "stop resources that are no longer in the configuration"
 _ORPHAN_ACTIONS_MEANING = "cancel recurring actions that are no longer in the configuration"
 
@@ -83,8 +87,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "stop",
         words=_NO_QUORUM_POLICIES,
         until="2.1.9",
-        note="with ignore, every partition of a split cluster will run all resources; GFS2, OCFS2"
-        " and DLM require freeze",
+        note=_NO_QUORUM_NOTE,
     ),
     _property(
         "no-quorum-policy",
@@ -93,8 +96,7 @@ OPTIONS: tuple[PacemakerOption, ...] = (
         "stop",
         words=(*_NO_QUORUM_POLICIES, "fence"),
         since="2.1.9",
-        note="2.1.9 renamed suicide to fence; with ignore, every partition of a split cluster will"
-        " run all resources",
+        note=f"{_NO_QUORUM_NOTE}; fence is the new name of suicide",
     ),
     _property(
         "symmetric-cluster",

@@ -78,8 +78,8 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
             OptionType.SIGNED_TIMEOUT,
             "how long to wait before assuming that a lost node was reset by its watchdog (0 disables this)",
             "0",
-            note="a negative value means twice SBD's watchdog timeout; a positive value must be longer"
-            " than that timeout",
+            note="a positive value must be longer than SBD_WATCHDOG_TIMEOUT; a negative value means twice"
+            " the local SBD_WATCHDOG_TIMEOUT, and can corrupt data unless that is the same on all nodes",
         ),
     ),
     *_renamed_option(
@@ -136,8 +136,8 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
         OptionType.INTERVAL,
         "after a split, wait before fencing the nodes whose resources have a higher priority",
         "0",
-        note="use at least twice pcmk_delay_base or pcmk_delay_max; the delay applies only if"
-        " resources have a priority",
+        note="use at least twice the largest pcmk_delay_base or pcmk_delay_max of any fence device; the"
+        " delay applies only if resources have a priority",
     ),
     PacemakerOption(
         Place.PROPERTY,

@@ -97,7 +97,7 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         "time after which failures expire (0 means never)",
         "0",
         value_if_invalid="0",
-        note="Pacemaker checks for expired failures at least once per cluster-recheck-interval",
+        note="before Pacemaker 2.0.3, a failure could outlast this time by up to cluster-recheck-interval",
     ),
     PacemakerOption(
         Place.RESOURCE,
