@@ -1,4 +1,4 @@
-"""A real sos report, padded to 300 MB with logs and 30,000 small files."""
+"""A real sos report, padded with logs and small files."""
 
 from __future__ import annotations
 
@@ -17,18 +17,20 @@ LOGS = {
     "var/log/pacemaker/pacemaker.log": 25,
     "var/log/corosync/corosync.log": 25,
 }
-"""In MB."""
+"""In MB, for a report of `MEGABYTES`."""
+MEGABYTES = 300
 
 
 def large_report(folder: Path) -> tuple[dict[str, float], float]:
     """CPU seconds, and the MB of memory that hadoctor needs."""
     path = folder / "sosreport.tar.xz"
-    _write(path)
+    write_report(path, MEGABYTES)
     seconds, memory = cpu_and_memory([*beside("hadoctor"), "diagnose", str(path)])
     return {"tar -t": cpu(["tar", "-tf", str(path)]), "hadoctor": seconds}, memory
 
 
-def _write(path: Path) -> None:
+def write_report(path: Path, megabytes: int) -> None:
+    """Writes a report that unpacks to about this size, and has 100 small files for each MB."""
     chance = random.Random(1)
     with tarfile.open(REPORT) as small, tarfile.open(path, "w:xz", preset=0) as large:
         top, lines = small.getnames()[0].partition("/")[0], {}
@@ -44,9 +46,10 @@ def _write(path: Path) -> None:
                 lines[name] = file.readlines()
             else:
                 large.addfile(one, file)
-        for name, megabytes in LOGS.items():
+        for name, share in LOGS.items():
             real = lines.get(name) or lines[next(iter(LOGS))]
-            count = megabytes * 10**6 * len(real) // sum(map(len, real))
+            size = share * megabytes * 10**6 // MEGABYTES
+            count = size * len(real) // sum(map(len, real))
             add(name, b"".join(chance.choices(real, k=count)))
-        for number in range(30_000):
+        for number in range(100 * megabytes):
             add(f"sys/devices/{number}/uevent", chance.randbytes(75).hex().encode() * 10)

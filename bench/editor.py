@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
@@ -41,7 +42,11 @@ def print_delays(folder: Path) -> None:
     _type("1000 resources, XML", cib)
 
 
+def delays(file: Path, env: Mapping[str, str]) -> list[float]:
+    """Returns the seconds from each change to its findings, except where a later change overtook it."""
+    return [delay for delay in neovim.run(file, TYPING, env) if delay]
+
+
 def _type(name: str, file: Path) -> None:
-    # A change has no delay if a later one overtook it.
-    shown = [delay for delay in neovim.run(file, TYPING, environment()) if delay]
+    shown = delays(file, environment())
     print(f"  {name:<32} {len(shown):2} checked, median {median(shown):.3f} s")

@@ -41,7 +41,16 @@ KINDS = ("routine lines", "only known messages", "the same incident")
 
 
 def large_logs(folder: Path, megabytes: int, kind: str) -> tuple[dict[str, float], float]:
-    """CPU seconds, and the MB of memory that hadoctor needs. A real incident ends each log."""
+    """CPU seconds, and the MB of memory that hadoctor needs."""
+    files = write_logs(folder, megabytes, kind)
+    # With /dev/null as its output, grep would stop at the first match.
+    grep = ["sh", "-c", 'grep -c "is down" "$@" | cat', "sh", *map(str, files)]
+    seconds, memory = cpu_and_memory([*beside("hadoctor"), "history", str(folder / "logs")])
+    return {"grep -c": cpu(grep), "hadoctor history": seconds}, memory
+
+
+def write_logs(folder: Path, megabytes: int, kind: str) -> list[Path]:
+    """Writes the logs of all nodes into `logs`, and returns them. A real incident ends each log."""
     top, files = folder / "logs", []
     sources = [one for one in sorted(INCIDENT.glob("*/*.gz")) if one.stem in STAMPS]
     for source in sources:
@@ -49,10 +58,7 @@ def large_logs(folder: Path, megabytes: int, kind: str) -> tuple[dict[str, float
         files[-1].parent.mkdir(parents=True, exist_ok=True)
         with files[-1].open("w") as file:
             file.writelines(_padded(source, megabytes * 10**6 // len(sources), kind))
-    # With /dev/null as its output, grep would stop at the first match.
-    grep = ["sh", "-c", 'grep -c "is down" "$@" | cat', "sh", *map(str, files)]
-    seconds, memory = cpu_and_memory([*beside("hadoctor"), "history", str(top)])
-    return {"grep -c": cpu(grep), "hadoctor history": seconds}, memory
+    return files
 
 
 def beside_diagnose(folder: Path, rounds: int, kind: str) -> dict[str, float]:

@@ -95,10 +95,11 @@ def _yaml(text: str) -> str:
     return "\n".join(rows).replace("    -     ", "    - ") + "\n"
 
 
-def thousand(folder: Path) -> Path:
+def clusters(folder: Path, count: int) -> Path:
+    """Returns a directory with one corosync.conf for each cluster."""
     root = folder / "clusters"
     key = _key(folder)
-    for number in range(1000):
+    for number in range(count):
         place = root / f"cluster{number:03}"
         place.mkdir(parents=True)
         text = CONF.format(number=number, a=number % 250, key=key)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 import subprocess
+from functools import partial
 from pathlib import Path
 
 from bench import (
@@ -26,6 +27,7 @@ from bench import (
     why,
 )
 from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, linear, table
+from bench.workloads import SIZES
 from tests.lab.released import LAST_RELEASE
 
 
@@ -57,7 +59,7 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
 
 def many(folder: Path, rounds: int) -> list[Aim]:
     """A thousand files in one run."""
-    files = inputs.thousand(folder)
+    files = inputs.clusters(folder, 1000)
     hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(files)]
     runs = {"hadoctor check, 1000 files": lambda: cpu(hadoctor)}
     if shutil.which("corosync"):
@@ -339,24 +341,29 @@ def checks_of_services(_folder: Path, rounds: int) -> list[Aim]:
     return aims
 
 
-def commands_on_files(folder: Path, rounds: int) -> list[Aim]:
-    return _no_slower(released.on_files(folder, rounds), "s CPU")
+def commands_on_files(size: str, folder: Path, rounds: int) -> list[Aim]:
+    return _no_slower(size, released.on_files(folder, SIZES[size], rounds), "s CPU")
 
 
-def commands_on_a_cluster(_folder: Path, rounds: int) -> list[Aim]:
-    found = released.on_a_cluster(min(rounds, 5))
+def changes_in_the_editor(size: str, folder: Path, rounds: int) -> list[Aim]:
+    found = released.in_the_editor(folder, SIZES[size], min(rounds, 3))
+    return _no_slower(f"editor, {size}", found, "s     ")
+
+
+def commands_on_a_cluster(size: str, _folder: Path, rounds: int) -> list[Aim]:
+    found = released.on_a_cluster(SIZES[size], min(rounds, 5))
+    return _no_slower(f"{size} cluster", found, "s     ")
+
+
+def _no_slower(workload: str, found: released.Times | str, unit: str) -> list[Aim]:
     if isinstance(found, str):
-        print(f"\nthe commands on a cluster: not measured ({found})")
+        print(f"\n{workload}: not measured ({found})")
         return []
-    return _no_slower(found, "s     ")
-
-
-def _no_slower(found: released.Times, unit: str) -> list[Aim]:
     aims = []
     for command, seconds in found.items():
-        table(command, seconds, LAST_RELEASE, unit)
+        table(f"{workload}: {command}", seconds, LAST_RELEASE, unit)
         ratio = seconds[released.CURRENT] / seconds[LAST_RELEASE]
-        aims.append(Aim(f"{command} / {LAST_RELEASE}", ratio, 1.1))
+        aims.append(Aim(f"{workload}: {command} / {LAST_RELEASE}", ratio, 1.1))
     return aims
 
 
@@ -389,7 +396,11 @@ PARTS = {
     "history": large_logs,
     "history-report": incidents,
     "pasted-log": pasted_log,
-    "released": commands_on_files,
-    "released-live": commands_on_a_cluster,
+    "released": partial(commands_on_files, "small"),
+    "released-large": partial(commands_on_files, "large"),
+    "released-editor": partial(changes_in_the_editor, "small"),
+    "released-editor-large": partial(changes_in_the_editor, "large"),
+    "released-live": partial(commands_on_a_cluster, "small"),
+    "released-live-large": partial(commands_on_a_cluster, "large"),
 }
 """Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""

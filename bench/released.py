@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
+from statistics import median
 
-from bench import inputs, resources
-from bench.measure import cpu, in_turn
+from bench import editor, workloads
+from bench.measure import cpu, environment, in_turn
+from bench.workloads import SIZES, Size
+from tests.cli.lsp import neovim
 from tests.lab import available
 from tests.lab.cluster import CHECKOUT, Cluster
 from tests.lab.faults import KEY
+from tests.lab.node import Node
 from tests.lab.plan import Plan
 from tests.lab.released import LAST_RELEASE, on_lab_nodes
 
@@ -22,33 +25,50 @@ CURRENT = "this checkout"
 Times = dict[str, dict[str, float]]
 """For each command, the seconds of `CURRENT` and of `LAST_RELEASE`."""
 
+_WITHOUT_INPUT = ("--help", "show config", "explain token", "rule FW001", "rule")
+_HOOK = "check --pre-commit"
+_STOP = "plan --stop node1 --against cib.xml"
+"""Its exit code is 3, because a CIB does not show whether the other host can take over."""
 _ON_FILES = (
-    "--help",
-    "check demo/corosync.conf",
-    "check large.crm",
-    "check unrelated",
-    "check --diff tutorial",
-    "check --pre-commit",
-    "diagnose demo/facts",
-    "diagnose bundles/fenced-sos1.tar.xz",
-    "history demo/logs",
-    "convert large.crm --to pcs",
-    "show config",
-    "explain token",
-    "rule FW001",
-    "generate descriptions/hana.toml --diff tutorial",
+    "check corosync.conf",
+    "check cluster.crm",
+    "check cluster.crm --format json",
+    "check cluster.crm --format sarif",
+    "check clusters",
+    "check --diff typos.conf",
+    _HOOK,
+    "diagnose facts",
+    "diagnose facts --format json-summary",
+    "diagnose facts --format prometheus",
+    "diagnose sos.tar.xz",
+    "history logs",
+    "history logs --format json",
+    "convert cluster.crm --to pcs",
+    "generate shop.toml --diff generated",
 )
 _WITH_THE_SCHEDULER = (
-    "why nginx demo/facts",
-    "plan demo/new.conf --against demo/before",
-    "plan --stop n1 --against demo/before",
+    "check cib.xml --verdict",
+    "check cib.xml --format html",
+    "why app1-web cluster.crm",
+    "plan change.sh --against cib.xml",
+    "plan new.conf --against corosync.conf",
+    "plan running.crm --against cib.xml",
+    _STOP,
 )
+_IN_PYTHON = (
+    "hadoctor.check('cluster.crm')",
+    "hadoctor.check_text(open('corosync.conf').read(), 'corosync.conf')",
+)
+_IN_THE_EDITOR = ("corosync.conf", "cluster.crm")
+_MAX_LIVE_NODES = 3
+"""The nodes of the lab share one machine, so more of them would only measure how busy it is."""
 _FIX = "diagnose --fix --yes"
 _UNDO = "undo --yes"
 _ON_A_CLUSTER = (
     "diagnose",
     "diagnose --all",
     "diagnose --on n2",
+    "show facts",
     "plan --stop n1 --all",
     "drill --yes",
     _FIX,
@@ -56,33 +76,58 @@ _ON_A_CLUSTER = (
 )
 
 
-def on_files(folder: Path, rounds: int) -> Times:
-    """Measures CPU time."""
-    for name in ("tutorial", "guides", "playbooks", "pcs"):
-        shutil.copytree(CHECKOUT / "fixtures" / name, folder / name)
-    for git in (["git", "init"], ["git", "add", "."]):
-        subprocess.run(git, cwd=folder, capture_output=True, check=True)
-    for name in ("bundles", "demo", "descriptions"):
-        (folder / name).symlink_to(CHECKOUT / "fixtures" / name)
-    (folder / "large.crm").write_text(resources.dump(500))
-    inputs.unrelated(folder)
+def on_files(folder: Path, size: Size, rounds: int) -> Times:
+    """Measures the CPU time of the commands, and of the functions for Python with their import."""
+    workloads.write(folder, size)
+    commands = _ON_FILES + _IN_PYTHON + (_WITHOUT_INPUT if size is SIZES["small"] else ())
+    if shutil.which("crm_simulate"):
+        workloads.write_for_the_scheduler(folder, size)
+        commands += _WITH_THE_SCHEDULER
 
     def measure(command: str, source: Path) -> float:
-        words = [sys.executable, "-m", "hadoctor", *command.split()]
-        return cpu(words, {"PYTHONPATH": str(source)}, folder, must_answer=True)
+        words = ["-m", "hadoctor", *command.split()]
+        if command in _IN_PYTHON:
+            # An exception would give the exit code 1, which counts as an answer.
+            words = [
+                "-c",
+                f"import hadoctor\ntry: {command}\nexcept Exception: raise SystemExit(3)",
+            ]
+        place = folder / "repository" if command == _HOOK else folder
+        env = {"PYTHONPATH": str(source)}
+        return cpu([sys.executable, *words], env, place, must_answer=command != _STOP)
 
-    commands = _ON_FILES + (_WITH_THE_SCHEDULER if shutil.which("crm_simulate") else ())
     with on_lab_nodes(LAST_RELEASE) as released:
         return _compare(commands, measure, released, rounds)
 
 
-def on_a_cluster(rounds: int) -> Times | str:
+def in_the_editor(folder: Path, size: Size, rounds: int) -> Times | str:
+    """Measures the median wall time from a change to its findings, or returns why Neovim cannot run."""
+    if reason := neovim.why_not():
+        return reason
+    workloads.write_configurations(folder, size)
+
+    def measure(name: str, source: Path) -> float:
+        return median(editor.delays(folder / name, {**environment(), "PYTHONPATH": str(source)}))
+
+    with on_lab_nodes(LAST_RELEASE) as released:
+        return _compare(_IN_THE_EDITOR, measure, released, rounds)
+
+
+def on_a_cluster(size: Size, rounds: int) -> Times | str:
     """Measures wall time, or returns the reason why no cluster can be created here."""
     if reason := available.why_not(full=True):
         return reason
-    plan = Plan(full=True, pacemaker=True, chrony=True, ssh=True, token=5000)
+    plan = Plan(
+        nodes=min(size.nodes, _MAX_LIVE_NODES),
+        full=True,
+        pacemaker=True,
+        chrony=True,
+        ssh=True,
+        token=5000,
+    )
     with on_lab_nodes(LAST_RELEASE) as released, Cluster(plan) as cluster:
         node = cluster["n1"]
+        _add_resources(node, size.resources // 5)
 
         def measure(command: str, source: Path) -> float:
             if command == _FIX:
@@ -97,6 +142,18 @@ def on_a_cluster(rounds: int) -> Times | str:
             return time.monotonic() - start
 
         return _compare(_ON_A_CLUSTER, measure, released, rounds)
+
+
+def _add_resources(node: Node, count: int) -> None:
+    primitives = (
+        f"primitive job{n} ocf:pacemaker:Dummy op monitor interval=60s\n" for n in range(count)
+    )
+    node.write("/root/jobs.crm", "".join(primitives))
+    node.sh(
+        "crm -F configure load update /root/jobs.crm && crm_resource --wait",
+        timeout=180,
+        check=True,
+    )
 
 
 def _compare(
