@@ -78,6 +78,8 @@ def masked_diff(
     """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
     are inserted, so they are not commands of an unknown program. With `is_generated`, it has written
     all of `after`."""
+    if before == after:
+        return []
     own_lines = _inserted_lines(before, after) if is_own_edit else []
     if is_generated:
         own_lines = _new_lines(before, after)
