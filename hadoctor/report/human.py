@@ -5,6 +5,7 @@ The first findings are shown in full, the others get a line each, so that the re
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
@@ -395,7 +396,7 @@ def _count_full_entries(
     ):
         if number <= maximum:
             lines = with_command_rows(_finding_lines(shown, number, columns, fixable))
-            if sum(1 for _ in wrapped(lines, columns)) <= room:
+            if len([*islice(wrapped(lines, columns), room + 1)]) <= room:
                 return number
     return minimum
 

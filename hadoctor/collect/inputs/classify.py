@@ -219,7 +219,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     if notation not in PLAIN_NOTATIONS and not re.search(_LIKELY_NAME, name):
         return _classify_other_name(file, name)
     with suppress(OSError):
-        if not is_local_conf(file) and (why := unsupported.describe_encrypted(head_of(file, 100))):
+        if (why := unsupported.describe_encrypted(head_of(file, 100))) and not is_local_conf(file):
             return Unread(file, why)
     if notation in PLAIN_NOTATIONS:
         return _classify_certain_name(file, name, notation)

@@ -377,7 +377,8 @@ def agent_attributes(pacemaker: Pacemaker) -> list[str]:
     """Returns patterns for the node attributes and cluster properties that agents write by themselves."""
     patterns: list[str] = []
     for resource in pacemaker.services:
-        patterns += service_of(resource).attributes
+        if (entry := _entry_of(resource)) and entry.attributes:
+            patterns += service_of(resource).attributes
         if resource.promotable:
             patterns += f"master-{resource.id}", f"master-{resource.id}:*"
     return patterns

@@ -22,18 +22,17 @@ def intended_word(word: str, known: tuple[str, ...]) -> str:
     """Returns the known word of which `word` is a misspelling, or an empty string.
 
     Short words must have the same letters, because many differ in only one, such as `pin` and `pid`."""
-    letters = frozenset(word)
+    letters = _letter_bits(word)
     for candidate, its_letters, length, typos in _of_similar_length(known, len(word)):
-        is_near = len(letters - its_letters) <= typos if length > 4 else letters == its_letters
+        # A typo adds one letter and removes one at most. This test is much faster than the distance.
+        is_near = (letters ^ its_letters).bit_count() <= (2 * typos if length > 4 else 0)
         if is_near and edit_distance(word, candidate) <= typos:
             return candidate
     return ""
 
 
 @lru_cache(maxsize=256)
-def _of_similar_length(
-    known: tuple[str, ...], word_length: int
-) -> list[tuple[str, frozenset[str], int, int]]:
+def _of_similar_length(known: tuple[str, ...], word_length: int) -> list[tuple[str, int, int, int]]:
     """Returns the candidates for a word, each with its letters, the greater length of the two, and the
     number of typos that this length allows."""
     candidates = []
@@ -41,5 +40,11 @@ def _of_similar_length(
         length = max(word_length, len(candidate))
         typos = 1 if length < 9 else 2
         if abs(word_length - len(candidate)) <= typos:
-            candidates.append((candidate, frozenset(candidate), length, typos))
+            candidates.append((candidate, _letter_bits(candidate), length, typos))
     return candidates
+
+
+@lru_cache(maxsize=4096)
+def _letter_bits(word: str) -> int:
+    """Returns the set of a word's letters, as one bit for each."""
+    return sum(1 << ord(letter) for letter in set(word))
