@@ -75,8 +75,13 @@ def problems_with(cluster: Cluster, fault: Fault, node: Node) -> list[dict[str, 
     other = next(one for one in cluster.nodes if one is not node)
     if fault.kind is not Kind.REPLICATION:
         return problems(other)
-    # Right after a start, a replica that does not follow is only listed as not checked.
-    return until(lambda: problems(other), bool, LIMIT)
+
+    def has_cause(found: list[dict[str, Any]]) -> bool:
+        return any(re.search(fault.cause, texts(item)) for item in found)
+
+    # Right after a start, a replica that does not follow is only listed as not checked. Other findings,
+    # such as a difference between the nodes' files, are already reported by then.
+    return until(lambda: problems(other), has_cause, LIMIT)
 
 
 def assert_cause_first(found: list[dict[str, Any]], fault: Fault) -> None:
