@@ -150,7 +150,7 @@ def _resource_onsets(
     stops: dict[str, list[float]] = {}
     for operation in last_operations_in(cib_xml):
         # The entry for failures also records a probe that found the resource running (0) or promoted (8),
-        # which is no failure.
+        # which is not a failure.
         if operation.is_failure_entry and operation.exit_code not in ("0", "8"):
             failures.setdefault(operation.resource, []).append(operation.time)
         elif operation.task == "stop":
