@@ -91,9 +91,20 @@ def cause_sort_key(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object
         indirectness,
         -current_severity,
         -root.severity,
+        _may_be_corrected(root),
         -worst_consequence,
         finding_sort_key(root),
     )
+
+
+def _may_be_corrected(reported: Reported) -> bool:
+    """Returns whether a finding is a failure whose error is older than the service's files, on each node
+    that has examined it. A defect that is certainly still there is the better place to start."""
+    data = reported.finding.data
+    if not isinstance(data, FailedOn):
+        return False
+    by_node = [version.data for version in data.versions] or [data]
+    return all(isinstance(failure, FailedOn) and failure.has_old_error for failure in by_node)
 
 
 def finding_sort_key(reported: Reported) -> tuple[int, int, int, bool, str]:

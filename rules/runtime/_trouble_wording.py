@@ -126,7 +126,13 @@ def trouble_finding(
         severity=severity,
         fix=fix if nodes else None,
         about=resources(trouble.instances.id),
-        data=FailedOn(tuple(nodes), trouble.failures if trouble.pasted else (), seen_on, corrected),
+        data=FailedOn(
+            tuple(nodes),
+            trouble.failures if trouble.pasted else (),
+            seen_on,
+            corrected,
+            has_old_error=any(seen.is_outdated for seen in observations(trouble.failures)),
+        ),
         causes=Condition.RESOURCE_STOPPED if explains_stop else Condition.NONE,
     )
     for failure in (failure for failure in trouble.failures if failure.logged_before):

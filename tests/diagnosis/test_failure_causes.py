@@ -43,6 +43,24 @@ def test_a_need_explains_a_failure_only_on_its_node(findings, explained):
     assert (roots["RUN044"].data.explained_nodes if "RUN044" in roots else None) == explained
 
 
+@pytest.mark.parametrize(
+    ("old_errors", "codes"),
+    [
+        ((False,), ["RUN044", "RUN444"]),
+        ((True,), ["RUN444", "RUN044"]),
+        ((True, True), ["RUN444", "RUN044"]),
+        ((True, False), ["RUN044", "RUN444"]),
+    ],
+)
+def test_a_present_defect_comes_before_an_error_that_may_be_corrected(old_errors, codes):
+    reports = [
+        changed(failure(), data=FailedOn(("n2", "n3"), seen_on=name, has_old_error=is_old))
+        for name, is_old in zip(("n2", "n3"), old_errors, strict=False)
+    ]
+    causes = with_causes(best_informed(*reports), need("n1")).causes
+    assert [cause.finding.code for cause in causes] == codes
+
+
 ABSENT = found("RUN029", node("n2"))
 ORDERS = {
     "the others may run it": (Cause(ABSENT), ["RUN044", "RUN029"]),

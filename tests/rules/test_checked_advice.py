@@ -140,3 +140,5 @@ def test_the_advice_for_an_old_error_stays_the_same_but_has_a_condition():
     old = failure._replace(observed=(Observation("it is old", is_outdated=True),))
     advice = failed("apache", failure).fix.title
     assert failed("apache", old).fix.title == f"unless that change was the correction, {advice}"
+    assert failed("apache", old).data.has_old_error
+    assert not failed("apache", failure).data.has_old_error

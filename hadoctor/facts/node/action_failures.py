@@ -237,6 +237,8 @@ class FailedOn(NamedTuple):
     """If it is a cause for some nodes only: the others, each of which lacks something for the start."""
     versions: tuple[Finding, ...] = ()
     """If several nodes have examined their own failure: the finding as each of them has reported it."""
+    has_old_error: bool = False
+    """Whether the service's files have changed since its error, so that the cause may be corrected."""
 
 
 class ListedInStatus(NamedTuple):
