@@ -7,11 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_log import left_out_jobs, log_lines
 from hadoctor.command import in_order, instruction, joined, sh
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import conditions_of
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import NextSteps, choose_next_steps
@@ -36,6 +39,7 @@ from hadoctor.repair.remainder import (
     unconfirmed_services,
 )
 from hadoctor.repair.verify.disabled_units import units_to_enable
+from hadoctor.repair.work.step import ClusterEvent
 from hadoctor.report import jobs
 from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.diagnosis import short_causes, short_report_lines
@@ -362,6 +366,25 @@ def left_out_lines(outcome: RepairOutcome, dialogue: RepairDialogue) -> Iterator
         yield f"approved, but not done{place}: {change.title}: {why}"
 
 
+def _delay_remark(reported: Reported, outcome: RepairOutcome) -> str:
+    """Returns a remark for a clock that is not synchronised yet, if the run has restored that node's time
+    source. An NTP service only notices that when it next polls its sources."""
+    restored = {
+        node
+        for result in outcome.results
+        if ClusterEvent.TIME_SOURCE in result.job.events
+        for node in result.job.changed_nodes
+    }
+    nodes = reported.on or tuple(sorted(restored))
+    is_about_clock = conditions_of(reported) == Condition.CLOCK_UNSYNCHRONISED
+    if not (is_about_clock and restored and restored.issuperset(nodes)):
+        return ""
+    return (
+        f". After the repair on {listed(nodes)}, this can last until the NTP service"
+        " polls its sources again"
+    )
+
+
 def _other_findings(
     outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> Iterator[str]:
@@ -373,7 +396,7 @@ def _other_findings(
     rest = [cause for cause in causes if cause.finding not in remaining_failures(diagnosis)]
     serious = serious_causes(rest)
     for cause in serious[:_MAX_SERIOUS_CAUSES]:
-        yield f"also wrong: {cause.finding.finding.message}"
+        yield f"also wrong: {cause.finding.finding.message}{_delay_remark(cause.finding, outcome)}"
     if unlisted := serious[_MAX_SERIOUS_CAUSES:]:
         yield f"also wrong: {plural(len(unlisted), 'more problem')}"
     command = dialogue.diagnose_command()

@@ -10,7 +10,7 @@ from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.finding import Severity
 from hadoctor.repair.work.cleanups import forced_cleanup
-from hadoctor.repair.work.step import EDITS_CIB, Run
+from hadoctor.repair.work.step import EDITS_CIB, FINDS_TIME, NO_EVENT, Run
 from hadoctor.thing import resources
 from tests.repair.decisions.fakes import FakePlanner, finding, repair
 from tests.repair.fake_clock import fake_clock
@@ -210,6 +210,25 @@ def test_a_serious_finding_is_named_and_never_can_wait(monkeypatch, user, cause)
     assert cause.finding.finding.message in ending
     assert "can wait" not in ending
     assert "recommendations remain" not in ending
+
+
+@table("events, code, nodes, has_remark", {
+    "its time source was restored": (FINDS_TIME, "TIM007", ("n1",), True),
+    "only this node was checked": (FINDS_TIME, "TIM007", (), True),
+    "another node has the fault too": (FINDS_TIME, "TIM007", ("n1", "n2"), False),
+    "the repair was about something else": (NO_EVENT, "TIM007", ("n1",), False),
+    "the finding is about something else": (FINDS_TIME, "RUN442", ("n1",), False),
+})  # fmt: skip
+def test_a_clock_may_need_time_after_its_source_is_restored(
+    monkeypatch, events, code, nodes, has_remark
+):
+    job = repair()
+    job = job._replace(work=job.work._replace(steps=(Run(("do",), events, ("undo",)),)))
+    site = SiteWithFindings(Stage(RUNNING, (job,)), Stage(RUNNING))
+    site.causes = (Cause(warning(code)._replace(on=nodes)),)
+    shown = output(monkeypatch, site, PERSON)
+    assert f"also wrong: {code} is wrong" in shown
+    assert ("After the repair on n1, this can last until the NTP service" in shown) is has_remark
 
 
 def test_advice_alone_can_wait(monkeypatch):
