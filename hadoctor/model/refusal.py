@@ -12,6 +12,8 @@ from hadoctor.source import Span
 
 MAX_REFUSALS = 10_000
 """The maximum number of errors to collect. Nobody reads more, and each takes time and memory."""
+_PCS_KEYWORDS = ("then", "with")
+"""pcs has these words between the resources of a constraint. The crm shell reads them as resources."""
 
 
 class RefusalStage(Enum):
@@ -106,8 +108,10 @@ class ConfigRefusal(NamedTuple):
     def may_exist_in_cluster(self) -> bool:
         """Returns whether the missing name may be defined in the cluster, rather than misspelt. Names such
         as vip1 and vip2, or fs_a and fs_b, are siblings rather than misspellings."""
-        if not self.is_undefined_name or not self.suggestion:
-            return self.is_undefined_name
+        if not self.is_undefined_name or self.at.text in _PCS_KEYWORDS:
+            return False
+        if not self.suggestion:
+            return True
         written, known = (
             name.lower().replace("_", "-") for name in (self.at.text, self.suggestion)
         )

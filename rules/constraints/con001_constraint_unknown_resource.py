@@ -7,10 +7,12 @@ A constraint refers to a resource that does not exist.
 The shell rejects the file. If a CIB contains such a constraint anyway, Pacemaker ignores it: services run on
 different nodes although they belong together, or start in any order.
 
+Unlike pcs, the crm shell has no words `then` and `with` in a constraint, and reads them as the names of resources.
+
 ## When to ignore it
 
 For a file that you load into a configuration with that resource. In a file without nodes and cluster
-properties, only names that look misspelt are reported.
+properties, only those two words and names that look misspelt are reported.
 
 ## Bad
 
