@@ -110,7 +110,8 @@ def stop_timeout_short(pacemaker: PacemakerResources, understood: Understood) ->
             tuple(
                 Occurrence(
                     short.configured.at,
-                    f"'{short.configured.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
+                    f"'{short.configured.resource.id}' needs a stop timeout of"
+                    f" {format_milliseconds(short.needed_milliseconds)}",
                 )
                 for short in short_timeouts
                 if short is not worst and short.configured.at != timeout.at

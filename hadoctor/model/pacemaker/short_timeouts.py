@@ -26,11 +26,15 @@ def describe_short_timeouts(
     group: Sequence[ShortTimeout], worst: ShortTimeout, pacemaker: Pacemaker
 ) -> str:
     """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
-    agent recommends 120s`. The times in it are those of `worst`."""
+    agent recommends 120s`. The times in it are those of `worst`, so it names that resource if the others
+    need a different time."""
     timeout = worst.configured
     ids = [*dict.fromkeys(short.configured.resource.id for short in (worst, *group))]
     authority = "systemd allows" if worst.is_systemd_limit else "the agent recommends"
     recommendation = f"{authority} {format_milliseconds(worst.needed_milliseconds)}"
+    needs = {(short.needed_milliseconds, short.is_systemd_limit) for short in group}
+    if len(ids) > 1 and len(needs) > 1:
+        recommendation += f" for '{timeout.resource.id}'"
     if timeout.configured_text is None:
         return f"{describe_missing_timeout(ids, timeout.action, pacemaker)}, {recommendation}"
     where = " (op_defaults)" if timeout.source == "op_defaults" else ""
