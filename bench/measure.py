@@ -8,7 +8,7 @@ import resource
 import statistics
 import subprocess
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
@@ -56,12 +56,12 @@ def cpu(
     env: Mapping[str, str] | None = None,
     folder: Path | None = None,
     *,
-    must_answer: bool = False,
+    exit_codes: Container[int] | None = None,
 ) -> float:
-    """One run of a command, in a folder. `must_answer` rejects an exit code above 1."""
+    """One run of a command, in a folder. If `exit_codes` is given, any other code is an error."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     done = subprocess.run(command, env={**environment(), **(env or {})}, cwd=folder, **QUIET)
-    if must_answer and done.returncode not in (0, 1):
+    if exit_codes is not None and done.returncode not in exit_codes:
         raise RuntimeError(f"{' '.join(command)} gave no answer")
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime

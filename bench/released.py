@@ -94,7 +94,8 @@ def on_files(folder: Path, size: Size, rounds: int) -> Times:
             ]
         place = folder / "repository" if command == _HOOK else folder
         env = {"PYTHONPATH": str(source)}
-        return cpu([sys.executable, *words], env, place, must_answer=command != _STOP)
+        exit_codes = (3,) if command == _STOP else (0, 1)
+        return cpu([sys.executable, *words], env, place, exit_codes=exit_codes)
 
     with on_lab_nodes(LAST_RELEASE) as released:
         return _compare(commands, measure, released, rounds)

@@ -85,4 +85,4 @@ def _write_description(folder: Path, size: Size) -> None:
     tables += (_ADDRESS.format(number + 1) for number in range(size.resources // 2))
     (folder / "shop.toml").write_text("\n".join([_DESCRIPTION, *tables]))
     generate = [*beside("hadoctor"), "generate", "shop.toml", "-o", "generated"]
-    cpu(generate, folder=folder, must_answer=True)
+    cpu(generate, folder=folder, exit_codes=(0,))
