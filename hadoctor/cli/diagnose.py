@@ -82,8 +82,9 @@ def diagnose(
         typer.Option(
             "--fix",
             help="Show a repair plan, ask, then apply and verify it. Asks before connecting to"
-            " other nodes. With --yes, it only repairs this node. With --yes and --all or --on, it only"
-            " copies corosync.conf and the authkey between the nodes; for more, use --fix-cluster.",
+            " other nodes. With --yes, it only repairs this node. If you also pass --all or --on, it"
+            " copies corosync.conf and the authkey between the nodes instead, and repairs nothing else."
+            " For all repairs without prompts, use --fix-cluster.",
         ),
     ] = False,
     fix_cluster: Annotated[
@@ -123,8 +124,8 @@ def diagnose(
             "--yes",
             help="With --fix: apply repairs without asking, if their predicted disruption is"
             " within --allow. This includes bringing nodes back into the cluster, after which"
-            " Pacemaker may start or move resources. It never accepts a known risk of lost data, a second"
-            " instance or fencing.",
+            " Pacemaker may start or move resources. It skips a repair that is known to risk losing data,"
+            " running a service twice or fencing a node.",
         ),
     ] = False,
     allow: Annotated[

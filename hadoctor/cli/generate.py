@@ -54,16 +54,14 @@ def generate(
     ] = None,
     address: Annotated[
         Repeated,
-        typer.Option(
-            "--address", metavar="NAME=IP[/PREFIX]", help="A floating IP address; repeatable."
-        ),
+        typer.Option("--address", metavar="NAME=IP[/PREFIX]", help="A virtual IP; repeatable."),
     ] = None,
     service: Annotated[
         Repeated,
         typer.Option(
             "--service",
-            metavar="ADDRESS=AGENT|none",
-            help="Service that moves with a virtual IP, e.g. vip=systemd:haproxy; repeatable.",
+            metavar="NAME=AGENT|none",
+            help="A service that moves with the virtual IP NAME, e.g. vip=systemd:haproxy; repeatable.",
         ),
     ] = None,
     transport: Annotated[
@@ -130,8 +128,9 @@ def generate(
         str | None,
         typer.Option(
             "--diff",
-            metavar="DIR|/",
-            help="Show the differences from a directory or from this node, and write nothing.",
+            metavar="DIR",
+            help="Show the differences from a directory, and write nothing. Pass / to compare with the"
+            " files of this node.",
         ),
     ] = None,
 ) -> None:

@@ -158,7 +158,7 @@ GUIDES = {
         },
         {
             "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
-            "Move everything off node1, after confirmation": "hadoctor drill node1",
+            "Test a failover of node1, and bring it back online": "hadoctor drill node1",
             "Move all resources off this node before you patch it": "hadoctor drill --keep-standby",
             "The same from a workstation": "hadoctor drill n1 --keep-standby --on admin@n1,admin@n2",
         },

@@ -56,7 +56,7 @@ def plan(
             "--stop",
             metavar="NODE",
             help="Check whether it is safe to stop or reboot this node now. Repeat the option for"
-            " several nodes. --all also checks the remaining nodes, and stops none.",
+            " several nodes. Nothing is stopped. Add --all to check that the other nodes can take over.",
         ),
     ] = None,
     fail_on: Annotated[

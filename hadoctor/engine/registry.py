@@ -39,7 +39,7 @@ _LOADING = threading.RLock()
 thread may see a module that is half loaded."""
 SITE_PACKAGE = "hadoctor_site"
 """The package of the site rules, if any were loaded. Its attributes are the rules, by code."""
-KEY_MODE = "key's mode"
+KEY_MODE = "authkey permissions"
 TIME_SYNC = "time sync"
 HOST_TOPICS = {
     **dict.fromkeys(("FW001", "FW003", "FW004", "FW008"), "firewall"),

@@ -15,9 +15,9 @@ class DescriptionOptions(NamedTuple):
     nodes: Sequence[str] = ()
     """Each is NAME=ADDRESS, with several addresses separated by commas."""
     addresses: Sequence[str] = ()
-    """The floating IPs; each is NAME=IP or NAME=IP/PREFIX."""
+    """The virtual IPs; each is NAME=IP or NAME=IP/PREFIX."""
     services: Sequence[str] = ()
-    """Each is ADDRESS=AGENT or ADDRESS=none."""
+    """Each is NAME=AGENT or NAME=none, with the name of a virtual IP."""
     transport: str | None = None
     device: str | None = None
     """The host of the quorum device."""
@@ -79,11 +79,11 @@ def _merge_by_name(data: TomlTable, key: str, entry: TomlTable) -> None:
 
 
 def _add_service(data: TomlTable, text: str) -> str | None:
-    """Applies a --service option, which is ADDRESS=AGENT or ADDRESS=none. Returns an error message if it is
+    """Applies a --service option, which is NAME=AGENT or NAME=none. Returns an error message if it is
     invalid."""
     name, equal, agent = text.partition("=")
     if not equal or not agent:
-        return f"--service '{text}' is not ADDRESS=AGENT or ADDRESS=none"
+        return f"--service '{text}' is not NAME=AGENT or NAME=none"
     for address in data.get("addresses", []):
         if address["name"] == name:
             added = [] if agent == "none" else [{"agent": agent}]

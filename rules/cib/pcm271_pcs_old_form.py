@@ -55,8 +55,9 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
     hint = ""
     if file.overruled_pcs:
         hint = (
-            f"; pcs {pcs.name} is installed here, so specify the cluster's pcs version with the setting 'target':"
-            f" --target pcs={file.overruled_pcs} accepts this, and --target pcs={pcs.name} allows fixes"
+            f", and pcs {pcs.name} is installed here. If your cluster runs pcs {file.overruled_pcs}, add"
+            f" --target pcs={file.overruled_pcs} or set 'target' in hadoctor.toml. To let --fix rewrite the"
+            f" command, add --target pcs={pcs.name}"
         )
     for old_form in file.old_forms:
         title = f"write '{old_form.new_form}'"

@@ -132,7 +132,7 @@ def test_the_key_beside_a_file(cli, write, folder, mode, content, expected):
     (root / folder / "authkey").chmod(mode)
     done = cli(f"check {folder}")
     assert (done.code, "SEC003" in done.out) == expected
-    assert ("key's mode" in done.out) != ("SEC003" in done.out)
+    assert ("authkey permissions" in done.out) != ("SEC003" in done.out)
 
 
 @pytest.mark.parametrize(
@@ -179,7 +179,7 @@ def test_a_wrong_bindnetaddr_needs_no_option(cli, write, path, address, codes):
 
 def test_the_unchecked_host_is_named(cli, write):
     write({"corosync.conf": CONF})
-    assert "not checked: firewall, key's mode, time sync" in cli("check corosync.conf").out
+    assert "not checked: firewall, authkey permissions, time sync" in cli("check corosync.conf").out
     assert "TIM007" in cli("check -v corosync.conf").out
     assert "not checked" not in cli("check --select QUO corosync.conf").out
     assert "no problems" not in cli("check --select FW,SEC003,TIM corosync.conf").out

@@ -77,7 +77,7 @@ ON_FILES = {
         Run(script("ufw allow 5405/tcp"), HOOK, "warning FW003", 0),
     ],
     ("time sync", "says that it was not checked"): [
-        Run(script("true"), HOOK, "not checked: firewall, key's mode, time sync", 0)
+        Run(script("true"), HOOK, "not checked: firewall, authkey permissions, time sync", 0)
     ],
 }
 IN_THE_LAB = {

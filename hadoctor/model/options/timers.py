@@ -83,7 +83,7 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _timer_option(
         "consensus",
-        "timeout for agreeing on a membership (at least totem.join; above totem.token with 3 or more nodes)",
+        "membership timeout; must be at least totem.join, and should exceed totem.token with 3 or more nodes",
         "1.2 * token",
     ),
     _timer_option(

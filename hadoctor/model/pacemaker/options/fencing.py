@@ -79,7 +79,8 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
             "how long to wait before assuming that a lost node was reset by its watchdog (0 disables this)",
             "0",
             note="a positive value must be longer than SBD_WATCHDOG_TIMEOUT; a negative value means twice"
-            " the local SBD_WATCHDOG_TIMEOUT, and can corrupt data unless that is the same on all nodes",
+            " the local SBD_WATCHDOG_TIMEOUT, and can corrupt data if SBD_WATCHDOG_TIMEOUT differs between"
+            " the nodes",
         ),
     ),
     *_renamed_option(
