@@ -55,8 +55,8 @@ def plan(
         typer.Option(
             "--stop",
             metavar="NODE",
-            help="Check whether it is safe to stop or reboot this node now. Repeat the option for"
-            " several nodes. Nothing is stopped. Add --all to check that the other nodes can take over.",
+            help="Only check whether it is safe to stop or reboot this node now. Repeat the option for"
+            " several nodes. Add --all to check the other nodes too.",
         ),
     ] = None,
     fail_on: Annotated[
