@@ -42,9 +42,13 @@ def switch(plan: Plan) -> None:
     """Create the bridges. The first one also has the addresses of the time servers."""
     commands = ["link set lo up"]
     for link in range(plan.links):
+        # Without its own MAC address, a bridge uses the lowest one of its ports. That would change when a
+        # node is fenced, and the other nodes could not reach a client in the switch for seconds.
+        address = mac(f"10.10.{link}.254")
         # No snooping: there is no router to query for multicast members.
         commands += [
-            f"link add br{link} type bridge forward_delay 0 stp_state 0 mcast_snooping 0",
+            f"link add br{link} address {address}"
+            " type bridge forward_delay 0 stp_state 0 mcast_snooping 0",
             f"link set br{link} up",
         ]
     commands += [f"address add {server}/24 dev br0" for server in SERVERS]
