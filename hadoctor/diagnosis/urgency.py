@@ -99,12 +99,15 @@ def cause_sort_key(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object
 
 def _may_be_corrected(reported: Reported) -> bool:
     """Returns whether a finding is a failure whose error is older than the service's files, on each node
-    that has examined it. A defect that is certainly still there is the better place to start."""
+    where no other finding explains it. A defect that is certainly still there is more urgent."""
     data = reported.finding.data
     if not isinstance(data, FailedOn):
         return False
-    by_node = [version.data for version in data.versions] or [data]
-    return all(isinstance(failure, FailedOn) and failure.has_old_error for failure in by_node)
+    by_node = [version.data for version in data.versions if isinstance(version.data, FailedOn)]
+    unexplained = [
+        failure for failure in by_node or [data] if failure.seen_on not in data.explained_nodes
+    ]
+    return bool(unexplained) and all(failure.has_old_error for failure in unexplained)
 
 
 def finding_sort_key(reported: Reported) -> tuple[int, int, int, bool, str]:

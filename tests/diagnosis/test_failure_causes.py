@@ -61,6 +61,15 @@ def test_a_present_defect_comes_before_an_error_that_may_be_corrected(old_errors
     assert [cause.finding.code for cause in causes] == codes
 
 
+def test_an_error_that_a_need_explains_does_not_keep_an_old_error_in_front():
+    reports = [
+        changed(failure(), data=FailedOn(("n1", "n2"), seen_on=name, has_old_error=name == "n2"))
+        for name in ("n1", "n2")
+    ]
+    causes = with_causes(best_informed(*reports), need("n1")).causes
+    assert [cause.finding.code for cause in causes] == ["RUN444", "RUN044"]
+
+
 ABSENT = found("RUN029", node("n2"))
 ORDERS = {
     "the others may run it": (Cause(ABSENT), ["RUN044", "RUN029"]),
