@@ -94,7 +94,7 @@ def _advice_after_look(cluster: ClusterState, name: str, node: str) -> str:
 def _working_nodes(resource: Instances) -> set[str]:
     """Returns the nodes on which a resource runs. Pacemaker also counts it as active from a failed start until
     the end of the stop that follows."""
-    not_started = {failure.node for failure in resource.failures if failure.task == "start"}
+    not_started = resource.nodes_with_failed_start
     return {
         node
         for instance in resource.instances

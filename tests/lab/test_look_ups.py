@@ -4,6 +4,7 @@ A user who corrects that, and otherwise only does what hadoctor says, ends the o
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 
@@ -125,6 +126,31 @@ def test_a_log_that_the_service_cannot_write(lab: Lab) -> None:
         assert until(lambda: failed(cluster, node), bool)
         assert_shown(cluster, node, words)
         assert "tmpfiles.d" not in first_screen(node)
+
+
+@pytest.mark.exhaustive
+def test_a_wrong_line_in_redis_conf_comes_first_while_any_node_has_it(lab: Lab) -> None:
+    """On the former primary, Pacemaker only lists the failed demote that follows the failed start."""
+    with lab.cluster(**options(REDIS)) as cluster:
+        standby = REDIS.standby(cluster)
+        primary = next(node for node in cluster.nodes if node is not standby)
+        for node in cluster.nodes:
+            node.sh("echo 'maxmemory-polcy noeviction' >> /etc/redis/redis.conf", check=True)
+        primary.sh(
+            "set -e; cibadmin -Q -o resources | sed -E '/name=.start/s/timeout=.120s?./timeout=\"15s\"/'"
+            " | cibadmin --replace -o resources -p;"
+            " crm_resource -r redis-clone --meta -p target-role -v Stopped; crm_resource --wait;"
+            " crm_resource -r redis-clone --meta -d target-role; crm_resource --wait",
+            timeout=LIMIT,
+            check=True,
+        )
+        assert f"redis demote on {primary.name}" in primary.sh("crm_mon -1").out
+        for correction in ("true", "sed -i /polcy/d /etc/redis/redis.conf"):
+            standby.sh(correction, check=True)
+            ran = primary.hadoctor("diagnose", "--all", "--format", "json-summary")
+            cause = json.loads(ran.out)["causes"][0]
+            assert cause["code"] == "RUN444", ran
+            assert "'maxmemory-polcy'" in cause["message"]
 
 
 @pytest.mark.exhaustive

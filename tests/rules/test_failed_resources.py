@@ -6,7 +6,7 @@ from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.facts.node.cluster import FailCount, Failure, NodeState, Observation
 from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
-from hadoctor.facts.node.instances import INFINITY
+from hadoctor.facts.node.instances import INFINITY, by_resource
 from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -49,6 +49,23 @@ def test_a_resource_whose_start_has_just_failed_does_not_count_as_running():
     (cause,) = (entry for entry in reported if entry.code == "RUN444")
     assert cause.finding.message == "'web' cannot start on a: /etc/web.env is missing"
     assert cause.severity is Severity.ERROR
+
+
+@pytest.mark.parametrize(
+    ("task", "count", "nodes"),
+    [
+        ("start", 1, {"a"}),
+        ("demote", INFINITY, {"a"}),
+        ("demote", 1, set()),
+        ("stop", INFINITY, set()),
+    ],
+)
+def test_a_failed_demote_does_not_hide_the_failed_start_before_it(task, count, nodes):
+    cluster = resources(
+        WEB, failures=(Failure("web", task, "a", 7),), fail_counts=(FailCount("web", "a", count),)
+    )
+    (instances,) = by_resource(cluster)
+    assert instances.nodes_with_failed_start == nodes
 
 
 def test_a_banned_fence_device_names_the_node_once():

@@ -58,6 +58,19 @@ class Instances(NamedTuple):
         )
 
     @property
+    def nodes_with_failed_start(self) -> set[str]:
+        """Returns the nodes on which its start has failed.
+
+        Pacemaker lists only the last failure on a node, which can be the demote that follows a failed start.
+        The fail count still shows that start, because a failed demote does not raise it to INFINITY."""
+        banned = {count.node for count in self.fail_counts if count.failures >= INFINITY}
+        return {
+            failure.node
+            for failure in self.failures
+            if failure.task == "start" or (failure.task == "demote" and failure.node in banned)
+        }
+
+    @property
     def stopped(self) -> bool:
         """Returns whether somebody has stopped it, or its group or clone."""
         return any(

@@ -173,7 +173,7 @@ class _TakeoverChecker:
         """Yields what would keep resources from starting again on the nodes where they run or have
         failed."""
         for instances in by_resource(self.cluster):
-            failed = (failure.node for failure in instances.failures if failure.task == "start")
+            failed = instances.nodes_with_failed_start
             for node in {*instances.nodes, *failed} & self.readiness.keys():
                 yield from (
                     obstacle
