@@ -237,7 +237,7 @@ def test_the_start_of_a_stopped_pair_starts_no_second_copy(lab: Lab) -> None:
         sh(one, "crm_attribute --name dc-deadtime --update 20s", WAIT)
 
         def starts_of_the_address(act: Callable[[], object]) -> list[str]:
-            everywhere(cluster, "systemctl stop pacemaker")
+            stop_pacemaker_on_the_dc_last(cluster)
             sh(two, f"ip address add {address}")
             earlier = executed.logs(cluster)
             act()
@@ -377,6 +377,15 @@ def test_a_quorum_device_that_votes_without_its_server_is_not_restarted(lab: Lab
         assert is_quorate(one)
         sh(one, "systemctl restart corosync-qdevice")
         assert until(lambda: not is_quorate(one), bool)
+
+
+def stop_pacemaker_on_the_dc_last(cluster: Cluster) -> None:
+    """Stops Pacemaker on all nodes without an election. If a node is told to stop just as it becomes the DC,
+    Pacemaker can exit and leave its resources running."""
+    dc = cluster["n1"].sh("crmadmin --dc_lookup --quiet", check=True).out.strip()
+    assert dc in cluster.plan.names
+    for node in sorted(cluster.nodes, key=lambda node: node.name == dc):
+        sh(node, "systemctl stop pacemaker")
 
 
 def settle_after_start(cluster: Cluster) -> None:
