@@ -94,6 +94,8 @@ def test_a_replica_whose_timeline_has_forked(lab: Lab) -> None:
         run(old, "systemctl start pacemaker")
         assert until(lambda: old.run("pidof", "postgres").out, bool, LIMIT)
         wait_for_finding(old, "RUN440")
+        # The primary's node only has the agent's score, so it also waits for the next monitor.
+        wait_for_finding(new, "RUN440")
 
         def rebuild(advice: re.Match[str]) -> None:
             run(new, advice[1])
