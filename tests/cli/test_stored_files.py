@@ -172,7 +172,8 @@ def test_a_description_keeps_the_names(stored):
 
 
 @pytest.mark.parametrize(
-    "release", ["e9fa5d6a", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"]
+    "release",
+    ["e9fa5d6a", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0", "v0.11.0"],
 )
 def test_stored_fields_keep_their_names(release):
     """A field that is renamed in the code needs `@stored_as`."""

@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from .cluster import CHECKOUT
 
 BEFORE_ONE_PLANNER = "c16e403a"
-LAST_RELEASE = "eb68304e"
-"""This is 0.10.0."""
+LAST_RELEASE = "cd03b204"
+"""This is 0.11.0."""
 
 
 @contextmanager

@@ -23,11 +23,11 @@ from .state import STATES
 
 __all__ = ["fake_clock"]
 RELEASED = Path(__file__).parents[3] / "fixtures/released"
-RELEASES = ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0"]
+RELEASES = ["v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0", "v0.11.0"]
 NO_LONGER_MATCHING = {
     ("v0.5.0", "wrong-key"),  # It has the copy of the key and the restart as two changes.
     # They do not list the risk of the nodes that were not read.
-    *((release, "stopped-without-ssh") for release in RELEASES),
+    *((release, "stopped-without-ssh") for release in RELEASES[: RELEASES.index("v0.11.0")]),
 }
 
 
