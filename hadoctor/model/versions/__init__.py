@@ -4,4 +4,5 @@
 * `edits` splits the difference into edits that can be made one by one.
 * `descriptions` describes an edit, and finds its place in the text.
 * `drift` compares a cluster with a file by their meaning, for which `normal_form` rewrites both.
-  `pcs_gaps` knows what `pcs config` does not print."""
+  `pcs_gaps` knows what `pcs config` does not print.
+* `records` finds what the cluster and its agents write, and `states` what an operator has set."""

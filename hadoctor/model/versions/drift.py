@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from fnmatch import fnmatchcase, translate
+from fnmatch import fnmatchcase
 from glob import escape
 from hashlib import sha256
 from typing import NamedTuple
@@ -12,7 +12,6 @@ from typing import NamedTuple
 from hadoctor.model.cib.element_copies import copy_without_children
 from hadoctor.model.crm.object_kinds import RESOURCES
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.model.public.parameters import is_public_setting
 from hadoctor.model.versions.descriptions import describe_edit, place_of_edit
 from hadoctor.model.versions.edits import changed_parts
@@ -25,19 +24,12 @@ from hadoctor.model.versions.parts import (
     nvpairs_by_name,
 )
 from hadoctor.model.versions.pcs_gaps import remove_unshown
+from hadoctor.model.versions.records import remove_cluster_records
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element, Value
 from hadoctor.util.secret_names import is_secret_name
 from hadoctor.util.secrets import value_has_secret
 
-_AUTOMATIC_PROPERTIES = frozenset(
-    "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
-)
-"""Properties that the cluster writes itself."""
-_WRITTEN_BY_AGENTS = (
-    *("*_REPL_INFO", "*-data-status", "hana_*", "lpa_*_lpt"),
-    *("azName", "azure-events*", "#health-azure", "rmq-node-attr-*"),
-)
 _MASK = re.compile(r"\*{3,}([\da-f]{2})?|\*[A-Z ]+\*")
 """Matches what a shell, a support bundle or saved facts put in the place of a value. The group has the
 digest of a stand-in, see `public/saved_cib.py`."""
@@ -88,44 +80,6 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> 
         for part in changed_parts(old, new)
     )
     return CibComparison(tuple(differences), masked, hidden)
-
-
-def cluster_records(
-    configuration: Element, cluster: Pacemaker
-) -> dict[tuple[str, str], tuple[Element, Element]]:
-    """Returns the properties, node attributes and constraints of a configuration that the cluster or its
-    agents write themselves. The keys are the node, if any, and the name. The values are the parent and the
-    element."""
-    # Of the attributes named after a resource, only its data status is permanent.
-    patterns = {
-        pattern
-        for pattern in agent_attributes(cluster)
-        if pattern.removesuffix("-*") not in cluster.resources
-    }
-    names = re.compile(
-        "|".join(map(translate, (*_AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *patterns)))
-    )
-    nodes = (node for section in configuration.all("nodes") for node in section.children)
-    pairs = {
-        (owner.get("uname") or "", name): (nvset, pair)
-        for owner in (*configuration.all("crm_config"), *nodes)
-        for nvset in owner.all("cluster_property_set", "instance_attributes")
-        for pair in nvset.all("nvpair")
-        if names.match(name := pair.get("name") or "")
-    }
-    return pairs | {
-        ("", location.id): (section, location)
-        for section in configuration.all("constraints")
-        for location in section.all("rsc_location")
-        if location.id.startswith("drbd-fence-by-")
-    }
-
-
-def remove_cluster_records(configuration: Element, cluster: Pacemaker) -> None:
-    # Several sets may have the same name, of which `cluster_records` returns one.
-    while records := cluster_records(configuration, cluster):
-        for parent, element in records.values():
-            parent.children = [child for child in parent.children if child is not element]
 
 
 def _add_implied_nodes(cluster: Element, wanted: Element) -> None:

@@ -13,6 +13,7 @@ also runs under Python 3.6.
   `process_footprint` read /proc, `service_sources` and `script_calls` read units and scripts, `libraries`
   follows programs, and `destinations` tries servers. `local_files` looks up files for them.
 * `digests` and `excerpts` reduce files to what may leave the node. `cib_pairs` reads credentials.
+* `cib_secrets` reads the CIB so that its secrets can be compared and kept.
 * `drbd_config` reduces DRBD's configuration to its addresses.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
 * `paths`, `config_settings`, `setting_digests`, `tuning`, `unit_arguments`, `tester` and `sandbox` find out

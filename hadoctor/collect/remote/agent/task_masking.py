@@ -9,6 +9,7 @@ from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
 from hadoctor.collect.probe.tasks.change_times import changed_since, monotonic_origin
 from hadoctor.collect.probe.tasks.changed_files import diff_with_copy, find_changed_files
 from hadoctor.collect.probe.tasks.cib_backups import StoredCib, heads_since_split, stored_cibs
+from hadoctor.collect.probe.tasks.cib_secrets import read_cib_with_stand_ins
 from hadoctor.collect.probe.tasks.config_settings import read_settings
 from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
 from hadoctor.collect.probe.tasks.drbd_config import drbd_links
@@ -129,6 +130,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     mysql_replica_status: _mysql_answer,
     possible_units: _ONLY_NAMES,
     read_audit_log: _log_excerpt,
+    read_cib_with_stand_ins: _MASKS_ITSELF,
     read_failed_actions: _action_logs,
     read_journal: _log_excerpt,
     read_log_file: _log_excerpt,

@@ -14,8 +14,9 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.cib.element_copies import copy_without_children
 from hadoctor.model.pacemaker import values
-from hadoctor.model.versions.drift import cluster_records, has_mask
+from hadoctor.model.versions.drift import has_mask
 from hadoctor.model.versions.parts import NVSET_TAGS, comparable_content, config_objects
+from hadoctor.model.versions.records import cluster_records
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ApplySteps
 from hadoctor.scheduler.plan.apply import Terminal, is_plain_file, no_commands, time_stamp

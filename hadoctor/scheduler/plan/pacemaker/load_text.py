@@ -9,8 +9,8 @@ from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.model.versions.drift import cluster_records, remove_cluster_records
 from hadoctor.model.versions.parts import ObjectKey, config_objects
+from hadoctor.model.versions.records import cluster_records, remove_cluster_records
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import ConfigurationDraft, refusal_note
 from hadoctor.scheduler.plan.pacemaker.object_edits import put_object
