@@ -42,6 +42,7 @@ class CibDifference(NamedTuple):
     at: Span
     is_removal: bool
     """Whether the file merely lacks an object, a property or a default of the cluster."""
+    part: ObjectPart
 
 
 class CibComparison(NamedTuple):
@@ -76,6 +77,7 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> 
             describe_edit((part,), old, new),
             place_of_edit((part,), old, new, {}),
             _is_removal(part, new),
+            part,
         )
         for part in changed_parts(old, new)
     )

@@ -5,9 +5,14 @@ from __future__ import annotations
 import re
 from fnmatch import translate
 
+from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
+from hadoctor.model.pacemaker import options
+from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import agent_attributes
+from hadoctor.model.versions.parts import ObjectKey, config_objects
 from hadoctor.syntax.element import Element
+from hadoctor.target import Target
 
 _AUTOMATIC_PROPERTIES = frozenset(
     "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
@@ -58,3 +63,27 @@ def remove_cluster_records(configuration: Element, cluster: Pacemaker) -> None:
     while records := cluster_records(configuration, cluster):
         for parent, element in records.values():
             parent.children = [child for child in parent.children if child is not element]
+
+
+def copy_cluster_records(cluster: Pacemaker, into: Element) -> None:
+    """Replaces a configuration's version of the records with the cluster's own."""
+    remove_cluster_records(into, cluster)
+    objects = config_objects(into)
+    for (node, _), (parent, record) in cluster_records(cluster.configuration, cluster).items():
+        if parent.tag == "constraints":
+            if ObjectKey("resources", record.get("rsc") or "") in objects:
+                next(into.all("constraints")).children.append(deep_copy(record))
+            continue
+        owner = objects.get(ObjectKey("nodes", node) if node else ObjectKey("crm_config"))
+        if owner is None:
+            continue
+        nvset = next((child for child in owner.children if child.id == parent.id), None)
+        if nvset is None:
+            owner.children = [*owner.children, nvset := copy_without_children(parent)]
+        nvset.children = [*nvset.children, deep_copy(record)]
+
+
+def is_defined_property(name: str, target: Target) -> bool:
+    """Returns whether Pacemaker defines a cluster property, under any of its names."""
+    names = options.property_names(name, target)
+    return any(options.option(Place.PROPERTY, alias, target) for alias in names)

@@ -9,8 +9,7 @@ from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.model.versions.parts import ObjectKey, config_objects
-from hadoctor.model.versions.records import cluster_records, remove_cluster_records
+from hadoctor.model.versions.records import copy_cluster_records
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import ConfigurationDraft, refusal_note
 from hadoctor.scheduler.plan.pacemaker.object_edits import put_object
@@ -100,21 +99,5 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             # If the new text cannot show these settings, or has no nodes, the old settings are kept.
             if (hidden in new.hidden_parts or not new_nodes) and new_node.first(tag) is None:
                 new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
-    _keep_cluster_records(old, copy)
+    copy_cluster_records(old, copy)
     return copy
-
-
-def _keep_cluster_records(old: Pacemaker, new: Element) -> None:
-    """Replaces a text's version of what the cluster and its agents write with the cluster's own."""
-    remove_cluster_records(new, old)
-    objects = config_objects(new)
-    for (node, _), (parent, record) in cluster_records(old.configuration, old).items():
-        if parent.tag == "constraints":
-            if ObjectKey("resources", record.get("rsc") or "") in objects:
-                next(new.all("constraints")).children.append(deep_copy(record))
-            continue
-        owner = objects[ObjectKey("nodes", node) if node else ObjectKey("crm_config")]
-        nvset = next((child for child in owner.children if child.id == parent.id), None)
-        if nvset is None:
-            owner.children = [*owner.children, nvset := copy_without_children(parent)]
-        nvset.children = [*nvset.children, deep_copy(record)]
