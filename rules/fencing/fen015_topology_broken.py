@@ -6,8 +6,7 @@ A fencing topology refers to an unknown or unsuitable device, an unknown node, o
 
 The fencer tries the levels of a node in order. A level always fails if one of its devices does not exist, or is
 only for other nodes. Levels range from 1 to 9; the fencer ignores others, and Pacemaker 3 drops them. No tool reports
-that. In crm text, a topology without targets applies to the nodes that are known when the shell reads it: before any
-node is defined, it creates no level at all.
+that. In crm text, a topology without targets applies to every node of the cluster.
 
 ## When to ignore it
 
@@ -92,21 +91,6 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 reach=Reach.STATEMENT,
             )
     yield from _check_device_targets(pacemaker, nodes)
-    for topology in pacemaker.configuration.all("fencing-topology"):
-        statement_words = topology.source.text[topology.start : topology.end].split()
-        # A fragment that defines no nodes is loaded into a cluster that has some, and each gets the levels.
-        has_nodes_elsewhere = pacemaker.is_partial and not pacemaker.nodes
-        is_empty = (
-            pacemaker.notation == "crm" and not topology.children and len(statement_words) > 1
-        )
-        if is_empty and not has_nodes_elsewhere:
-            yield Finding(
-                "fencing topology without nodes",
-                topology.span,
-                why="the crm shell creates no level from it",
-                fix=guided("write NODE: before the devices"),
-                severity=Severity.WARNING,
-            )
 
 
 def _check_devices(

@@ -92,7 +92,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
     from hadoctor.model.crm.load import load
 
     targets = targets_for_crm(source.data, targets)
-    loaded = load(source, targets)
+    loaded = load(source, targets, in_cluster=True)
     # In a guide or in notes, such a line may be prose: "crm resources are …".
     is_run = loaded.session_at and (
         is_script(source.file) or container_kind(source.file) == "playbook"

@@ -6,7 +6,8 @@
   the other commands.
 * `reading` turns each statement into a CIB element. `dialect` has the differences between releases.
 * `assembly` combines these elements into `objects`, whose kinds are in `object_kinds`. It uses
-  `statement_ids`, `ids`, `members`, `merging` and `parameter_names`.
+  `statement_ids`, `ids`, `members`, `merging` and `parameter_names`. `implied_levels` gives the short
+  form of fencing levels its nodes.
 * `commit_checks` and `crashes` find the objects that the shell does not store, and
   `misread_keywords` the keywords that it takes for names. `deciding_words` finds the errors that no
   variable in another word can cure.

@@ -92,6 +92,8 @@ class Dialect(NamedTuple):
     """The lists of allowed values in the schema of the CIB."""
     keeps_roles: bool = False
     """Whether Master and Slave stay unchanged. crmsh 5 keeps them when it reads back its own output."""
+    in_cluster: bool = False
+    """Whether the CIB has nodes even if `nodes` is empty, see `implied_levels.py`."""
 
     @property
     def is_crmsh_5_or_later(self) -> bool:

@@ -14,6 +14,7 @@ from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.crm.assembly import Assembly, assemble
 from hadoctor.model.crm.deciding_words import with_deciding_words
 from hadoctor.model.crm.dialect import Dialect, schema_values
+from hadoctor.model.crm.implied_levels import node_names, with_levels_for
 from hadoctor.model.crm.levels import CONFIGURE_COMMANDS, configure_command
 from hadoctor.model.crm.misread_keywords import misread_keywords
 from hadoctor.model.crm.reading import KEYWORDS, read_statement, script_errors
@@ -76,8 +77,12 @@ def _loses_text(refusal: ConfigRefusal) -> bool:
     return refusal.stage in (RefusalStage.SYNTAX, RefusalStage.CRASH)
 
 
-def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
-    """Parses crm text, builds its configuration, and validates that against the CIB schema."""
+def load(
+    source: Source, targets: Targets = DEFAULT_TARGETS, *, in_cluster: bool = False
+) -> LoadedCrm:
+    """Parses crm text, builds its configuration, and validates that against the CIB schema.
+
+    The text is loaded into an empty CIB. With `in_cluster`, the CIB already has its nodes."""
     from hadoctor.model.cib.schema import validate
 
     unwrapped = unwrap(source)
@@ -88,6 +93,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         targets.crmsh,
         session=unwrapped.first_wrapping is not None,
         schema_values=schema_values(schema),
+        in_cluster=in_cluster,
     )
     elements: list[Element] = []
     refusals = list(_text_faults(script, unwrapped))
@@ -154,7 +160,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
     return LoadedCrm(
         source=unwrapped.source,
         script=script,
-        configuration=assembly.configuration,
+        configuration=with_levels_for(assembly.configuration, node_names(assembly.configuration)),
         refusals=tuple(refusals),
         session_at=unwrapped.first_wrapping,
         is_commented_out=unwrapped.is_commented_out,

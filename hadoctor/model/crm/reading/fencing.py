@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import NamedTuple
 
+from hadoctor.model.crm.implied_levels import ImpliedTarget
 from hadoctor.model.crm.reading.transformer import Transformer
 from hadoctor.syntax.crm.parser import Token
 from hadoctor.syntax.element import Element, Value
@@ -38,6 +39,8 @@ class Fencing(Transformer):
         if levels and levels[0][0].is_omitted:
             # The levels apply to every node that the CIB has so far, whatever targets follow.
             nodes = [_Target({"target": Value(node)}, node) for node in self.dialect.nodes]
+            if not nodes and self.dialect.in_cluster:
+                nodes = [_Target({"target-pattern": ImpliedTarget(".*")}, _NO_TARGET)]
             levels = [(node, devices) for node in nodes for _, devices in levels]
         topology = self.new_element("fencing-topology", keyword)
         counts: Counter[str] = Counter()

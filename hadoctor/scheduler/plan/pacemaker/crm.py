@@ -9,6 +9,7 @@ from collections.abc import Collection, Sequence
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.crm.dialect import Dialect, schema_values
 from hadoctor.model.crm.ids import IdRegistry
+from hadoctor.model.crm.implied_levels import node_names
 from hadoctor.model.crm.object_kinds import DEFAULTS, KINDS, OPTION_SETS
 from hadoctor.model.crm.parameter_names import correct_parameter_names
 from hadoctor.model.crm.reading import read_statement
@@ -103,7 +104,9 @@ class CrmInterpreter:
         self.loaded_ids, self.from_arguments = loaded_ids, from_arguments
         self.level = CONFIGURE
         lists = schema_values(schema_version_text(newest_schema(draft.targets.pacemaker)))
-        self.dialect = Dialect(draft.targets.crmsh, session=not loaded_ids, schema_values=lists)
+        self.dialect = Dialect(
+            draft.targets.crmsh, session=not loaded_ids, schema_values=lists, in_cluster=True
+        )
 
     def run(self, statement: Statement) -> None:
         """Applies one statement. Raises RejectedError if the shell would refuse it, and UnpredictableError
@@ -137,7 +140,8 @@ class CrmInterpreter:
             self._define_object(statement._replace(words=statement.words[level_words:]))
 
     def _define_object(self, statement: Statement) -> None:
-        element = read_statement(statement, self.dialect)
+        nodes = tuple(node_names(self.draft.cib.configuration))
+        element = read_statement(statement, self.dialect._replace(nodes=nodes))
         if isinstance(element, ConfigRefusal):
             raise RejectedError(refusal_note(element).text)
         if element.tag not in KINDS:

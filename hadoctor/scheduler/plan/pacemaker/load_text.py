@@ -6,6 +6,7 @@ import re
 
 from hadoctor.collect.inputs.notations import CIB, CRM
 from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
+from hadoctor.model.crm.implied_levels import with_cluster_levels
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
@@ -25,7 +26,7 @@ from hadoctor.syntax.element import Element
 def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:
     """Applies a whole text in one commit."""
     simulation, (new, file, is_template) = draft.simulation, text
-    at = file.source.span(0, 0)
+    new, at = with_cluster_levels(new, simulation.pacemaker), file.source.span(0, 0)
     if is_template:
         simulation.unknown.append(
             PredictionNote("it has placeholders: pass the rendered file", original_span(at))
