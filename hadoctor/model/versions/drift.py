@@ -10,6 +10,7 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from hadoctor.model.cib.element_copies import copy_without_children
+from hadoctor.model.crm.implied_levels import with_cluster_levels
 from hadoctor.model.crm.object_kinds import RESOURCES
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.parameters import is_public_setting
@@ -56,12 +57,13 @@ class CibComparison(NamedTuple):
 def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> CibComparison:
     """Returns how a cluster differs from the wanted configuration. If its CIB `is_unmasked`, stars in
     its values are what the cluster really has."""
+    cluster, wanted = with_cluster_levels(cluster, wanted), with_cluster_levels(wanted, cluster)
     # The crm shell prints some references without the ID of their target, which the cluster still has.
     sides = [
         resolved_copy(model.configuration, cluster.configuration) for model in (cluster, wanted)
     ]
     for side in sides:
-        remove_cluster_records(side, cluster)
+        remove_cluster_records(side, cluster, wanted.configuration)
     hidden = remove_unshown(*sides) if wanted.notation == "pcs-config" else ()
     _add_implied_nodes(*sides)
     masked = tuple(_equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_unmasked))

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from fnmatch import translate
+from typing import NamedTuple
 
 from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.model.versions.parts import ObjectKey, config_objects
 from hadoctor.syntax.element import Element
@@ -19,68 +22,162 @@ _AUTOMATIC_PROPERTIES = frozenset(
 )
 """Properties that the cluster writes itself."""
 _WRITTEN_BY_AGENTS = (
-    *("*_REPL_INFO", "*-data-status", "hana_*", "lpa_*_lpt"),
+    *("*_REPL_INFO", "*-data-status", "hana_*", "lpa_*_lpt", "db2hadr-*_reint"),
     *("azName", "azure-events*", "#health-azure", "rmq-node-attr-*"),
 )
+"""Names that only an agent would choose. They stay records after its resource has been removed."""
+_WRITTEN_IF_CONFIGURED = {
+    "azure-events": ("hostName_*",),
+    "azure-events-az": ("hostName_*",),
+    "podman-etcd": (
+        *("node_ip", "cluster_id", "revision", "member_id", "member_removal_lock"),
+        *("standalone_node", "learner_node"),
+    ),
+    "powervs-move-ip": ("*_remote_route_status",),
+}
+"""Further names, by the agent of resource-agents that writes them. services.toml has those of services."""
+_CAPACITIES = ("cpu", "host_memory", "hv_memory")
+_UTILIZATION_SWITCHES = {
+    "VirtualDomain": [
+        *((name, f"autoset_utilization_{name}", "true") for name in _CAPACITIES),
+        *((name, f"unset_utilization_{name}", "false") for name in _CAPACITIES),
+    ],
+    "Xen": [(name, f"autoset_utilization_{name}", "false") for name in ("cpu", "hv_memory")],
+    "NodeUtilization": [(name, f"utilization_{name}", "true") for name in _CAPACITIES],
+}
+"""For each agent: the utilization that it can write, the parameter that makes it do so, and its default.
+NodeUtilization writes that of the nodes, and the others that of their own resource."""
+_TRUE_FOR_AGENTS = frozenset("yes true 1 YES TRUE True ja on ON".split())
+"""The words that `ocf_is_true` accepts."""
+_EVERY_NODE = ObjectKey("nodes")
+
+
+class ClusterRecord(NamedTuple):
+    """A name-value pair in its set, or a constraint in its section."""
+
+    owner: ObjectKey
+    """The node, resource or section that has the pair; for a constraint, its resource."""
+    parent: Element
+    element: Element
 
 
 def record_patterns(cluster: Pacemaker) -> tuple[str, ...]:
-    """Returns shell patterns for the names of the properties and node attributes that are records."""
+    """Returns shell patterns for the names of the properties, node attributes and utilization that are
+    records. A name such as `cpu` is a record only for some owners, which `find_records` tells apart."""
+    utilization = (name for _, name in cluster.cached(_written_utilization))
+    return tuple(sorted({*cluster.cached(_attribute_patterns), *utilization}))
+
+
+def _attribute_patterns(cluster: Pacemaker) -> frozenset[str]:
     # Of the attributes named after a resource, only its data status is permanent.
-    patterns = (
+    of_services = (
         pattern
         for pattern in agent_attributes(cluster)
         if pattern.removesuffix("-*") not in cluster.resources
     )
-    return tuple(sorted({*_AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *patterns}))
+    of_others = (
+        pattern
+        for resource in cluster.primitives
+        for pattern in _WRITTEN_IF_CONFIGURED.get(_agent_type(resource), ())
+    )
+    return frozenset((*_AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *of_services, *of_others))
+
+
+def _agent_type(resource: Resource) -> str:
+    return resource.agent.type if resource.agent and resource.agent.class_ == "ocf" else ""
+
+
+def _written_utilization(pacemaker: Pacemaker) -> frozenset[tuple[ObjectKey, str]]:
+    """Returns the owner and the name of each utilization that an agent sets or removes."""
+    written = set()
+    for resource in pacemaker.primitives:
+        agent = _agent_type(resource)
+        owner = _EVERY_NODE if agent == "NodeUtilization" else ObjectKey("resources", resource.id)
+        for name, switch, default in _UTILIZATION_SWITCHES.get(agent, ()):
+            setting = resource.param(switch)
+            if (setting.value if setting else default) in _TRUE_FOR_AGENTS:
+                written.add((owner, name))
+    return frozenset(written)
+
+
+def find_records(
+    configuration: Element, cluster: Pacemaker, wanted: Element | None = None
+) -> Iterator[ClusterRecord]:
+    """Yields the parts of a configuration that the cluster or its agents write themselves.
+
+    Utilization is a record only if an agent writes it both now and in the `wanted` configuration, which by
+    default is `configuration`. So one change can end the automatic value and set another."""
+    names = re.compile("|".join(map(translate, cluster.cached(_attribute_patterns))))
+    if utilization := cluster.cached(_written_utilization):
+        utilization &= _written_utilization(
+            Pacemaker(wanted or configuration, cluster.target, notation="cib")
+        )
+    for key, owner in config_objects(configuration).items():
+        if key.section in ("crm_config", "nodes"):
+            for nvset in owner.all("cluster_property_set", "instance_attributes"):
+                for pair in nvset.all("nvpair"):
+                    if names.match(pair.get("name") or ""):
+                        yield ClusterRecord(key, nvset, pair)
+        for nvset in owner.all("utilization"):
+            for pair in nvset.all("nvpair"):
+                if (_EVERY_NODE if owner.tag == "node" else key, pair.get("name")) in utilization:
+                    yield ClusterRecord(key, nvset, pair)
+    for section in configuration.all("constraints"):
+        for location in section.all("rsc_location"):
+            if location.id.startswith("drbd-fence-by-"):
+                resource = ObjectKey("resources", location.get("rsc") or "")
+                yield ClusterRecord(resource, section, location)
 
 
 def cluster_records(
     configuration: Element, cluster: Pacemaker
 ) -> dict[tuple[str, str], tuple[Element, Element]]:
-    """Returns the properties, node attributes and constraints of a configuration that the cluster or its
-    agents write themselves. The keys are the node, if any, and the name. The values are the parent and the
-    element."""
-    names = re.compile("|".join(map(translate, record_patterns(cluster))))
-    nodes = (node for section in configuration.all("nodes") for node in section.children)
-    pairs = {
-        (owner.get("uname") or "", name): (nvset, pair)
-        for owner in (*configuration.all("crm_config"), *nodes)
-        for nvset in owner.all("cluster_property_set", "instance_attributes")
-        for pair in nvset.all("nvpair")
-        if names.match(name := pair.get("name") or "")
-    }
-    return pairs | {
-        ("", location.id): (section, location)
-        for section in configuration.all("constraints")
-        for location in section.all("rsc_location")
-        if location.id.startswith("drbd-fence-by-")
+    """Returns the parent and the element of each record except utilization, by its node and its name."""
+    return {
+        (key.name if key.section == "nodes" else "", part.get("name") or part.id): (parent, part)
+        for key, parent, part in find_records(configuration, cluster)
+        if parent.tag != "utilization"
     }
 
 
-def remove_cluster_records(configuration: Element, cluster: Pacemaker) -> None:
-    # Several sets may have the same name, of which `cluster_records` returns one.
-    while records := cluster_records(configuration, cluster):
-        for parent, element in records.values():
-            parent.children = [child for child in parent.children if child is not element]
+def remove_cluster_records(
+    configuration: Element, cluster: Pacemaker, wanted: Element | None = None
+) -> None:
+    for _, parent, element in list(find_records(configuration, cluster, wanted)):
+        parent.children = [child for child in parent.children if child is not element]
 
 
 def copy_cluster_records(cluster: Pacemaker, into: Element) -> None:
-    """Replaces a configuration's version of the records with the cluster's own."""
+    """Replaces a configuration's version of the records with the cluster's own, for each owner that it
+    has. They keep their IDs, their sets and their positions."""
+    for tag in ("crm_config", "constraints"):
+        if into.first(tag) is None:
+            into.children = [*into.children, Element(tag, into.source, 0, 0)]
+    replaced, objects = list(find_records(into, cluster)), config_objects(into)
     remove_cluster_records(into, cluster)
-    objects = config_objects(into)
-    for (node, _), (parent, record) in cluster_records(cluster.configuration, cluster).items():
-        if parent.tag == "constraints":
-            if ObjectKey("resources", record.get("rsc") or "") in objects:
-                next(into.all("constraints")).children.append(deep_copy(record))
-            continue
-        owner = objects.get(ObjectKey("nodes", node) if node else ObjectKey("crm_config"))
-        if owner is None:
-            continue
-        nvset = next((child for child in owner.children if child.id == parent.id), None)
-        if nvset is None:
-            owner.children = [*owner.children, nvset := copy_without_children(parent)]
-        nvset.children = [*nvset.children, deep_copy(record)]
+    for key, parent, record in find_records(cluster.configuration, cluster, into):
+        if key in objects:
+            is_pair = record.tag == "nvpair"
+            target = _same_set(objects[key], parent) if is_pair else next(into.all("constraints"))
+            index = parent.children.index(record)
+            target.children = [
+                *target.children[:index],
+                deep_copy(record),
+                *target.children[index:],
+            ]
+    for key, parent, record in replaced:
+        if record.tag == "nvpair" and not parent.children:
+            objects[key].children = [part for part in objects[key].children if part is not parent]
+
+
+def _same_set(owner: Element, nvset: Element) -> Element:
+    """Returns the owner's set with the ID of `nvset`, and adds one without pairs if there is none."""
+    same = next((child for child in owner.all(nvset.tag) if child.id == nvset.id), None)
+    if same is None:
+        same = copy_without_children(nvset)
+        same.children = list(map(deep_copy, nvset.all("rule")))
+        owner.children = [*owner.children, same]
+    return same
 
 
 def is_defined_property(name: str, target: Target) -> bool:
