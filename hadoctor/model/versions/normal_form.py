@@ -5,6 +5,8 @@ known to be such a difference in form is kept, so a new kind of element counts a
 
 from __future__ import annotations
 
+import re
+
 from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import CONTAINERS
 from hadoctor.model.pacemaker import options, values
@@ -18,10 +20,19 @@ _DEFAULTS = {
     "node": {"type": "member"},
     "op": {"interval": "0s", "enabled": "true"},
     "rsc_location": {"role": "Started", "resource-discovery": "always"},
-    "rsc_colocation": {"rsc-role": "Started", "with-rsc-role": "Started"},
+    "rsc_colocation": {
+        "rsc-role": "Started",
+        "with-rsc-role": "Started",
+        "node-attribute": "#uname",
+    },
     "rsc_order": {"kind": "Mandatory", "first-action": "start", "symmetrical": "true"},
     "rsc_ticket": {"rsc-role": "Started", "loss-policy": "stop"},
-    "resource_set": {"sequential": "true", "require-all": "true", "role": "Started"},
+    "resource_set": {
+        "sequential": "true",
+        "require-all": "true",
+        "role": "Started",
+        "action": "start",
+    },
     "rule": {"boolean-op": "and", "role": "Started"},
     "expression": {"value-source": "literal"},
 }
@@ -35,6 +46,10 @@ _SWITCHED_BACK = {
 }
 """What the shells leave behind when a standby, a maintenance or a stop has ended."""
 _BOOLEANS = ("symmetrical", "sequential", "require-all", "influence", "add-host")
+_COUNTS = ("index", "replicas", "replicas-per-host", "promoted-max", "masters")
+_NUMBER_TYPES = (OptionType.SCORE, OptionType.INTEGER, OptionType.POSITIVE, OptionType.PORT)
+_RENAMED = (Place.CLONE, Place.PROPERTY)
+"""The places whose options may be set under an older name."""
 _ROLES = {"master": "Promoted", "slave": "Unpromoted"}
 _UNORDERED = (
     *"fencing-topology operations rule rsc_location network storage select select_attributes".split(),
@@ -73,7 +88,7 @@ def normalize(configuration: Element, target: Target) -> None:
     for element in elements:
         _normalize_attributes(element, target)
         for nvset in element.all(*NVSET_TAGS):
-            _normalize_pairs(nvset, _place_of(element, nvset), target)
+            _normalize_pairs(element, nvset, target)
         if element.tag != "rsc_location":
             # Only the rules directly in a location constraint have a score that counts.
             for rule in element.all("rule"):
@@ -87,7 +102,10 @@ def normalize(configuration: Element, target: Target) -> None:
         if element.tag in NVSET_TAGS:
             children.sort(key=lambda child: child.get("name") or "")
         elif element.tag in _UNORDERED or element.get("sequential") == "false":
-            children.sort(key=_sort_key)
+            # Of several sets with the same name in them, the first one wins.
+            children.sort(
+                key=lambda child: [(child.tag, [])] if child.tag in NVSET_TAGS else _sort_key(child)
+            )
         elif element.tag not in CONTAINERS or element.tag == "bundle":
             children.sort(key=lambda child: child.tag)
         element.children = children
@@ -98,6 +116,11 @@ def normalize(configuration: Element, target: Target) -> None:
             section.tag, section.children = f"{tag}s", list(acls.all(tag))
             acls.children = [child for child in acls.children if child.tag != tag]
             configuration.children.append(section)
+
+
+def implied_value(element: Element, name: str) -> str | None:
+    """Returns the value that an attribute has if it is not written, if that is always the same."""
+    return _DEFAULTS.get(element.tag, {}).get(name)
 
 
 def _sort_key(element: Element) -> list[tuple[str, list[tuple[str, str]]]]:
@@ -125,6 +148,8 @@ def _normalize_attributes(element: Element, target: Target) -> None:
             texts[name] = _ROLES.get(text.lower(), text.capitalize())
         elif name == "score":
             texts[name] = _normal_text(OptionType.SCORE, text, target)
+        elif name in _COUNTS:
+            texts[name] = _normal_text(OptionType.INTEGER, text, target)
         elif name in _BOOLEANS:
             texts[name] = _normal_text(OptionType.BOOLEAN, text, target)
     defaults = dict(_DEFAULTS.get(element.tag, {}))
@@ -159,13 +184,23 @@ def _place_of(owner: Element, nvset: Element) -> Place | None:
     return Place.FENCE if owner.get("class") == "stonith" else None
 
 
-def _normalize_pairs(nvset: Element, place: Place | None, target: Target) -> None:
+def _normalize_pairs(owner: Element, nvset: Element, target: Target) -> None:
+    place = _place_of(owner, nvset)
     for pair in nvset.all("nvpair"):
         name, text = pair.get("name") or "", pair.get("value")
         if place and text is not None:
-            pair.attributes["value"] = Value(_normal_value(place, name, text, target))
-        if place is Place.CLONE and (option := options.option(place, name, target)):
-            pair.attributes["name"] = Value(option.name)
+            text = _normal_value(place, name, text, target)
+            # Neither role restricts what the scheduler does.
+            is_started = place is Place.CLONE and (name, text) == ("target-role", "Promoted")
+            pair.attributes["value"] = Value("Started" if is_started else text)
+        elif nvset.tag == "utilization" and text is not None:
+            pair.attributes["value"] = Value(_normal_text(OptionType.INTEGER, text, target))
+        option = options.option(place, name, target) if place and place in _RENAMED else None
+        if option and name in option.old_names:
+            # If an option is set under two names, the name decides which value applies.
+            names = {other.get("name") for part in owner.all(nvset.tag) for other in part.children}
+            if names & {option.name, *option.old_names} == {name}:
+                pair.attributes["name"] = Value(option.name)
 
 
 def _normal_value(place: Place, name: str, text: str, target: Target) -> str:
@@ -180,8 +215,10 @@ def _normal_text(kind: OptionType, text: str, target: Target) -> str:
     """Returns one spelling for all that Pacemaker reads as the same value; an invalid text stays as it is."""
     if kind is OptionType.BOOLEAN and (is_true := values.boolean(text)) is not None:
         return str(is_true).lower()
-    if kind is OptionType.SCORE:
-        return text.removeprefix("+")
+    if kind is OptionType.SCORE and re.fullmatch(r"[+-]?(?:[0-9]{1,18}|INFINITY)", text):
+        return str(values.score(text, target)).replace(str(values.INFINITY), "INFINITY")
+    if kind in _NUMBER_TYPES and re.fullmatch(r"[+-]?[0-9]{1,9}", text):
+        return str(int(text))
     if kind in (OptionType.INTERVAL, OptionType.TIMEOUT, OptionType.SIGNED_TIMEOUT):
         parse = values.interval if kind is OptionType.INTERVAL else values.milliseconds
         if (duration := parse(text, target)) is not None:

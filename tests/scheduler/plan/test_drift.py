@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
+from hadoctor.model.crm.implied_levels import with_cluster_levels
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.saved_cib import withheld_cib
 from hadoctor.model.versions.drift import compare_cib
@@ -72,6 +73,15 @@ def pair(*statements):
         ("location drbd-fence-by-handler-r0-a a rule -inf: #uname ne n1", ""),
         ("fencing_topology n1: a n2: b", "fencing_topology n2: b n1: a"),
         ("node remote1:remote", ""),
+        ("fencing_topology a b", "fencing_topology n2: a b n1: a b"),
+        ("location l a -1000000: n2", "location l a -inf: n2"),
+        ("location l a rule 2000000: x eq 1", "location l a rule inf: x eq 1"),
+        ("colocation x 1000001: a b", "colocation x inf: a b"),
+        ("rsc_defaults resource-stickiness=9999999", "rsc_defaults resource-stickiness=INFINITY"),
+        ("clone m a meta clone-max=02 priority=+05", "clone m a meta clone-max=2 priority=5"),
+        ("colocation x 5: a b node-attribute=#uname", "colocation x 5: a b"),
+        ("clone m a meta promotable=true target-role=Promoted", "clone m a meta promotable=true"),
+        ("ms m a meta target-role=Master", "ms m a meta target-role=Started"),
     ],
 )
 def test_the_form_is_not_drift(first, second):
@@ -121,6 +131,23 @@ def test_the_form_is_not_drift(first, second):
         ("alert x /bin/x to a", "alert x /bin/x to b"),
         ("tag t a b", "tag t a"),
         ("node 3: n3", ""),
+        ("fencing_topology a b", ""),
+        ("fencing_topology a b", "fencing_topology n1: a b"),
+        ("location l a 999999: n2", "location l a inf: n2"),
+        ("location l a -1000000: n2", "location l a inf: n2"),
+        ("rsc_defaults priority=+-5", "rsc_defaults priority=-5"),
+        ("rsc_defaults priority=red", "rsc_defaults priority=0"),
+        ("primitive p Dummy params fake=01", "primitive p Dummy params fake=1"),
+        ("ms m a meta target-role=Unpromoted", "ms m a"),
+        (
+            "ms m a meta target-role=Promoted\nrsc_defaults target-role=Stopped",
+            "ms m a\nrsc_defaults target-role=Stopped",
+        ),
+        ("ms m a meta master-max=1 promoted-max=2", "ms m a meta promoted-max=1 master-max=2"),
+        (
+            "alert x /bin/x attributes k=1 attributes k=2",
+            "alert x /bin/x attributes k=2 attributes k=1",
+        ),
         ("node remote1:remote attributes standby=on", ""),
     ],
 )
@@ -142,6 +169,32 @@ def test_node_attributes_count_even_if_the_file_lists_no_nodes(attributes, is_dr
     resources = "primitive db pgsql\n"
     cluster = model(f"node 1: n1 attributes {attributes}\nnode 2: n2\n{resources}")
     assert bool(differences(cluster, model(resources))) is is_drift
+
+
+def test_the_short_form_of_levels_gets_the_nodes_of_the_cluster():
+    resources = BASE[BASE.index("primitive") :]
+    wanted = model(f"{resources}fencing_topology a b\n")
+    same, other = pair("fencing_topology n1: a b n2: a b", "fencing_topology n1: a b n2: b a")
+    assert differences(same, wanted) == []
+    assert differences(other, wanted)
+    levels = with_cluster_levels(wanted, same).fencing_levels
+    assert [level.get("target") for level in levels] == ["n1", "n1", "n2", "n2"]
+    assert len({level.id for level in levels}) == 4
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("lists_nodes", [True, False])
+def test_the_real_shell_gives_the_short_form_the_same_nodes(lists_nodes, tmp_path):
+    require_crm()
+    path, file = tmp_path / "cib.xml", tmp_path / "cluster.crm"
+    path.write_text(SHOP.replace('3.2"', '3.9" crm_feature_set="3.16.1"', 1))
+    file.write_text("fencing_topology fence2 fence1\n")
+    crm(path, "configure", "load", "update", str(file))
+    cluster, shown = model(path.read_text(), "cib"), crm(path, "configure", "show")
+    assert "fencing_topology fence2 fence1" in shown
+    wanted = model(shown if lists_nodes else file.read_text())
+    found = compare_cib(cluster, wanted, is_unmasked=True).differences
+    assert "fencing-topology" not in {difference.part.key.section for difference in found}
 
 
 def test_stars_only_hide_a_secret():
@@ -178,7 +231,11 @@ def test_a_cluster_matches_its_pcs_config(version):
     "shown", sorted((FIXTURES / "corpus/crm").glob("*.show")), ids=lambda path: path.stem
 )
 def test_a_cluster_matches_its_recorded_crm_configure_show(shown):
-    assert differences(model(shown.with_suffix(".crm").read_text()), model(shown.read_text())) == []
+    loaded, printed = model(shown.with_suffix(".crm").read_text()), model(shown.read_text())
+    found = compare_cib(loaded, printed, is_unmasked=True).differences
+    # The files were loaded into a CIB without nodes, in which the short form creates no fencing levels.
+    expected = ["fencing-topology"] if shown.stem == "settings-032" else []
+    assert [difference.part.key.section for difference in found] == expected
 
 
 CHANGES = """\
