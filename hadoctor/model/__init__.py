@@ -22,7 +22,8 @@ For Pacemaker:
 * `cib`, `crm` and `pcs` read the three notations, and report errors with the types in `refusal`.
 * `pacemaker` is the effective configuration; `versions` compares two versions of it.
 
-For all notations, `public` says which values a report may show.
+For all notations, `public` says which values a report may show, and `mask` which ones a file leaves to the
+cluster.
 
 For the host, there are `distributions`, `cloud_platforms`, `firewall`, `boot_mounts`, `hosts_file` and
 `listen_addresses`. `redaction` hides secrets in findings."""

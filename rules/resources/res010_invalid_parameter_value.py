@@ -31,6 +31,7 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1 
 """
 
 from hadoctor.finding import Finding, FindingKind, Fix, Reach, Severity
+from hadoctor.model.mask import MASK
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -85,7 +86,7 @@ def invalid_parameter_value(pacemaker: Pacemaker) -> Findings:
 
 def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str) -> Finding | None:
     name, parameter = setting.name, agent.parameters.get(setting.name)
-    if parameter is None or "$" in value or "{" in value:
+    if parameter is None or value == MASK or "$" in value or "{" in value:
         return None
     choices = ALLOWED_VALUES.get((agent.name, name))
     if choices is not None and value not in choices:

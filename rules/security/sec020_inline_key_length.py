@@ -9,6 +9,8 @@ characters. 2.x has room for at most 128 bytes, so the key can have at most 127 
 exactly 127 characters works with both. A line can have at most 510 characters, so a key cannot get too long
 for 3.x. Corosync reads the key only if a cipher or hash is on and `keyfile` is not set.
 
+In a copy of the file, `key: ******` stands for the key that the cluster has, and is not reported.
+
 ## When to ignore it
 
 Never: corosync does not start with such a file.
@@ -49,6 +51,7 @@ quorum {
 from hadoctor.command import sh
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.mask import is_masked_setting
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
@@ -60,6 +63,8 @@ KEY_LENGTH = 127
 def inline_key_length(corosync: Corosync) -> Findings:
     key = corosync.entry("totem.key")
     if key is None or not corosync.crypto.is_enabled or corosync.entry("totem.keyfile"):
+        return
+    if is_masked_setting(key.span):
         return
     is_v2, length = corosync.target.before("3.0"), len(key.text)
     if length > KEY_LENGTH if is_v2 else length < KEY_LENGTH:

@@ -9,6 +9,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.mask import MASK
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints, is_complete_configuration
@@ -167,9 +168,9 @@ def _things_of(
 
 
 def _fixed_setting(resource: Resource, name: str) -> Setting | None:
-    """Returns a parameter; None if it is empty or a `<rule>` decides its value."""
+    """Returns a parameter; None if it is empty or masked, or if a `<rule>` decides its value."""
     setting = resource.param(name)
-    if setting is None or not setting.value:
+    if setting is None or not setting.value or setting.value == MASK:
         return None
     has_rule = any(owner.own_params.depends_on_rule(name) for owner in resource.self_and_ancestors)
     return None if has_rule else setting

@@ -6,6 +6,7 @@ import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
+from itertools import filterfalse
 
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, PCS_CONFIG, is_template
 from hadoctor.collect.inputs.templates.branches import TemplateBlock
@@ -26,6 +27,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
 from hadoctor.collect.inputs.templates.salt import is_rendered_by_salt
 from hadoctor.collect.inputs.templates.stand_ins import StandIns, sample_values
 from hadoctor.collect.inputs.templates.tags import Tag, find_tags
+from hadoctor.model.mask import MASK
 from hadoctor.source import Source
 from hadoctor.syntax.derived import Piece, copied_piece
 from hadoctor.util.secret_names import is_secret_name
@@ -61,6 +63,8 @@ class TemplateText:
         )
         # In a configuration that is ready to load, what looks like a placeholder may be a real value. So
         # such words are only treated as placeholders if at least one of them certainly is one.
+        if self.is_ready_to_load and not self.pasted and self.kind != CONF:
+            self.placeholder_words = list(filterfalse(self._is_mask, self.placeholder_words))
         if self.is_ready_to_load and not any(map(self._is_certain, self.placeholder_words)):
             self.placeholder_words = list(filter(self._is_blanked, self.placeholder_words))
         self.only_blanked = bool(self.placeholder_words) and all(
@@ -133,6 +137,11 @@ class TemplateText:
             )
         fills_word = not self.masked_text[word.start : word.end].strip(PLACEHOLDER_MARK)
         return not is_secret_word(word, self.kind) or fills_word
+
+    def _is_mask(self, word: PlaceholderWord) -> bool:
+        """Returns whether a word leaves its value to the cluster."""
+        value = self.written(word).rpartition("=")[2].strip("\"'/>")
+        return word.role is Role.VALUE and value == MASK
 
     def _is_blanked(self, word: PlaceholderWord) -> bool:
         """Returns whether a word has only values that somebody has blanked out, such as `10.0.x.x` or `***`.
