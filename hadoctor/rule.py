@@ -160,6 +160,8 @@ class Trait(Flag):
     """Its first note may be the same value in another node, although the two must differ."""
     FIX_EXCEEDS_FILE = auto()
     """Its unsafe fix names a step that no edit makes, such as a restart or the copy of a key."""
+    EXPOSED_SECRET = auto()
+    """A secret in a file. A baseline only hides it if it is already committed, or if Git ignores the file."""
 
 
 class Rule(NamedTuple):

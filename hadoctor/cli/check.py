@@ -257,7 +257,7 @@ def run_check(options: Options) -> NoReturn:
     )
     fixing = None
     if options.fix or options.diff:
-        from hadoctor.cli.apply_fixes import FixDialogue
+        from hadoctor.cli.check_fixes import FixDialogue
 
         fixing = FixDialogue(rules, targets, settings, options)
     fixer = fixing.fixer if fixing else None
@@ -342,6 +342,10 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
     blocking = sum(bool(reported.finding.blocks) and not reported.upgrade for reported in findings)
     note = f" ({blocking} blocking)" if blocking else ""
     say(f"{baseline.path}: recorded {plural(len(findings), 'finding')}{note}")
+    for name, code in dict.fromkeys(
+        (reported.finding.at.source.name, reported.code) for reported in baseline.refused_findings
+    ):
+        say(f"{name}: {code} was not recorded, because the next commit would publish a secret")
 
 
 def _say_how_to_use(baseline_path: str, options: Options, config: Config) -> None:

@@ -26,7 +26,7 @@ The steps of `pipeline`, in their order:
 6. `dropped_input` collects what was left out of the inputs.
 
 `diagnosis/check.py` begins with `names_across_files`, and continues with `failed_actions`,
-`baseline_file` (with `baseline`), `hook` (which findings count) and `upgrade`.
+`baseline_file` (with `baseline` and `new_secrets`), `hook` (which findings count) and `upgrade`.
 `outcome` says whether the result passes. `fingerprint` identifies a finding from one run to
 the next.
 

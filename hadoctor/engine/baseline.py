@@ -2,7 +2,7 @@
 
 A finding stays hidden if its line moves, its file is renamed, or a later release explains it differently.
 It returns if the marked text changes, or if the defect spreads to more places. After an upgrade of hadoctor,
-new and corrected rules can report more.
+new and corrected rules can report more. A secret that is about to be committed is never hidden.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 from hadoctor.collect.inputs.file_content import read_bytes
 from hadoctor.engine import Baselined, Report
 from hadoctor.engine.fingerprint import finding_objects, fingerprint, surroundings
+from hadoctor.engine.new_secrets import about_new_secrets
 from hadoctor.engine.settings import BaselineError
 from hadoctor.finding import Occurrence, Reported
 from hadoctor.rule import FAMILIES
@@ -141,11 +142,14 @@ def without_known(
     renamed = _find_renamed_files(known, current, os.path.dirname(path))
     unmatched = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
     new = dict(enumerate(current))
+    never_known = about_new_secrets(report.findings)
     for key, matches in _MATCHING_PASSES:
         candidates = defaultdict(list)
         for entry in unmatched:
             candidates[key(entry)].append(entry)
         for number, entry in list(new.items()):
+            if number in never_known:
+                continue
             alike = candidates[key(entry)]
             if match := next((old for old in alike if matches(entry, old)), None):
                 alike.remove(match)

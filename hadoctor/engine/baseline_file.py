@@ -12,6 +12,7 @@ from hadoctor.engine.baseline import (
     load,
     without_known,
 )
+from hadoctor.engine.new_secrets import about_new_secrets
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import BaselineError
 from hadoctor.finding import Reported
@@ -25,6 +26,8 @@ class BaselineFile:
         self.path = path
         self.rewrite = rewrite
         self.written_findings: tuple[Reported, ...] | None = None
+        self.refused_findings: tuple[Reported, ...] = ()
+        """The findings that were not recorded, because a secret is about to be committed."""
         is_empty = not os.path.isfile(path) or os.path.getsize(path) == 0
         try:
             self._entries = [] if rewrite and is_empty else load(path)
@@ -46,7 +49,11 @@ class BaselineFile:
         from hadoctor.engine.withholding import withheld_report
         from hadoctor.util.safe_write import write_file
 
-        shown = withheld_report(report, report).findings
+        refused, whole = about_new_secrets(report.findings), report
+        self.refused_findings = tuple(report.findings[index] for index in sorted(refused))
+        accepted = (item for index, item in enumerate(report.findings) if index not in refused)
+        report = report._replace(findings=tuple(accepted))
+        shown = withheld_report(report, whole).findings
         self._entries = [
             entry._replace(message=reported.finding.message)
             for entry, reported in zip(entries_of(report, self.path), shown, strict=True)

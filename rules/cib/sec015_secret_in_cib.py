@@ -10,7 +10,8 @@ you can keep it elsewhere: `cibsecret` stores it in files on the nodes that only
 agents accept `password_script`, a program that prints it.
 
 If all passwords are obviously for a demonstration, such as `secret` or `changeme`, the finding is
-informational. A row of asterisks is not reported.
+informational. A row of asterisks is not reported. `hadoctor show files` writes `******` for each password, and
+`hadoctor apply` then keeps the cluster's value.
 
 ## When to ignore it
 
@@ -49,7 +50,7 @@ from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.finding import Finding, Occurrence, Reach, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import is_words_in_brackets
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 MASK = r"(?i)[\W_]*\*{3}[\W_]*|x{3,}|\.{3,}"
 """Matches what an author has written to hide a password."""
@@ -61,7 +62,7 @@ DEMO_PASSWORD = (
 )
 
 
-@rule("SEC015", severity=Severity.WARNING, depends_only_on=Reach.WORD)
+@rule("SEC015", severity=Severity.WARNING, depends_only_on=Reach.WORD, traits=Trait.EXPOSED_SECRET)
 def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings:
     if isinstance(file, Unknown) or file.in_git is False:
         return

@@ -53,10 +53,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import AuthkeyFile
 from hadoctor.finding import Finding, FindingKind, Severity, Unchecked, guided
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("SEC004", severity=Severity.ERROR, reports=FindingKind.ADVICE)
+@rule("SEC004", severity=Severity.ERROR, reports=FindingKind.ADVICE, traits=Trait.EXPOSED_SECRET)
 def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) -> Findings:
     # `file` is unused. As a parameter it makes the rule run for every corosync.conf, so that one without a
     # key next to it is not listed as unchecked.

@@ -9,6 +9,8 @@ Anyone with the key can read the traffic and join the cluster. Keep the key in `
 only root can read. If `keyfile` is also set, it has priority, and corosync does not even use the key in the
 configuration.
 
+In a copy of the file, `key: ******` stands for the key that the cluster has, and is not reported.
+
 ## When to ignore it
 
 In a temporary test cluster.
@@ -48,13 +50,14 @@ quorum {
 from hadoctor.command import sh
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.rule import Findings, rule
+from hadoctor.model.mask import is_masked_setting
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("SEC008", severity=Severity.WARNING)
+@rule("SEC008", severity=Severity.WARNING, traits=Trait.EXPOSED_SECRET)
 def inline_key(corosync: CorosyncFile) -> Findings:
     key = corosync.entry("totem.key")
-    if key and key.text:
+    if key and key.text and not is_masked_setting(key.span):
         # The finding points at the section, not the line, so that the key never appears in a report.
         yield Finding(
             f"line {key.span.line} contains the cluster key itself",

@@ -116,3 +116,20 @@ def committed_lines(path: str) -> frozenset[bytes] | None:
         if not (process := run_git("cat-file", "blob", name, root=root)).returncode:
             return frozenset(process.stdout.splitlines())
     return None
+
+
+def committed_content(path: str) -> bytes | None:
+    """Returns the content of a file in the last commit of its own repository; None if there is no such commit
+    or file. Raises OSError if Git cannot be asked."""
+    directory, name = os.path.split(path)
+    if (root := repository_root(directory)) is None:
+        return None
+    relative = os.path.relpath(os.path.join(os.path.realpath(directory), name), root)
+    found = run_git("rev-parse", "--quiet", "--verify", f"HEAD:{relative}", root=root)
+    if found.returncode == 1:
+        return None
+    if not found.returncode:
+        found = run_git("cat-file", "blob", found.stdout.decode().strip(), root=root)
+    if found.returncode:
+        raise OSError(os.fsdecode(found.stderr).partition("\n")[0].removeprefix("fatal: "))
+    return found.stdout
