@@ -1,4 +1,4 @@
-"""`hadoctor show`: prints the state of nodes for a check on another machine, the settings in effect, or
+"""`hadoctor show`: exports the state of nodes or the files of a cluster, or prints the settings in effect or
 their schema."""
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from hadoctor.cli.options import (
 from hadoctor.cli.progress import counting_progress, showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 
-TOPICS = ("facts", "config", "schema")
+TOPICS = ("facts", "files", "config", "schema")
 
 
 @opens_logins_with("all_", "on")
@@ -39,6 +39,7 @@ def show(
             metavar="|".join(TOPICS),
             autocompletion=complete_from(TOPICS),
             help="facts: the state of this node as JSON, without secrets."
+            " files: the cluster's corosync.conf and Pacemaker configuration, with masks for secrets."
             " config: the settings in effect, and where they come from."
             " schema: the JSON schema of hadoctor.toml.",
         ),
@@ -46,7 +47,11 @@ def show(
     paths: Annotated[
         list[str] | None,
         typer.Argument(
-            metavar="[PATH]...", show_default=False, help="With config: the files to be checked."
+            metavar="[PATH]...",
+            show_default=False,
+            help="With config: the files to be checked. With files: the name of the Pacemaker file,"
+            " whose ending .crm or .xml chooses the notation (default: the existing file, or the"
+            " notation of the cluster's shell).",
         ),
     ] = None,
     all_: AllNodes = False,
@@ -65,7 +70,8 @@ def show(
             "-o",
             "--output",
             metavar="DIR",
-            help="With --all or --on: save one file per node in this directory.",
+            help="The directory for the cluster's files. With facts and --all or --on: save one file per"
+            " node in this directory.",
         ),
     ] = None,
     config: ConfigFile = None,
@@ -78,7 +84,7 @@ def show(
     if what not in TOPICS:
         fail(f"show takes {', '.join(TOPICS)}, not {what!r}", Exit.USAGE)
     options = Options(
-        tuple(paths or DEFAULT_OPTIONS.paths),
+        tuple(paths) if paths and what != "files" else DEFAULT_OPTIONS.paths,
         config=config,
         no_config=no_config,
         profile=profile,
@@ -87,9 +93,10 @@ def show(
         target=tuple(target or ()),
     )
     if what != "config" and options != DEFAULT_OPTIONS:
-        fail(f"show {what} takes no paths or settings", Exit.USAGE)
-    if what != "facts" and (all_ or on or folder):
-        fail("--all, --on and -o are for show facts", Exit.USAGE)
+        unwanted = "settings" if what == "files" else "paths or settings"
+        fail(f"show {what} takes no {unwanted}", Exit.USAGE)
+    if what not in ("facts", "files") and (all_ or on or folder):
+        fail("--all, --on and -o are for show facts and show files", Exit.USAGE)
     if what != "facts" and probe:
         fail("--probe is for show facts", Exit.USAGE)
     if what != "facts" and probe_fencing:
@@ -100,6 +107,12 @@ def show(
         from hadoctor.cli.show_config import schema_text
 
         sys.stdout.write(schema_text())
+    elif what == "files":
+        from hadoctor.cli.show_files import show_files
+
+        if not folder:
+            fail("show files writes to a directory: add -o DIR", Exit.USAGE)
+        show_files(folder, paths or (), on or ([] if all_ else None))
     elif all_ or on:
         if not folder:
             fail("--all and --on save a file per node: add -o DIR", Exit.USAGE)

@@ -11,4 +11,5 @@
 * `files` puts them together and checks them with hadoctor's rules; `choices` lists the findings to
   accept.
 * `manifest` compares them with an earlier output folder, and `installed` with the files on a node.
-* `conversion/` converts an existing configuration to other formats."""
+* `conversion/` converts an existing configuration to other formats.
+* `export/` writes the files of a running cluster."""

@@ -45,7 +45,7 @@ def completed(line: str) -> list[str]:
         ("hadoctor diagnose --allow re", ["reload", "restart"]),
         ("hadoctor generate --transport ", ["knet", "udpu", "udp"]),
         ("hadoctor explain ocf:heartbeat:IPad", ["IPaddr", "IPaddr2"]),
-        ("hadoctor show ", ["facts", "config", "schema"]),
+        ("hadoctor show ", ["facts", "files", "config", "schema"]),
     ],
 )
 def test_it_offers(line: str, offered: list[str]) -> None:

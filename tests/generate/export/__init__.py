@@ -1,0 +1,1 @@
+"""The export of a cluster: `hadoctor show files`."""
