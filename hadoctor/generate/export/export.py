@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from hadoctor.collect.inputs.notations import recognise
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot
+from hadoctor.collect.inputs.templates.template_text import TemplateText
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
@@ -25,6 +26,7 @@ from hadoctor.generate.export.pacemaker_file import pacemaker_text
 from hadoctor.generate.export.result import DirectoryError, Export, ExportedFile
 from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.mask import MASK
 from hadoctor.phrase import listed
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
@@ -51,12 +53,22 @@ def export(nodes: Nodes, key: str, directory: Directory, chosen_name: str = "") 
     name, notation, old_cib = _pacemaker_file(directory, node, cluster, chosen_name)
     data, has_new_layout = pacemaker_text(cluster, key, notation, old_cib)
     previous = old_cib.file.source.data if old_cib else directory.read(name)
-    note = f"{directory.path_of(name)} was written anew, because its layout could not be kept"
-    return Export(
-        (conf_file, ExportedFile(name, data, previous)),
-        (note,) if has_new_layout else (),
-        (*gaps, *cib_gaps),
-    )
+    path = directory.path_of(name)
+    notes = list(_placeholder_notes(Source(path, data), notation))
+    if has_new_layout:
+        notes.append(f"{path} was written anew, because its layout could not be kept")
+    files = conf_file, ExportedFile(name, data, previous)
+    return Export(files, tuple(notes), (*gaps, *cib_gaps))
+
+
+def _placeholder_notes(source: Source, notation: str) -> Iterator[str]:
+    """Yields a note for each line with a value such as `{{ name }}`, which makes the file a template."""
+    words = TemplateText(source, notation, (), pasted=False).placeholder_words
+    for line in dict.fromkeys(source.line_number(word.start) for word in words):
+        yield (
+            f"{source.name}:{line}: a value looks like a placeholder, so 'hadoctor plan' will take the"
+            f" file for a template. Replace that value with {MASK}."
+        )
 
 
 def _pacemaker_file(

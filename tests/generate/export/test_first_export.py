@@ -75,6 +75,14 @@ def test_the_export_is_no_drift_and_passes_the_hook(site: Site, name: str) -> No
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def test_a_value_that_looks_like_a_placeholder(site: Site, name: str) -> None:
+    site.change("${HOME}", "{{ home }}")
+    done = site.export(name)
+    assert (done.returncode, f"out/{name}:" in done.stderr) == (0, True)
+    site.edit(name, "-x {{ home }}/abc", "******")
+    assert site.export(name).stderr == ""
+
+
 def test_what_crm_text_cannot_express(site: Site) -> None:
     site.change('"-x ${HOME}/abc"', '"two  blanks and \\&quot; a backslash"')
     done = site.export("cluster.crm")
