@@ -3,6 +3,7 @@
 import json
 import random
 import shutil
+import textwrap
 from hashlib import sha512
 from pathlib import Path
 
@@ -161,9 +162,26 @@ def test_the_report_says_which_node_differs(cli, write, form):
     done = cli(f"plan git --against facts --fail-on change --format {form}")
     out = done.out.replace("`", "")
     assert done.code == 1
-    assert "corosync.conf on n2:" in out
-    assert "totem.token: 9000 → 3000" in out
-    assert "dc-deadtime changes from '4s' to '5s'" in out
+    assert out.count("totem.token is 9000 on n2, and 3000 in git/corosync.conf:") == 1
+    assert out.count("dc-deadtime is 4s in the cluster, and 5s in git/cluster.crm:") == 1
+
+
+def test_a_setting_that_only_a_node_has_is_listed_once(cli, write):
+    write({"git/corosync.conf": CONF.replace("token: 3000", "").replace("debug: off", "")})
+    out = cli("plan git --against facts --fail-on change").out
+    assert "  logging.debug is 'off' on n1 and n2, and not set in the file\n" in out
+    assert out.count("totem.token is") == 1
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("option", ["", "--fail-on change"])
+def test_the_plan_for_one_timeout_fits_a_small_terminal(cli, write, option):
+    write({"git/cluster.crm": CRM.replace("timeout=30s", "timeout=45s")})
+    out = cli(f"plan git --against facts {option}").out.partition("\n\nTo apply the change")[0]
+    assert out.startswith("The cluster differs" if option else "1 edit")
+    assert (out.count("30s"), out.count("45s")) == (1, 1)
+    # Three more rows have the command that applies the change.
+    assert sum(len(textwrap.wrap(line, 80)) or 1 for line in out.splitlines()) <= 15 - 3
 
 
 CONF_EDITS = [

@@ -167,7 +167,7 @@ def test_on_the_production_site_with_pcs(lab: Lab) -> None:
         cluster["n1"].sh("pcs node standby node2", timeout=LIMIT, check=True)
         cluster["n2"].sh(f"sed -i 's/^totem {{/&\\n token: 9000/' {CONF}", check=True)
         mail = answers(cluster.desk, *as_cron)
-        assert "corosync.conf on node2:" in mail
+        assert "totem.token is 9000 on node2, and " in mail
         assert "will take node2 out of standby" in mail
         user.paste_below(APPLY, mail)
         assert answers(cluster.desk, *as_cron) == ""

@@ -10,11 +10,18 @@ import hadoctor
 from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeText
 from hadoctor.model.pacemaker.digests import parameter_digest
-from hadoctor.model.public.saved_cib import restored_cib, withheld_cib
+from hadoctor.model.public import parts_of
+from hadoctor.model.public.parts import with_stars
+from hadoctor.model.public.saved_cib import withheld_cib
+from hadoctor.model.versions.drift import add_missing_digests, cib_with_saved_values
+from hadoctor.model.versions.edits import changed_parts
+from hadoctor.model.versions.parts import config_objects
+from hadoctor.syntax.xml_output import render
 from tests.cli.conftest import cli
 from tests.cli.test_withheld_values import FIXTURES, LOG, Planter, failed_cib
 from tests.differential.scheduler import simulator
 from tests.generated import rounds
+from tests.scheduler.plan.test_drift import differences, model
 
 __all__ = ["cli"]
 
@@ -64,8 +71,48 @@ def test_the_digests_follow_the_values():
     saved = withheld_cib(cib)
     stand_in = saved.decode().partition('value="')[2].partition('"')[0]
     assert parameter_digest({"dsn": stand_in}).encode() in saved
-    assert restored_cib(saved, [("dsn", "MadeUp")]) == cib
-    assert restored_cib(saved, [("dsn", "another")]) == saved
+    cluster, other = (model(data.decode(), "cib") for data in (saved, cib.replace(b"Up", b"Down")))
+    assert cib_with_saved_values(cluster, model(cib.decode(), "cib")) == cib
+    assert cib_with_saved_values(cluster, other) == saved
+
+
+WITHHELD = [
+    "alert mail /bin/mail to {}@example.org to second@example.org",
+    'primitive p Dummy description="a {} & b"',
+    'primitive p Dummy op monitor interval=5s description="{}"',
+    'bundle b docker image=web options="--env A={}"',
+    "primitive p Dummy params own={}",
+]
+
+
+def as_xml(statement, value):
+    return render(model(statement.format(value)).configuration, 0)
+
+
+@pytest.mark.parametrize("statement", WITHHELD)
+def test_drift_and_prediction_agree_on_each_withheld_value(statement):
+    same, changed = as_xml(statement, "MadeUp"), as_xml(statement, "Varied")
+    saved = withheld_cib(same.encode())
+    assert b"MadeUp" not in saved
+    assert withheld_cib(saved) == saved
+    cluster = model(saved.decode(), "cib")
+    for text, is_same in ((same, True), (changed, False)):
+        wanted = model(text, "cib")
+        assert (not differences(cluster, wanted, is_unmasked=False)) is is_same
+        restored = model(cib_with_saved_values(cluster, wanted).decode(), "cib")
+        assert (not differences(restored, wanted)) is is_same
+
+
+@pytest.mark.parametrize("statement", WITHHELD[:3])
+def test_the_stars_of_an_earlier_version_are_no_difference(statement):
+    text = as_xml(statement, "MadeUp").encode()
+    cluster = model(with_stars(text, parts_of(text)).decode(), "cib")
+    wanted, live = model(text.decode(), "cib"), model(withheld_cib(text).decode(), "cib")
+    assert differences(cluster, wanted, is_unmasked=False) == []
+    assert differences(model(cib_with_saved_values(cluster, wanted).decode(), "cib"), wanted) == []
+    old, new = (config_objects(side.configuration) for side in (cluster, live))
+    add_missing_digests(old, new)
+    assert list(changed_parts(old, new)) == []
 
 
 @pytest.mark.parametrize("seed", range(rounds(3)))

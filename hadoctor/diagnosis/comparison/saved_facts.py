@@ -17,10 +17,12 @@ from hadoctor.facts.compared import Nature, SymptomTopic
 from hadoctor.facts.node.identity import Identity
 from hadoctor.hint import Comparison, FactDifference
 from hadoctor.host_name import short_name
+from hadoctor.model.cib.element_copies import deep_copy
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.public.saved_cib import withheld_cib
 from hadoctor.model.versions.descriptions import describe_edit
+from hadoctor.model.versions.drift import add_missing_digests
 from hadoctor.model.versions.edits import split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
 from hadoctor.phrase import listed
@@ -114,6 +116,7 @@ def _cib_differences(
     )
     if new is None or old is None:
         return
+    add_missing_digests(old, new)
     for parts in split_into_edits(old, new):
         if not all(part.name in _SET_BY_PACEMAKER for part in parts):
             text = f"CIB, {describe_edit(parts, old, new)}"
@@ -125,7 +128,7 @@ def _cib_differences(
 def _cib_objects(cib: bytes, targets: Targets) -> Objects | None:
     """Returns the objects in the configuration section of a CIB, or None if it cannot be read."""
     pacemaker = pacemaker_of(NodeText(CIB, cib), targets) if cib else None
-    return config_objects(pacemaker.configuration) if pacemaker else None
+    return config_objects(deep_copy(pacemaker.configuration)) if pacemaker else None
 
 
 def _describe_change(difference: ItemDifference) -> FactDifference:

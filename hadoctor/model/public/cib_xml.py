@@ -77,5 +77,10 @@ def _attribute_parts(
             yield from withheld(data, start, end)
 
 
+def is_schema_attribute(name: str) -> bool:
+    """Returns whether an XML attribute is public because it refers to an object or describes the CIB."""
+    return bool(_SCHEMA_ATTRIBUTE.fullmatch(name.encode(errors="replace")))
+
+
 def _is_public(attribute: bytes) -> bool:
     return bool(_SCHEMA_ATTRIBUTE.fullmatch(attribute)) or has_public_value(attribute.decode())

@@ -21,6 +21,8 @@ from hadoctor.model.public.parts import Part, with_stars
 
 _PAIR = re.compile(rb"<nvpair\b(?=[^<>]*\sname=\"([^\"]*)\")[^<>]*?\svalue=\"([^\"]*)\"")
 _COMPARED = re.compile(rb"<expression\b[^<>]*?\svalue=(\"[^\"]*|'[^']*)")
+_STARRED_ATTRIBUTE = re.compile(rb"\s[\w-]+=\"([^\"<*]*\*[^\"<]*)\"")
+_STARS = re.compile(rb"\*(?:[*\s]*\*)?")
 _STAND_IN = re.compile(rb"\*{3}[\da-f]{2}")
 _INTERPRETED = (
     rb"(?<![^\s,])(?:--)?(?:(?:port|config_file)=[\w/.-]+(?![^\s,])|(?:listen|bind)(?:[_-]address(?:es)?)?\b)|ldaps?://"
@@ -31,8 +33,7 @@ _DEFAULT_TIMEOUT_MS = 20000
 
 
 def withheld_cib(cib: bytes) -> bytes:
-    """Returns a CIB with stand-ins for the values of parameters that are withheld, and with stars for its
-    comments and descriptions."""
+    """Returns a CIB with stand-ins for the values that are withheld, and with stars for its comments."""
     # The scheduler needs the values with which rules compare an attribute.
     compared = {at for value in _COMPARED.finditer(cib) for at in range(*value.span(1))}
     hidden = [part for part in parts_of(cib) if not (part.is_public or part.start in compared)]
@@ -44,21 +45,18 @@ def withheld_cib(cib: bytes) -> bytes:
         for pair in _PAIR.finditer(cib)
         if starred[slice(*pair.span(2))] != pair[2]
     }
+    for attribute in _STARRED_ATTRIBUTE.finditer(starred):
+        value = cib[slice(*attribute.span(1))]
+        if attribute[1] != value and attribute.span(1) not in stand_ins:
+            mark = _mark(_text(value).encode(errors="replace"))
+            is_saved = _STAND_IN.search(value)
+            stand_ins[attribute.span(1)] = value if is_saved else _STARS.sub(mark, attribute[1])
     return _with_values(cib, starred, stand_ins) if hidden else cib
 
 
-def restored_cib(cib: bytes, settings: Iterable[tuple[str, str]]) -> bytes:
-    """Returns a saved CIB in which each stand-in for one of these names and values is that value again."""
-    if not _STAND_IN.search(cib):
-        return cib
-    addresses = _addresses(cib)
-    originals = {
-        (name.encode(), _stand_in(name, value, addresses)): escape(value).encode()
-        for name, value in settings
-    }
-    pairs = (pair for pair in _PAIR.finditer(cib) if _STAND_IN.search(pair[2]))
-    values = {pair.span(2): originals.get((pair[1], pair[2]), pair[2]) for pair in pairs}
-    return _with_values(cib, cib, values)
+def restored_cib(cib: bytes, values: Mapping[tuple[int, int], str]) -> bytes:
+    """Returns a saved CIB with these values in the place of the stand-ins at their ranges."""
+    return _with_values(cib, cib, {at: escape(value).encode() for at, value in values.items()})
 
 
 def _text(attribute: bytes) -> str:
@@ -67,6 +65,10 @@ def _text(attribute: bytes) -> str:
 
 def _addresses(cib: bytes) -> set[bytes]:
     return {pair[2] for pair in _PAIR.finditer(cib) if pair[1] == b"ip"}
+
+
+def _mark(value: bytes) -> bytes:
+    return b"***" + sha256(value).hexdigest()[:2].encode()
 
 
 def _stand_in(name: str, value: str, addresses: set[bytes]) -> bytes:
@@ -81,7 +83,7 @@ def _stand_in(name: str, value: str, addresses: set[bytes]) -> bytes:
                     hidden.append(Part(start, kept.start()))
                     start = kept.end()
             hidden.append(Part(start, part.end))
-    result, mark = data, b"***" + sha256(data).hexdigest()[:2].encode()
+    result, mark = data, _mark(data)
     for start, end, *_ in reversed(hidden):
         text = data[start:end]
         if text.strip(b" ,="):
@@ -94,7 +96,7 @@ def _with_values(old: bytes, text: bytes, values: Mapping[tuple[int, int], bytes
     """Returns `text` with new values at some ranges. The digests that matched in `old` still match."""
     chunks: list[bytes] = []
     position = 0
-    for (start, end), value in values.items():
+    for (start, end), value in sorted(values.items()):
         chunks += (text[position:start], value)
         position = end
     new = b"".join((*chunks, text[position:]))

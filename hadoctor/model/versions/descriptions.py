@@ -1,12 +1,12 @@
-"""Describes an edit of a Pacemaker configuration, and finds its place in the text."""
+"""Describes an edit of a Pacemaker configuration or a difference from a file, and finds its place."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
 from hadoctor.model.crm.object_kinds import KINDS
-from hadoctor.model.public.parameters import is_public_setting
+from hadoctor.model.versions.contrasts import Contrast, Contrasts
 from hadoctor.model.versions.edits import Parts
 from hadoctor.model.versions.parts import (
     HEAD,
@@ -24,12 +24,9 @@ from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
-from hadoctor.util.secret_names import is_secret_name
-from hadoctor.util.secrets import secret_places, value_has_secret
 
 _SECTION_TITLES = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
-_NVSET_TITLES = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
-_MAX_VALUE_LENGTH = 60
+_MAX_CONTRASTS = 3
 
 
 def describe_edit(parts: Parts, old: Objects, new: Objects) -> str:
@@ -46,6 +43,60 @@ def place_of_edit(
     main = _main_parts(parts, new)
     at = next((places[part] for part in main if part in places), None)
     return original_span(at or _place_of_part(main[0], old, new))
+
+
+def describe_differences(
+    part: ObjectPart,
+    old: Objects,
+    new: Objects,
+    contrasts: Contrasts,
+    wanted_side: Callable[[Span | None], str],
+) -> Iterator[tuple[str, Span]]:
+    """Yields a sentence and a place for each way in which a part differs between the cluster (`old`) and
+    the wanted configuration. `wanted_side` names the latter, at a place in it if there is one."""
+    key, at = part.key, place_of_edit((part,), old, new, {})
+    if key not in new:
+        article = "the " if key.name else ""
+        yield f"Only the cluster has {article}{_describe_object(key, old[key])}", at
+    elif key not in old:
+        name, verb = _describe_object(key, new[key]), "is" if key.name else "are"
+        yield f"The {name} {verb} missing in the cluster, and defined {wanted_side(at)}", at
+    elif not part.tag:
+        before, after = (_keyword(side[key]) for side in (old, new))
+        yield f"{key.name}: the kind is {before} in the cluster, and {after} {wanted_side(at)}", at
+    else:
+        subject = key.name if key.section == "resources" else _describe_object(key, new[key])
+        for contrast in _contrasts(part, old, new, contrasts):
+            # A section has no line of its own.
+            has_line = bool(key.name) or contrast.element is not new[key]
+            place = original_span(contrast.element.span) if has_line else at
+            sides = _both_sides(contrast, wanted_side(place if has_line else None))
+            yield f"{subject}: {sides}", place
+
+
+def _contrasts(
+    part: ObjectPart, old: Objects, new: Objects, contrasts: Contrasts
+) -> list[Contrast]:
+    found = contrasts.of_part(part, old[part.key], new[part.key])
+    return found or [Contrast("the definition", "", "", new[part.key])]
+
+
+def _both_sides(contrast: Contrast, wanted_side: str) -> str:
+    what, before, after, _, is_element = contrast
+    if before == after == "":
+        return f"{what} differs from the one {wanted_side}"
+    absent, present = ("missing", "defined") if is_element else ("not set", "set")
+    actual, wanted = (absent if value is None else value or present for value in (before, after))
+    return f"{what} is {actual} in the cluster, and {wanted} {wanted_side}"
+
+
+def _as_change(contrast: Contrast) -> str:
+    what, before, after, _, is_element = contrast
+    if after is None:
+        return f"{what} is removed"
+    if before is None:
+        return f"{what} is added" if is_element else f"{what} is set{after and f' to {after}'}"
+    return f"{what} changes from {before} to {after}" if after else f"{what} changes"
 
 
 def _main_parts(parts: Parts, new: Objects) -> list[ObjectPart]:
@@ -70,7 +121,11 @@ def _place_of_part(part: ObjectPart, old: Objects, new: Objects) -> Span:
 def _describe_object(key: ObjectKey, element: Element) -> str:
     if not key.name:
         return _SECTION_TITLES.get(key.section, key.section)
-    return f"{KINDS[element.tag].keyword if element.tag in KINDS else element.tag} '{key.name}'"
+    return f"{_keyword(element)} '{key.name}'"
+
+
+def _keyword(element: Element) -> str:
+    return KINDS[element.tag].keyword if element.tag in KINDS else element.tag
 
 
 def _describe_part(part: ObjectPart, old: Objects, new: Objects) -> str:
@@ -83,30 +138,25 @@ def _describe_part(part: ObjectPart, old: Objects, new: Objects) -> str:
     if not tag:
         return f"{_describe_object(key, before)} replaced by {_describe_object(key, after)}"
     subject = f"'{key.name}'" if key.section == "resources" else _describe_object(key, after)
-    if name:
-        nvpairs = ((nvpairs_by_name(element, tag) or {}).get(name) for element in (before, after))
-        values = (pair.get("value") if pair else None for pair in nvpairs)
-        return f"{subject}: {_describe_value(name, *values)}"
+    if name and _is_set_over_mask(part, before, after):
+        return f"{subject}: {name} is set (its current value is masked)"
     if tag == MEMBERS:
         return (
             f"{_describe_object(key, after)}:"
             f" {', '.join(_describe_members(member_ids(before), member_ids(after)))}"
         )
-    if tag == OPERATIONS:
-        # The dictionaries serve as ordered sets; their values are not used.
-        names = {
-            op.get("name") or "": 0
-            for op in (*_extra_operations(after, before), *_extra_operations(before, after))
-        }
-        return f"{subject}: operation {listed(names)} changes"
-    if tag != HEAD:
-        return f"{subject}: {_NVSET_TITLES.get(tag, 'settings')} change"
-    names = dict.fromkeys((*before.attributes, *after.attributes), 0)
-    changed_names = [name for name in names if name != "id" and before.get(name) != after.get(name)]
-    changes = ", ".join(
-        _describe_value(name, before.get(name), after.get(name)) for name in changed_names
+    changes = list(map(_as_change, _contrasts(part, old, new, Contrasts({}))))
+    more = f", and {len(changes) - _MAX_CONTRASTS} more" if changes[_MAX_CONTRASTS:] else ""
+    return f"{subject}: {', '.join(changes[:_MAX_CONTRASTS])}{more}"
+
+
+def _is_set_over_mask(part: ObjectPart, old: Element, new: Element) -> bool:
+    before, after = (
+        (nvpairs_by_name(owner, part.tag) or {}).get(part.name) for owner in (old, new)
     )
-    return f"{subject}: {changes}" if changes else f"{_describe_object(key, after)} changes"
+    if before is None or after is None:
+        return False
+    return is_masked(before.get("value")) and not is_masked(after.get("value"))
 
 
 def _extra_operations(element: Element, other_version: Element) -> Iterator[Element]:
@@ -131,26 +181,6 @@ def _describe_members(before: list[str], after: list[str]) -> Iterator[str]:
         yield "new order of members"
 
 
-def _describe_value(name: str, before: str | None, after: str | None) -> str:
-    """Returns a description of a changed value, without revealing a secret."""
-    if after is None:
-        return f"{name} is removed"
-    if is_masked(before) and not is_masked(after):
-        return f"{name} is set (its current value is masked)"
-    settings = f"{name}={before or ''}\n{name}={after}".encode("utf-8", "replace")
-    is_withheld = not all(is_public_setting(name, value) for value in (before or "", after))
-    is_secret = is_secret_name(name.encode()) or secret_places(settings)
-    if is_secret or is_withheld or value_has_secret(before or "") or value_has_secret(after):
-        return f"{name} is set" if before is None else f"{name} changes"
-    if before is None:
-        return f"{name} is set to {_quote_shortened(after)}"
-    return f"{name} changes from {_quote_shortened(before)} to {_quote_shortened(after)}"
-
-
 def is_masked(value: str | None) -> bool:
     """Returns whether a tool has replaced a secret, as `crm configure show` and support bundles do."""
     return bool(re.fullmatch(r"\*{3,}|\*[A-Z ]+\*", value or ""))
-
-
-def _quote_shortened(value: str) -> str:
-    return f"'{value}'" if len(value) <= _MAX_VALUE_LENGTH else f"'{value[:_MAX_VALUE_LENGTH]}…'"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import re
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
@@ -9,15 +10,19 @@ from glob import escape
 from hashlib import sha256
 from typing import NamedTuple
 
-from hadoctor.model.cib.element_copies import copy_without_children
+from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.implied_levels import with_cluster_levels
 from hadoctor.model.crm.object_kinds import RESOURCES
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.public.parameters import is_public_setting
-from hadoctor.model.versions.descriptions import describe_edit, place_of_edit
+from hadoctor.model.public.parts import stars
+from hadoctor.model.public.saved_cib import restored_cib
+from hadoctor.model.versions.contrasts import Contrasts
+from hadoctor.model.versions.descriptions import describe_differences
 from hadoctor.model.versions.edits import changed_parts
 from hadoctor.model.versions.normal_form import normalize, resolved_copy
 from hadoctor.model.versions.parts import (
+    NVSET_TAGS,
     SETTINGS_SECTIONS,
     ObjectPart,
     Objects,
@@ -27,6 +32,7 @@ from hadoctor.model.versions.parts import (
 from hadoctor.model.versions.pcs_gaps import remove_unshown
 from hadoctor.model.versions.records import remove_cluster_records
 from hadoctor.source import Span
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element, Value
 from hadoctor.util.secret_names import is_secret_name
 from hadoctor.util.secrets import value_has_secret
@@ -37,9 +43,10 @@ digest of a stand-in, see `public/saved_cib.py`."""
 
 
 class CibDifference(NamedTuple):
-    """An edit that would make the cluster match the file."""
+    """A way in which the cluster differs from the file. Several may concern the same part."""
 
     text: str
+    """A sentence with both sides, which includes the place in the file."""
     at: Span
     is_removal: bool
     """Whether the file merely lacks an object, a property or a default of the cluster."""
@@ -54,9 +61,12 @@ class CibComparison(NamedTuple):
     """The parts of the cluster that the file's notation cannot show."""
 
 
-def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> CibComparison:
+def compare_cib(
+    cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool, wanted_side: str = ""
+) -> CibComparison:
     """Returns how a cluster differs from the wanted configuration. If its CIB `is_unmasked`, stars in
-    its values are what the cluster really has."""
+    its values are what the cluster really has. `wanted_side` replaces words such as `in cluster.crm:12`
+    in the texts."""
     cluster, wanted = with_cluster_levels(cluster, wanted), with_cluster_levels(wanted, cluster)
     # The crm shell prints some references without the ID of their target, which the cluster still has.
     sides = [
@@ -66,7 +76,8 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> 
         remove_cluster_records(side, cluster, wanted.configuration)
     hidden = remove_unshown(*sides) if wanted.notation == "pcs-config" else ()
     _add_implied_nodes(*sides)
-    masked = tuple(_equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_unmasked))
+    masked = _equate_masked(config_objects(sides[0]), config_objects(sides[1]), is_unmasked)
+    contrasts = Contrasts({part: _snapshot(part) for side in sides for part in side.walk()})
     for side in sides:
         normalize(side, cluster.target)
         # The crm shell prints the sets of properties and defaults in the order of their IDs.
@@ -74,16 +85,24 @@ def compare_cib(cluster: Pacemaker, wanted: Pacemaker, *, is_unmasked: bool) -> 
             for section in side.all(*SETTINGS_SECTIONS):
                 section.children.sort(key=lambda nvset: nvset.id)
     old, new = map(config_objects, sides)
+    file = original_span(wanted.source.span(0, 0)).source.name
+
+    def name_of_side(at: Span | None) -> str:
+        return wanted_side or (f"in {at.source.name}:{at.line}" if at else f"in {file}")
+
     differences = (
-        CibDifference(
-            describe_edit((part,), old, new),
-            place_of_edit((part,), old, new, {}),
-            _is_removal(part, new),
-            part,
-        )
+        CibDifference(text, at, _is_removal(part, new), part)
         for part in changed_parts(old, new)
+        for text, at in describe_differences(part, old, new, contrasts, name_of_side)
     )
     return CibComparison(tuple(differences), masked, hidden)
+
+
+def _snapshot(element: Element) -> Element:
+    """Returns a copy that keeps the attributes and the pairs that an element has now."""
+    copy = copy_without_children(element)
+    copy.children = [deep_copy(nvset) for nvset in element.all(*NVSET_TAGS)]
+    return copy
 
 
 def _add_implied_nodes(cluster: Element, wanted: Element) -> None:
@@ -104,17 +123,69 @@ def _add_implied_nodes(cluster: Element, wanted: Element) -> None:
         ]
 
 
-def _equate_masked(old: Objects, new: Objects, is_unmasked: bool) -> Iterator[str]:
-    """Gives each masked value and its counterpart the same text, and yields their names."""
+class _MaskedValue(NamedTuple):
+    """An attribute that is masked in the cluster or in the file, and may be equal in both."""
+
+    title: str
+    attribute: str
+    actual: Element
+    wanted: Element
+
+
+def _masked_values(old: Objects, new: Objects, is_unmasked: bool) -> Iterator[_MaskedValue]:
     for key in (key for key in old if key in new):
         counterparts = _values_by_name(new[key])
         for (tag, name, attribute), elements in _values_by_name(old[key]).items():
-            for pair in zip(elements, counterparts.get((tag, name, attribute), ()), strict=False):
-                actual, wanted = (element.get(attribute) or "" for element in pair)
-                if may_be_equal(name or attribute, actual, wanted, is_unmasked=is_unmasked):
-                    for element in pair:
-                        element.attributes[attribute] = Value("***")
-                    yield f"{name or attribute} of '{key.name or key.section}'"
+            title, others = name or attribute, counterparts.get((tag, name, attribute), [])
+            for number, actual in enumerate(elements):
+                text = actual.get(attribute) or ""
+                # A digest also finds its value at another position, for example among recipients.
+                for wanted in (*others[number : number + 1], *(others if _digests(text) else ())):
+                    value = wanted.get(attribute) or ""
+                    if may_be_equal(title, text, value, is_unmasked=is_unmasked):
+                        owner = key.name or key.section
+                        yield _MaskedValue(f"{title} of '{owner}'", attribute, actual, wanted)
+                        break
+
+
+def _equate_masked(old: Objects, new: Objects, is_unmasked: bool) -> tuple[str, ...]:
+    """Gives each masked value and its counterpart the same text, and returns their names."""
+    masked = list(_masked_values(old, new, is_unmasked))
+    for _, attribute, actual, wanted in masked:
+        # The digest keeps different values apart.
+        texts = (element.get(attribute) or "" for element in (actual, wanted))
+        text = next(filter(_digests, texts), "***")
+        actual.attributes[attribute] = wanted.attributes[attribute] = Value(text)
+    return tuple(dict.fromkeys(value.title for value in masked))
+
+
+def add_missing_digests(saved: Objects, live: Objects) -> None:
+    """Gives the values for which facts of version 0.11 or earlier have only stars the stand-ins of the live
+    CIB, as they cannot be compared."""
+    for key in saved.keys() & live.keys():
+        counterparts = _values_by_name(live[key])
+        for (tag, name, attribute), elements in _values_by_name(saved[key]).items():
+            for old, new in zip(
+                elements, counterparts.get((tag, name, attribute), ()), strict=False
+            ):
+                before, after = old.get(attribute) or "", new.get(attribute) or ""
+                if tag != "nvpair" and "*" in before and not _digests(before) and _digests(after):
+                    old.attributes[attribute] = Value(after)
+
+
+def cib_with_saved_values(cluster: Pacemaker, wanted: Pacemaker) -> bytes:
+    """Returns the CIB of saved facts, with each withheld value that is no drift taken from the file."""
+    if cluster.notation != "cib" or b"***" not in cluster.source.data:
+        return cluster.source.data
+    old, new = (config_objects(model.configuration) for model in (cluster, wanted))
+    values = {}
+    for _, attribute, actual, counterpart in _masked_values(old, new, is_unmasked=False):
+        saved, text = actual.attributes[attribute], counterpart.get(attribute) or ""
+        # Without a digest, the value may have changed. That matters if it can restart a resource.
+        is_inert = attribute == "description" or actual.tag == "recipient"
+        if saved.is_in_text and not has_mask(text) and (is_inert or _digests(saved.text)):
+            values[saved.start, saved.end] = text
+    return restored_cib(cluster.source.data, values)
 
 
 def _values_by_name(owner: Element) -> dict[tuple[str, str, str], list[Element]]:
@@ -140,16 +211,23 @@ def may_be_equal(name: str, actual: str, wanted: str, *, is_unmasked: bool) -> b
         return True
     # A node gives each character of a secret one star, so a short secret has too few for `_MASK`.
     is_short_secret = actual in ("*", "**") and is_secret_name(name.encode(errors="replace"))
-    return not is_unmasked and (is_short_secret or _fits(actual, wanted))
+    # So did earlier versions for each word of a description, in saved facts.
+    is_starred = not is_public_setting(name, wanted) and actual.encode(errors="replace") in (
+        stars(text.encode(errors="replace")) for text in (wanted, html.escape(wanted))
+    )
+    return not is_unmasked and (is_short_secret or is_starred or _fits(actual, wanted))
 
 
 def has_mask(value: str) -> bool:
     return _MASK.search(value) is not None
 
 
+def _digests(value: str) -> set[str]:
+    return set(filter(None, _MASK.findall(value))) if "*" in value else set()
+
+
 def _fits(masked: str, value: str) -> bool:
-    texts = _MASK.split(masked)
-    digests = set(filter(None, texts[1::2]))
+    texts, digests = _MASK.split(masked), _digests(masked)
     if not texts[1:] or not fnmatchcase(value, "*".join(map(escape, texts[::2]))):
         return False
     # A password in a value is masked before the digest is taken.

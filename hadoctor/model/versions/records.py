@@ -129,17 +129,6 @@ def find_records(
                 yield ClusterRecord(resource, section, location)
 
 
-def cluster_records(
-    configuration: Element, cluster: Pacemaker
-) -> dict[tuple[str, str], tuple[Element, Element]]:
-    """Returns the parent and the element of each record except utilization, by its node and its name."""
-    return {
-        (key.name if key.section == "nodes" else "", part.get("name") or part.id): (parent, part)
-        for key, parent, part in find_records(configuration, cluster)
-        if parent.tag != "utilization"
-    }
-
-
 def remove_cluster_records(
     configuration: Element, cluster: Pacemaker, wanted: Element | None = None
 ) -> None:

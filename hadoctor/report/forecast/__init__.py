@@ -6,7 +6,7 @@ by name, and all provide `lines`, `document` and `markdown`. So does `apply`, fo
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from importlib import import_module
 from types import ModuleType
 from typing import TextIO
@@ -17,7 +17,7 @@ from hadoctor.report import terminal
 from hadoctor.report.forecast import apply
 from hadoctor.report.forecast.markdown import code_span
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.scheduler.plan import Failure, Forecast
+from hadoctor.scheduler.plan import Failure, Forecast, ForecastPart
 from hadoctor.source import Span
 from hadoctor.util.formats import PLAN
 
@@ -27,10 +27,11 @@ def write_text(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool
 
 
 def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
-    for number, (program, part) in enumerate(forecast.parts.items()):
+    parts = _shown_parts(forecast, verbose)
+    for number, (program, part) in enumerate(parts.items()):
         if number:
             yield []
-        yield from _formatter_module(program).lines(part, verbose)
+        yield from _formatter_module(program).lines(part, verbose, **_options(program, parts))
     for title, findings in _findings(forecast, infos=verbose):
         yield from ([], [("plain", f"{title}:")])
         for reported in findings:
@@ -45,6 +46,22 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
     for sentence in _failure_sentences(forecast, printable):
         yield from ([], [HANG, ("error", sentence)])
     yield from apply.lines(forecast.apply)
+
+
+def _shown_parts(forecast: Forecast, verbose: bool) -> dict[str, ForecastPart]:
+    """Returns the parts in the order of a report. An unchanged corosync.conf must not push down the summary
+    of another part, so it is only listed with -v, at the end."""
+    parts = dict(forecast.parts)
+    plan = parts.get("corosync")
+    if plan and len(parts) > 1 and not _formatter_module("corosync").has_news(plan):
+        del parts["corosync"]
+        if verbose:
+            parts["corosync"] = plan
+    return parts
+
+
+def _options(program: str, parts: Collection[str]) -> dict[str, bool]:
+    return {"after_drift": True} if program == "pacemaker" and "drift" in parts else {}
 
 
 def _failure_sentences(forecast: Forecast, quote: Callable[[str], str]) -> Iterator[str]:
@@ -110,8 +127,9 @@ def write_markdown(forecast: Forecast, stream: TextIO) -> None:
     lines = [
         f"### Plan for {code_span(forecast.change)} against {code_span(forecast.compared_with)}"
     ]
-    for program, part in forecast.parts.items():
-        lines += "", *_formatter_module(program).markdown(part)
+    parts = _shown_parts(forecast, verbose=True)
+    for program, part in parts.items():
+        lines += "", *_formatter_module(program).markdown(part, **_options(program, parts))
     for title, findings in _findings(forecast, infos=False):
         lines += "", f"{title.capitalize()}:", ""
         for reported in findings:

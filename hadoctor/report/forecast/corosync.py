@@ -92,7 +92,15 @@ RELOAD_FAILS = "corosync will reject a reload with this edit, and will not apply
 MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edit needs no action"
 
 
+def has_news(plan: CorosyncPlan) -> bool:
+    """Returns whether there is more to say than that nothing will change."""
+    return bool(plan.edits or plan.steps or plan.notes or plan.rejected or plan.unknown)
+
+
 def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
+    for sentence in _summary(plan, for_terminal):
+        yield [HANG, ("path", sentence)]
+    yield []
     yield [("path", "corosync.conf"), ("dim", _describe_baseline(plan))]
     # Index 1 of an entry of NEEDS is its label, and index 2 its summary.
     width = max((len(NEEDS[edit.required_action][1]) for edit in plan.edits), default=0)
@@ -111,9 +119,6 @@ def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
         yield []
     for note in plan.notes:
         yield [("note", "  note: "), HANG, ("", _format_note(note, for_terminal))]
-    yield []
-    for sentence in _summary(plan, for_terminal):
-        yield [HANG, ("path", sentence)]
 
 
 def markdown(plan: CorosyncPlan) -> Iterator[str]:
@@ -208,12 +213,38 @@ def _location(edit: CorosyncChange) -> str:
     return name if name == RUNNING_SOURCE or not at.end else f"{name}:{at.line}"
 
 
+def _key_name(edit: CorosyncChange, quote: Quote) -> str:
+    if edit.node:
+        return f"{quote(edit.key.removeprefix(f'{NODE_PATH}.'))} of {quote(edit.node)}"
+    return quote(edit.key)
+
+
+def describe_difference(edit: CorosyncChange, where: str, quote: Quote) -> str:
+    """Returns a sentence with both sides. `where` names the cluster's side, such as `on n2`."""
+    in_file = f"in {quote(_location(edit))}" if edit.new else "in the file"
+    if edit.key == NODE_PATH:
+        actual, wanted = ("missing", "listed") if edit.new else ("listed", "missing")
+        return f"node {quote(edit.node)} is {actual} {where}, and {wanted} {in_file}"
+    key, values = _key_name(edit, quote), [_masked_value(entry) for entry in (edit.old, edit.new)]
+    is_hidden = any(value and ("***" in value or not value.strip("* ")) for value in values)
+    is_hidden = is_hidden or edit.key == "totem.key"
+    if is_hidden and edit.old and edit.new:
+        return f"{key} {where} differs from the one {in_file}"
+    actual, wanted = (
+        "not set" if value is None else "set" if is_hidden else _quoted(value, quote)
+        for value in values
+    )
+    return f"{key} is {actual} {where}, and {wanted} {in_file}"
+
+
+def _quoted(value: str, quote: Quote) -> str:
+    return quote(value) if value.isdecimal() else f"'{quote(value)}'"
+
+
 def describe_edit(edit: CorosyncChange, quote: Quote) -> str:
     if edit.key == NODE_PATH:
         return f"node {quote(edit.node)} is {'added' if edit.new else 'removed'}"
-    key = quote(edit.key)
-    if edit.node:
-        key = f"{quote(edit.key.removeprefix(f'{NODE_PATH}.'))} of {quote(edit.node)}"
+    key = _key_name(edit, quote)
     old, new = (
         "not set" if value is None else quote(value)
         for value in map(_masked_value, (edit.old, edit.new))

@@ -3,49 +3,85 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.reload import CorosyncChange
 from hadoctor.phrase import listed
-from hadoctor.report.forecast import format_location, location_object
-from hadoctor.report.forecast.corosync import Quote, describe_edit, for_markdown, for_terminal
-from hadoctor.report.forecast.markdown import code_span
+from hadoctor.report.forecast import location_object
+from hadoctor.report.forecast.corosync import (
+    Quote,
+    describe_difference,
+    describe_edit,
+    for_markdown,
+    for_terminal,
+)
 from hadoctor.report.masking import masked
-from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.text import HANG, Piece
 from hadoctor.scheduler.plan import PlanOutcome
-from hadoctor.scheduler.plan.drift import Drift, Layer, NotCompared
+from hadoctor.scheduler.plan.drift import Drift, DriftDifference, Layer, NotCompared
+from hadoctor.scheduler.plan.pacemaker import PredictionNote
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
 MAX_SHOWN = 20
 """The maximum number of lines in each list without -v."""
 _TITLES = {Layer.CIB: "the CIB", Layer.CONF: "corosync.conf", Layer.DAEMON: "the running corosync"}
-_Row = tuple[str, Span | None]
+
+
+class _Row(NamedTuple):
+    layer: Layer
+    nodes: tuple[str, ...]
+    text: str
+    at: Span | None
 
 
 def _headline(drift: Drift) -> Piece:
     if drift.differences:
-        return (
-            "error",
-            "The cluster differs from the files. To match the files, it needs these edits.",
-        )
+        return "error", "The cluster differs from the files."
     if drift.outcome is PlanOutcome.INCOMPLETE:
         return "error", "No difference was found, but not everything was compared."
     return "good", "The cluster matches the files."
 
 
-def _groups(drift: Drift, quote: Quote) -> dict[tuple[Layer, tuple[str, ...]], list[_Row]]:
-    """Returns the differences by where they are. Nodes with the same difference share a row."""
-    by_text: dict[tuple[Layer, str], tuple[Span | None, dict[str, None]]] = {}
-    for layer, node, edit in drift.differences:
+def _rows(differences: Iterable[DriftDifference], quote: Quote) -> list[_Row]:
+    """Returns a row for each difference. Nodes with the same difference share it."""
+    groups: dict[tuple[Layer, str], tuple[CorosyncChange | PredictionNote, dict[str, None]]] = {}
+    for layer, node, edit in differences:
+        groups.setdefault((layer, _identity(edit)), (edit, {}))[1][node] = None
+    rows = []
+    for (layer, _), (edit, names) in groups.items():
+        nodes = tuple(filter(None, names))
         if isinstance(edit, CorosyncChange):
-            text, at = describe_edit(edit, quote), original_span(edit.at) if edit.new else None
+            where = _on(nodes, quote) or "in the cluster"
+            if layer is Layer.DAEMON:
+                where = f"in {_title(layer, nodes, quote)}"
+            text = describe_difference(edit, where, quote)
+            rows.append(_Row(layer, nodes, text, original_span(edit.at) if edit.new else None))
         else:
-            text, at = quote(edit.text), edit.at
-        by_text.setdefault((layer, text), (at, {}))[1][node] = None
-    groups: dict[tuple[Layer, tuple[str, ...]], list[_Row]] = {}
-    for (layer, text), (at, nodes) in by_text.items():
-        groups.setdefault((layer, tuple(filter(None, nodes))), []).append((text, at))
-    return groups
+            rows.append(_Row(layer, nodes, quote(edit.text), edit.at))
+    return rows
+
+
+def _identity(edit: CorosyncChange | PredictionNote) -> str:
+    return describe_edit(edit, masked) if isinstance(edit, CorosyncChange) else edit.text
+
+
+def _sentences(drift: Drift, quote: Quote) -> Iterator[str]:
+    """Yields each difference once. It is no news that corosync runs with what its own file says."""
+    in_files = {
+        (node, _identity(edit)) for layer, node, edit in drift.differences if layer is Layer.CONF
+    }
+    differences = [
+        entry
+        for entry in drift.differences
+        if entry.layer is not Layer.DAEMON or (entry.node, _identity(entry.edit)) not in in_files
+    ]
+    notes = [entry for entry in differences if isinstance(entry.edit, PredictionNote)]
+    edits = (entry for entry in differences if isinstance(entry.edit, CorosyncChange))
+    yield from (row.text for row in _rows(edits, quote))
+    everywhere = Layer.CIB, tuple(_compared(drift).get(Layer.CIB, ()))
+    for layer, nodes, text, _ in _rows(notes, quote):
+        yield text if (layer, nodes) == everywhere else f"{_title(layer, nodes, quote)}: {text}"
 
 
 def _compared(drift: Drift) -> dict[Layer, list[str]]:
@@ -55,9 +91,13 @@ def _compared(drift: Drift) -> dict[Layer, list[str]]:
     }
 
 
-def _title(layer: Layer, nodes: Iterable[str], quote: Quote) -> str:
+def _on(nodes: Iterable[str], quote: Quote) -> str:
     names = list(map(quote, nodes))
-    return _TITLES[layer] + (f" on {listed(names, len(names))}" if names else "")
+    return f"on {listed(names, len(names))}" if names else ""
+
+
+def _title(layer: Layer, nodes: Iterable[str], quote: Quote) -> str:
+    return f"{_TITLES[layer]} {_on(nodes, quote)}".rstrip()
 
 
 def _gaps(drift: Drift) -> list[NotCompared]:
@@ -75,21 +115,12 @@ def lines(drift: Drift, verbose: bool) -> Iterator[list[Piece]]:
         return [*rows[:MAX_SHOWN], [("dim", f"  and {len(rows) - MAX_SHOWN} more (-v shows them)")]]
 
     yield [HANG, _headline(drift)]
-    for (layer, nodes), rows in _groups(drift, for_terminal).items():
-        yield from ([], [("path", f"{_title(layer, nodes, for_terminal)}:")])
-        yield from shortened(
-            [
-                [
-                    ("", "  "),
-                    HANG,
-                    ("", text),
-                    ("dim", printable(f"  {format_location(at)}" if at else "")),
-                ]
-                for text, at in rows
-            ]
-        )
-    yield []
-    for layer, names in _compared(drift).items():
+    yield from shortened([[("", "  "), HANG, ("", row)] for row in _sentences(drift, for_terminal)])
+    # The evidence matters most if nothing was found.
+    evidence = _compared(drift) if verbose or not drift.differences else {}
+    if evidence or drift.not_compared:
+        yield []
+    for layer, names in evidence.items():
         yield [("dim", f"compared: {_title(layer, names, for_terminal)}")]
     yield from shortened(
         [
@@ -105,10 +136,8 @@ def lines(drift: Drift, verbose: bool) -> Iterator[list[Piece]]:
 
 def markdown(drift: Drift) -> Iterator[str]:
     yield f"**{_headline(drift)[1]}**"
-    for (layer, nodes), rows in _groups(drift, for_markdown).items():
-        yield from ("", f"In {_title(layer, nodes, for_markdown)}:", "")
-        for text, at in rows:
-            yield f"* {code_span(format_location(at))} {text}" if at else f"* {text}"
+    if drift.differences:
+        yield from ("", *(f"* {sentence}" for sentence in _sentences(drift, for_markdown)))
     yield from ("", "Notes:", "")
     for layer, names in _compared(drift).items():
         yield f"* compared: {_title(layer, names, for_markdown)}"
@@ -119,8 +148,7 @@ def document(drift: Drift) -> dict[str, object]:
     return {
         "differences": [
             {"in": layer.value, "nodes": list(nodes), "message": text, **location_object(at)}
-            for (layer, nodes), rows in _groups(drift, masked).items()
-            for text, at in rows
+            for layer, nodes, text, at in _rows(drift.differences, masked)
         ],
         "compared": [
             {"in": layer.value, "nodes": nodes} for layer, nodes in _compared(drift).items()

@@ -173,7 +173,11 @@ def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:
         yield from (f"assumes: {text}" for text in ("all actions succeed", *prediction.assumed))
 
 
-def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece]]:
+def lines(
+    prediction: PacemakerPrediction, verbose: bool, *, after_drift: bool = False
+) -> Iterator[list[Piece]]:
+    """Yields the lines for the terminal. With `after_drift`, the differences have been listed, so only the
+    edits that cause an action are repeated."""
     limit = _NO_LIMIT if verbose else MAX_SHOWN
     yield [HANG, _headline(prediction)]
     for number, (style, label, note) in enumerate(_notes(prediction)):
@@ -196,7 +200,7 @@ def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece
             for cause in prediction.effects_after_maintenance.causes
             for line in _cause_lines(cause, limit)
         )
-    harmless = _harmless_edits(prediction)
+    harmless = [] if after_drift else _harmless_edits(prediction)
     if harmless:
         yield from ([], [("good", f"{_harmless_heading(prediction)}:")])
         yield from (_edit_line(edit, "  ") for edit in harmless[:limit])
@@ -234,7 +238,9 @@ def _harmless_heading(prediction: PacemakerPrediction) -> str:
 def _edit_line(edit: ConfigurationEdit, indent: str = "") -> list[Piece]:
     return [
         ("path", indent + printable(format_location(edit.at))),
-        ("plain", f"  {printable(edit.text)}"),
+        ("plain", "  "),
+        HANG,
+        ("plain", printable(edit.text)),
     ]
 
 
@@ -259,7 +265,7 @@ def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
         ]
 
 
-def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
+def markdown(prediction: PacemakerPrediction, *, after_drift: bool = False) -> Iterator[str]:
     yield from (f"**Pacemaker: {_headline(prediction)[1]}**", "")
     for _, label, note in _notes(prediction):
         yield (
@@ -275,7 +281,7 @@ def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
             yield from ("", title, "") if title else ("",)
             cells = (row for cause in group for row in _cells(cause))
             yield from table(("edit", "action", "resources", "where", "through"), cells)
-    if harmless := _harmless_edits(prediction):
+    if not after_drift and (harmless := _harmless_edits(prediction)):
         yield from ("", f"{_harmless_heading(prediction).capitalize()}:", "")
         yield from (
             f"* {code_span(format_location(edit.at))} {code_span(edit.text)}" for edit in harmless

@@ -58,9 +58,9 @@ def test_inputs_continue_where_the_backups_end(store):
         (change.time - T, change.text, *change.details)
         for change in cib.cib_changes(cib.read_versions(Machine(), 0), None)
     ] == [
-        (2, "the CIB was changed by alice", "'db': port changes from '80' to '81'"),
-        (5, "the CIB was changed, last by alice", "'db': port changes from '81' to '82'"),
-        (200, "the CIB was changed by alice", "'db': port changes from '82' to '83'"),
+        (2, "the CIB was changed by alice", "'db': port changes from 80 to 81"),
+        (5, "the CIB was changed, last by alice", "'db': port changes from 81 to 82"),
+        (200, "the CIB was changed by alice", "'db': port changes from 82 to 83"),
     ]
 
 

@@ -44,7 +44,7 @@ def test_each_action_has_the_line_that_causes_it(plan):
     done = plan(new)
     assert done.causes == [([3], SITE), ([13], ["move fence n2 n1"])]
     (harmless,) = done.pacemaker["commits"][0]["harmless"]
-    assert harmless["message"] == "'ip': operation monitor changes"
+    assert harmless["message"] == "'ip': the monitor's interval changes from 10s to 20s"
 
 
 def test_a_reloadable_parameter_disturbs_nothing(plan):

@@ -171,6 +171,86 @@ def test_node_attributes_count_even_if_the_file_lists_no_nodes(attributes, is_dr
     assert bool(differences(cluster, model(resources))) is is_drift
 
 
+def test_each_difference_shows_both_sides():
+    cluster, wanted = (
+        model((FIXTURES / "drift" / name).read_text()) for name in ("live.crm", "cluster.crm")
+    )
+    assert sorted(differences(cluster, wanted)) == [
+        "colocation 'together': with-rsc is 'fs' in the cluster, and 'vip' in file:9",
+        "fs: the stop operation's timeout is 20s in the cluster, and 120s in file:4",
+        "location 'connected': the rule's boolean-op is 'and' in the cluster, and 'or' in file:8",
+        "vip: the monitor (interval 10s) is missing in the cluster, and defined in file:6",
+        "web: target-role is 'Stopped' in the cluster, and not set in file:7",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("actual", "wanted", "text"),
+    [
+        ("location l a 5: n1", "", "Only the cluster has the location 'l'"),
+        ("", "tag t a", "The tag 't' is missing in the cluster, and defined before"),
+        (
+            "property stonith-timeout=2min",
+            "property stonith-timeout=3min",
+            "cluster properties: stonith-timeout is 2min in the cluster, and 3min before",
+        ),
+        (
+            "group g a meta target-role=Stopped",
+            "group g a meta target-role=Started",
+            "g: target-role is 'Stopped' in the cluster, and 'Started' before",
+        ),
+        (
+            "group g a b",
+            "group g b a",
+            "g: the order of the members is 'a b' in the cluster, and 'b a' before",
+        ),
+        (
+            "fencing_topology n1: a",
+            "fencing_topology n1: b",
+            "fencing levels: the device list of level 1 for 'n1' is 'a' in the cluster,"
+            " and 'b' before",
+        ),
+        (
+            "primitive p Dummy op monitor interval=5s timeout=1s op monitor interval=9s",
+            "primitive p Dummy op monitor interval=9s op monitor interval=5s timeout=2s",
+            "p: the 5s monitor's timeout is 1s in the cluster, and 2s before",
+        ),
+        (
+            f"primitive p Dummy params state=/{'d' * 70}/a",
+            f"primitive p Dummy params state=/{'d' * 70}/b",
+            f"p: state is '…{'d' * 19}/a' in the cluster, and '…{'d' * 19}/b' before",
+        ),
+    ],
+)
+def test_the_caller_can_name_the_wanted_side(actual, wanted, text):
+    comparison = compare_cib(*pair(actual, wanted), is_unmasked=True, wanted_side="before")
+    assert [difference.text for difference in comparison.differences] == [text]
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "primitive p Dummy params password=Plugh{}",
+        "primitive p Dummy params own=Plugh{}",
+        "primitive p Dummy description=Plugh{}",
+        "primitive p IPaddr2 params ip=******0123456789abcdef0123456{}",
+        "primitive p Dummy op monitor interval=5s password=Plugh{}",
+        "primitive p Dummy params rule #uname eq n1 password=Plugh{}",
+        "location l a rule 5: own eq Plugh{}",
+        "alert x /bin/x to Plugh{}",
+    ],
+)
+def test_a_difference_shows_no_hidden_value(statement):
+    without = statement.rpartition(" ")[0].removesuffix(" params").removesuffix(" to")
+    without = "location l a rule 5: defined x" if "location" in statement else without
+    for other in (statement.format(2), without.replace(" params rule #uname eq n1", "")):
+        for sides in ((statement.format(1), other), (other, statement.format(1))):
+            texts = " ".join(differences(*pair(*sides)))
+            assert texts
+            assert "Plugh" not in texts
+            assert "***" not in texts
+
+
 def test_the_short_form_of_levels_gets_the_nodes_of_the_cluster():
     resources = BASE[BASE.index("primitive") :]
     wanted = model(f"{resources}fencing_topology a b\n")
