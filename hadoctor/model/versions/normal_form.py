@@ -6,6 +6,7 @@ known to be such a difference in form is kept, so a new kind of element counts a
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from hadoctor.model.cib.element_copies import copy_without_children, deep_copy
 from hadoctor.model.crm.object_kinds import CONTAINERS
@@ -85,15 +86,20 @@ def resolved_copy(configuration: Element, fallback: Element) -> Element:
 def normalize(configuration: Element, target: Target) -> None:
     """Brings a `resolved_copy` into its normal form."""
     elements = list(configuration.walk())
+    # A rule compares a node attribute as it is spelt, and can test whether it is set.
+    tested = {element.get("attribute") for element in elements if element.tag == "expression"}
+    op_defaults = {
+        pair.get("name") for section in configuration.all("op_defaults") for pair in section.walk()
+    } & {"enabled"}
     for element in elements:
-        _normalize_attributes(element, target)
+        _normalize_attributes(element, op_defaults if element.tag == "op" else (), target)
         for nvset in element.all(*NVSET_TAGS):
-            _normalize_pairs(element, nvset, target)
+            _normalize_pairs(element, nvset, tested if element.tag == "node" else (), target)
         if element.tag != "rsc_location":
             # Only the rules directly in a location constraint have a score that counts.
             for rule in element.all("rule"):
                 rule.attributes.pop("score", None)
-    _drop_switched_back(elements)
+    _drop_switched_back(elements, tested)
     # Children come before their parents, so that a parent is sorted by their final form.
     for element in reversed(elements):
         children = [
@@ -137,7 +143,10 @@ def _sort_key(element: Element) -> list[tuple[str, list[tuple[str, str]]]]:
     ]
 
 
-def _normalize_attributes(element: Element, target: Target) -> None:
+def _normalize_attributes(
+    element: Element, inherited: Collection[str | None], target: Target
+) -> None:
+    """An attribute that could be `inherited` stays even if it has its default value."""
     if element.tag == "nvpair":
         return
     texts = {name: value.text for name, value in element.attributes.items()}
@@ -168,7 +177,9 @@ def _normalize_attributes(element: Element, target: Target) -> None:
     elif "masters" in texts:
         texts["promoted-max"] = texts.pop("masters")
     element.attributes = {
-        name: Value(text) for name, text in texts.items() if text != defaults.get(name)
+        name: Value(text)
+        for name, text in texts.items()
+        if text != defaults.get(name) or name in inherited
     }
 
 
@@ -184,10 +195,14 @@ def _place_of(owner: Element, nvset: Element) -> Place | None:
     return Place.FENCE if owner.get("class") == "stonith" else None
 
 
-def _normalize_pairs(owner: Element, nvset: Element, target: Target) -> None:
+def _normalize_pairs(
+    owner: Element, nvset: Element, verbatim: Collection[str | None], target: Target
+) -> None:
     place = _place_of(owner, nvset)
     for pair in nvset.all("nvpair"):
         name, text = pair.get("name") or "", pair.get("value")
+        if name in verbatim:
+            continue
         if place and text is not None:
             text = _normal_value(place, name, text, target)
             # Neither role restricts what the scheduler does.
@@ -226,7 +241,7 @@ def _normal_text(kind: OptionType, text: str, target: Target) -> str:
     return text
 
 
-def _drop_switched_back(elements: list[Element]) -> None:
+def _drop_switched_back(elements: list[Element], tested: set[str | None]) -> None:
     """Removes the settings in `_SWITCHED_BACK`, unless they may override another value."""
 
     def settings(owner: Element) -> set[tuple[str | None, str | None]]:
@@ -242,6 +257,8 @@ def _drop_switched_back(elements: list[Element]) -> None:
     for owner in (element for element in elements if element.children):
         own = settings(owner)
         overridden = from_parent.get(owner, inherited) | {name for name, _ in own - _SWITCHED_BACK}
+        if owner.tag == "node":
+            overridden |= tested
         if owner.tag in CONTAINERS:
             from_parent.update(dict.fromkeys(owner.children, overridden))
         if needless := {pair for pair in own & _SWITCHED_BACK if pair[0] not in overridden}:

@@ -136,6 +136,18 @@ def test_the_form_is_not_drift(first, second):
         ("location l a 999999: n2", "location l a inf: n2"),
         ("location l a -1000000: n2", "location l a inf: n2"),
         ("rsc_defaults priority=+-5", "rsc_defaults priority=-5"),
+        (
+            "node 3: n3 attributes standby=on\nlocation l a rule 5: standby eq on",
+            "node 3: n3 attributes standby=true\nlocation l a rule 5: standby eq on",
+        ),
+        (
+            "node 3: n3 attributes maintenance=false\nlocation l a rule 5: defined maintenance",
+            "node 3: n3\nlocation l a rule 5: defined maintenance",
+        ),
+        (
+            "primitive p Dummy op monitor interval=5s enabled=true\nop_defaults enabled=false",
+            "primitive p Dummy op monitor interval=5s\nop_defaults enabled=false",
+        ),
         ("rsc_defaults priority=red", "rsc_defaults priority=0"),
         ("primitive p Dummy params fake=01", "primitive p Dummy params fake=1"),
         ("ms m a meta target-role=Unpromoted", "ms m a"),
