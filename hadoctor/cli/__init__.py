@@ -1,12 +1,12 @@
 """The command line. Each command has a module of its name, which is imported when the command is called.
 
-The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`,
+The commands are `apply`, `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`,
 `plan`, `rule`, `show`, `undo` and `why`. A module whose name begins with that of a command is a part of
-it; so is `apply_fixes` of `check`, `stop_commands` of `plan`, and the `repair` modules of `diagnose`.
+it; so is `stop_commands` of `plan`, and the `repair` modules of `diagnose`.
 
 The commands share:
 
-* `options`, `targets`, `completion`, `help` and `help_guides` for the command line;
+* `options`, `consent_options`, `targets`, `completion`, `help` and `help_guides` for the command line;
 * `collector`, `all_nodes`, `cluster_input` and `log_input` for their input;
 * `login_scope` and `logins` for ssh;
 * `output`, `overwrite_guard`, `browser`, `pipes`, `progress`, `prompts` and `dialogue` for their output;
@@ -37,12 +37,13 @@ COMMANDS = {
     "check": "Find mistakes in corosync.conf, crm and CIB files, scripts and playbooks.",
     "diagnose": "Find the cause of an outage, and repair it with --fix.",
     "plan": "Predict what a change would start, stop, restart or move, before you make it.",
+    "apply": "Change a cluster so that it matches its files, with a prediction, a check and an undo.",
     "history": "Show what happened in a cluster and why, from its logs.",
     "why": "Explain why a resource or node is in its state, and what would change it.",
     "undo": "Undo a repair.",
     "drill": "Test failover: put a node in standby, measure the outage, and bring the node back online.",
     "generate": "Generate all configuration files for a cluster.",
-    "show": "Export the state of this node, or show the settings in effect.",
+    "show": "Export the cluster's files or a node's state, or show the settings in effect.",
     "convert": "Convert a file to another format, as corosync or the crm shell reads it.",
     "rule": "Explain a rule, or list all rules.",
     "explain": "Explain an option of corosync.conf or Pacemaker, a section, or an agent.",
@@ -50,7 +51,7 @@ COMMANDS = {
 }
 DISK_ERRORS = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 """The errors of a write to a full or broken disk."""
-_STOP_AT_CLOSED_PIPE = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
+_STOP_AT_CLOSED_PIPE = frozenset(("--ask", "--fix", "--watch", "apply", "drill", "lsp", "undo"))
 """The commands and options that must stop when the pipe of their output is closed, as in `| head`. All
 others discard the rest of their output, finish, and keep their exit code."""
 _INTERRUPTED = 130

@@ -257,7 +257,7 @@ def run_check(options: Options) -> NoReturn:
     )
     fixing = None
     if options.fix or options.diff:
-        from hadoctor.cli.apply_fixes import FixDialogue
+        from hadoctor.cli.check_fixes import FixDialogue
 
         fixing = FixDialogue(rules, targets, settings, options)
     fixer = fixing.fixer if fixing else None

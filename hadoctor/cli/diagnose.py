@@ -7,6 +7,12 @@ from typing import Annotated
 import typer
 
 from hadoctor.cli.completion import complete_from
+from hadoctor.cli.consent_options import (
+    ALLOW_CHOICES,
+    check_consent_options,
+    highest_disruption,
+    saves_plan,
+)
 from hadoctor.cli.diagnose_wait import WAIT_INTERVAL, run_wait
 from hadoctor.cli.diagnose_watch import WATCH_INTERVAL, run_watch
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
@@ -32,16 +38,7 @@ from hadoctor.cli.options import (
     Verbose,
     format_option,
 )
-from hadoctor.repair.work.step import Disruption
-from hadoctor.report import DIAGNOSIS_FORMATS, SAVED_PLAN
-
-ALLOW_CHOICES = {
-    disruption.word: disruption
-    for disruption in Disruption
-    if Disruption.NONE < disruption < Disruption.FENCE_RISK
-}
-"""The values of --allow. A repair without disruption needs no permission, and one with a risk of fencing
-is never applied."""
+from hadoctor.report import DIAGNOSIS_FORMATS
 
 
 @opens_logins_with("all_", "on", "fix", "fix_cluster")
@@ -196,7 +193,7 @@ def diagnose(
         probe_fencing=probe_fencing,
         is_for_this_node=not (bundles or on),
     )
-    allowed = _highest_disruption(allow or [])
+    allowed = highest_disruption(allow or [])
     fix = fix or fix_cluster
     _check_repair_options(
         options,
@@ -267,15 +264,16 @@ def _check_repair_options(
     yes_or_allow: bool,
 ) -> None:
     """Exits if the options of a repair do not fit together. Each flag says whether its option is given."""
-    saves_plan = any(text.startswith(f"{SAVED_PLAN}=") for text in options.output)
     _fail_on_first(
         (stop_cluster and not fix_cluster, "--stop-cluster needs --fix-cluster"),
         (approve and not fix, "--approve needs --fix"),
         (
-            approve and (dry_run or yes_or_allow or stop_cluster),
-            "--approve cannot be combined with --dry-run, --yes, --allow or --stop-cluster",
+            saves_plan(options) and not (fix and dry_run),
+            "--output plan=FILE needs --fix and --dry-run",
         ),
-        (saves_plan and not (fix and dry_run), "--output plan=FILE needs --fix and --dry-run"),
+    )
+    check_consent_options(
+        options, approve=approve, dry_run=dry_run, has_options=yes_or_allow or stop_cluster
     )
 
 
@@ -324,14 +322,3 @@ def _fail_on_first(*usage_errors: tuple[bool, str]) -> None:
     for applies, message in usage_errors:
         if applies:
             fail(message, Exit.USAGE)
-
-
-def _highest_disruption(allow: list[str]) -> Disruption:
-    words = (word for value in allow for word in value.split(","))
-    return max(map(_parse_disruption, words), default=Disruption.NONE)
-
-
-def _parse_disruption(word: str) -> Disruption:
-    if word.strip() not in ALLOW_CHOICES:
-        fail(f"--allow takes {', '.join(ALLOW_CHOICES)}, not {word!r}", Exit.USAGE)
-    return ALLOW_CHOICES[word.strip()]

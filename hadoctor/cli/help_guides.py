@@ -37,7 +37,7 @@ GUIDES = {
     "": Guide(
         {
             "When something is wrong": "diagnose why history undo",
-            "Before you make a change": "check plan drill generate",
+            "Before you make a change": "check plan apply drill generate",
             "Look something up": "rule explain",
             "Tools": "show convert lsp",
             "Options": "--version --install-completion --show-completion",
@@ -142,6 +142,21 @@ GUIDES = {
             "Ask about a saved CIB": "hadoctor why web cib.xml",
         },
     ),
+    "apply": Guide(
+        {
+            COMMON: "--all --on --dry-run --verbose",
+            "Without a terminal": "--yes --allow --stop-cluster --approve",
+            "Input": "--load",
+            "Report": "--format --output --color",
+            **_SETTINGS_GROUP,
+        },
+        {
+            "Apply this directory, from a workstation": "hadoctor apply . --on admin@n1,admin@n2",
+            "The same as root on a node": "hadoctor apply . --all",
+            "Save a plan for a review": "hadoctor apply . --all --dry-run --output plan=change.json",
+            "Apply the reviewed plan": "hadoctor apply . --all --approve change.json",
+        },
+    ),
     "undo": Guide(
         {"Options": "--list --yes", "Repairs made over SSH": "--all --on --stop-cluster"},
         {
@@ -181,12 +196,15 @@ GUIDES = {
     ),
     "show": Guide(
         {
-            "With facts": "--all --on --output --probe --probe-fencing",
+            "With facts or files": "--all --on --output",
+            "With facts": "--probe --probe-fencing",
             "With config": "--config --no-config --profile --select --ignore --target",
         },
         {
             "Save the state of this node, as root": "hadoctor show facts > good.json",
             "Save the state of all nodes": "hadoctor show facts --all -o facts",
+            "Export the cluster for Git": "hadoctor show files --on admin@n1 -o cluster",
+            "Export it as XML, as root": "hadoctor show files cluster.xml --all -o cluster",
             "Show the settings that apply to a directory": "hadoctor show config clusters/",
         },
     ),

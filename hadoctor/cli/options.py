@@ -109,6 +109,17 @@ Verbose = Annotated[
 StdinName = Annotated[
     str, typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages.")
 ]
+LOAD_CHOICES = ("replace", "update")
+Load = Annotated[
+    str | None,
+    typer.Option(
+        "--load",
+        metavar="|".join(LOAD_CHOICES),
+        autocompletion=complete_from(LOAD_CHOICES),
+        help="Whether the new configuration replaces the current one or is added to it"
+        " (default: detected from its content).",
+    ),
+]
 Yes = Annotated[bool, typer.Option("--yes", help="Don't ask for confirmation.")]
 ProbeFencing = Annotated[
     bool,

@@ -8,15 +8,16 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.completion import complete_from
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.login_scope import opens_logins_with
 from hadoctor.cli.options import (
     COLOR_CHOICES,
     DEFAULT_OPTIONS,
+    LOAD_CHOICES,
     AllNodes,
     Color,
     ConfigFile,
+    Load,
     NoConfig,
     On,
     Options,
@@ -35,7 +36,6 @@ from hadoctor.scheduler.plan.pacemaker import LoadMode
 from hadoctor.source import TooLargeError
 
 FORMATS = ("human", "json", "markdown")
-LOAD_CHOICES = ("replace", "update")
 FAIL_ON_CHOICES = ("moves", "unsafe", "change")
 
 
@@ -81,16 +81,7 @@ def plan(
     all_: AllNodes = False,
     on: On = None,
     probe_fencing: ProbeFencing = False,
-    load: Annotated[
-        str | None,
-        typer.Option(
-            "--load",
-            metavar="|".join(LOAD_CHOICES),
-            autocompletion=complete_from(LOAD_CHOICES),
-            help="Whether the new configuration replaces the current one or is added to it"
-            " (default: detected from its content).",
-        ),
-    ] = None,
+    load: Load = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     target: Target = None,
     config: ConfigFile = None,

@@ -5,28 +5,31 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
 from hadoctor.cli.cluster_input import ClusterInput, most_reliable, read_cluster
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
-from hadoctor.cli.plan_findings import (
-    FindingChanges,
-    Version,
-    compare_corosync_findings,
-    compare_pacemaker_findings,
-)
 from hadoctor.cli.plan_stop import answer_stop, cluster_views
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
 from hadoctor.cli.targets import targets_for_files
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
-from hadoctor.collect.inputs.notations import limit_exceeded_by, recognise
+from hadoctor.collect.inputs.notations import PCS, limit_exceeded_by, recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
-from hadoctor.command import sh
+from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import Command, sh
+from hadoctor.diagnosis.finding_changes import (
+    FindingChanges,
+    Version,
+    compare_corosync_findings,
+    compare_pacemaker_findings,
+)
 from hadoctor.diagnosis.standby_command import holds_for_standby
 from hadoctor.diagnosis.stop import StopPlan
 from hadoctor.diagnosis.stop.loss import objections_to_loss
@@ -44,21 +47,23 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.pairing import is_verbatim
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.public.saved_cib import restored_cib
+from hadoctor.model.reload import find_changes
+from hadoctor.model.versions.drift import cib_with_saved_values
+from hadoctor.model.versions.wanted_conf import INLINE_KEY, conf_refusals, with_cluster_key
+from hadoctor.model.versions.wanted_refusals import FileRefusal
 from hadoctor.repair.observe.conf_checks import why_rejected
-from hadoctor.scheduler.plan import ApplySteps, CurrentConfiguration, Forecast, ForecastPart
-from hadoctor.scheduler.plan.apply import Terminal, combined_steps
-from hadoctor.scheduler.plan.apply.corosync import copy_steps
-from hadoctor.scheduler.plan.apply.pacemaker import load_steps
+from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart, PlanOutcome
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
 from hadoctor.scheduler.plan.corosync.predict import predict as predict_corosync
+from hadoctor.scheduler.plan.next_step import apply_steps
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT, OldCluster, predict
 from hadoctor.scheduler.plan.pacemaker.proposed_change import (
@@ -72,8 +77,10 @@ from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.situation import has_status
 from hadoctor.scheduler.verdict import Verdict
 from hadoctor.source import Source
+from hadoctor.syntax.element import Element
 
 if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.diagnosis.survival import Survival
     from hadoctor.scheduler.plan.drift import ClusterFiles, Drift
@@ -99,8 +106,13 @@ class Predictor:
         """What the report calls the current configuration."""
         self._cibs: list[Source] = []
         """The current configuration of Pacemaker, once it has been read."""
-        self._apply: dict[str, ApplySteps] = {}
-        """The steps that apply the change of each program, once it has been predicted."""
+        self._refusals: list[FileRefusal] = []
+        """Why `hadoctor apply` would not make the change."""
+        self._to_apply: set[str] = set()
+        """The programs whose configuration `hadoctor apply` would change."""
+        self._known: list[Element] = []
+        """The new Pacemaker configuration, with whose secrets those of live nodes are compared."""
+        self._mode: LoadMode | None = None
         self._new_conf: Source | None = None
         """The corosync.conf after the change, once that has been predicted."""
         config, self.rules = self._loaded = load_config_and_rules(options)
@@ -162,6 +174,8 @@ class Predictor:
             fail(f"{name}: {why or 'it has no configuration that can be read'}", Exit.INPUT)
         if confs[1:] or (change and not change.commands and texts[1:]):
             fail(f"{name}: it has several configurations; pass one of them", Exit.INPUT)
+        self._mode = mode
+        self._known = [text.pacemaker.configuration for text in texts]
         parts = {"corosync": self._predict_corosync(confs[0])} if confs else {}
         # Commands that only change corosync.conf can be compared with that file alone.
         only_corosync = bool(self._old_subjects) and all(
@@ -188,6 +202,9 @@ class Predictor:
         from hadoctor.cli.plan_files import read_cluster_files
 
         files = read_cluster_files(self.options, self._loaded[0], self.targets, mode)
+        self._mode = mode
+        if files.cib and (text := configuration_text(files.cib)):
+            self._known = [text.pacemaker.configuration]
         parts: dict[str, ProgramPrediction] = {}
         programs, has_drift = {COROSYNC, PACEMAKER}, None
         if finds_drift:
@@ -198,7 +215,12 @@ class Predictor:
         if files.conf and COROSYNC in programs:
             parts[COROSYNC] = self._predict_corosync(files.conf)
         if files.cib and PACEMAKER in programs:
-            change = ProposedChange(configuration_text(files.cib), None, corosync=_new_votes(parts))
+            change = ProposedChange(
+                configuration_text(files.cib),
+                None,
+                corosync=_new_votes(parts),
+                conf_beside=files.corosync,
+            )
             parts[PACEMAKER] = self._predict_pacemaker(change, mode, [files.cib])
         if not finds_drift:
             for unused in files.unused:
@@ -247,9 +269,29 @@ class Predictor:
         )
         configurations = [*sources, *configurations_of(self._old_subjects)]
         places = places_of((*forecast.new_findings, *forecast.removed))
-        forecast = without_values(forecast, withheld_values(places, [*configurations, *self._cibs]))
-        # The commands have only names and paths, and stars in those would make them fail.
-        return forecast._replace(apply=combined_steps(self._apply, forecast.parts))
+        withheld = withheld_values(places, [*configurations, *self._cibs])
+        forecast = without_values(forecast, withheld)
+        if forecast.outcome is PlanOutcome.INCOMPLETE and not self._refusals:
+            return forecast
+        is_possible = self._to_apply and forecast.outcome <= PlanOutcome.DISRUPTIVE
+        refusals = without_values(tuple(self._refusals), withheld)
+        # The command has only names and paths, and stars in those would make it fail.
+        return forecast._replace(
+            apply=apply_steps(self._apply_command() if is_possible else None, refusals)
+        )
+
+    def _apply_command(self) -> Command | None:
+        """Returns the command for the same files and nodes; None if the change is not in files."""
+        options = self.options
+        if not all(os.path.isfile(path) or os.path.isdir(path) for path in options.paths):
+            return None
+        needs_all = self.on is not None or self.against or COROSYNC in self._to_apply
+        words = ["--on", ",".join(self.on)] if self.on else ["--all"] if needs_all else []
+        words += ["--load", self._mode.value] if self._mode else []
+        words += ["--config", options.config] if options.config else []
+        words += ["--no-config"] if options.no_config else []
+        paths = [f"./{path}" if path.startswith("-") else path for path in options.paths]
+        return as_typed(sh("hadoctor apply {}", [*paths, *words]))
 
     def _failover_with_new_votes(
         self, parts: dict[str, ProgramPrediction]
@@ -351,16 +393,50 @@ class Predictor:
     def _current(self) -> CurrentConfiguration:
         if self._old_subjects:
             return CurrentConfiguration(self.name, self._old_subjects)
-        snapshots = self._diagnosis.snapshots
+        compared = self._with_compared_secrets(self._diagnosis.snapshots)
+        snapshots = compared or self._diagnosis.snapshots
         inputs = (entry for member in snapshots.members for entry in member.inputs)
-        return CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
+        return CurrentConfiguration(
+            self.name, _readable_subjects(inputs), snapshots, bool(compared)
+        )
+
+    def _with_compared_secrets(self, snapshots: Snapshots) -> Snapshots | None:
+        if not (self._known and snapshots.ssh_results):
+            return None
+        from hadoctor.collect.compared_cib import CibReader, with_compared_secrets
+        from hadoctor.repair.apply.sessions import read_only_access
+        from hadoctor.repair.work.refusal import RefusedError
+
+        with suppress(RefusedError), read_only_access(snapshots.ssh_results) as access:
+            return with_compared_secrets(snapshots, CibReader(self._known), access.world)
+        return None
 
     def _predict_corosync(self, new: Subject) -> ProgramPrediction:
         current = self._current
+        is_file = (
+            bool(current.snapshots and new.source and is_verbatim(new)) and new.input.kind != PCS
+        )
+        confs = (subject.facts.get(Corosync) for subject in current.subjects)
+        present = next((conf for conf in confs if isinstance(conf, Corosync)), None)
+        if is_file and present and new.source and present.entry(INLINE_KEY):
+            new = corosync_subject(with_cluster_key(new.source, present).source, present.target)
         part = predict_corosync(new, current, why_rejected)
         self._new_conf = part.text
-        if new.source and new.source is part.text:
-            self._apply[COROSYNC] = copy_steps(part, current, self.on, why_rejected)
+        if is_file and new.source is part.text and part.before and part.after and not part.proxmox:
+            files = (
+                subject.facts.get(Corosync)
+                for subject in current.subjects
+                if subject.scope == COROSYNC
+            )
+            if (
+                part.edits
+                or part.required_action
+                or any(
+                    isinstance(file, Unknown) or find_changes(file, part.after) for file in files
+                )
+            ):
+                self._to_apply.add(COROSYNC)
+                self._refusals += conf_refusals(part.before, part.after)
         # The findings are compared with those of the first current corosync.conf, if there is one.
         for old in (subject for subject in current.subjects if subject.scope == COROSYNC):
             targets = old.targets or self.targets
@@ -390,6 +466,7 @@ class Predictor:
             route=cluster.route,
             objections=known.objections(),
             leftover_fences=known.leftover_fences,
+            is_cluster=not self._old_subjects or has_status(cluster.file),
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
@@ -397,12 +474,10 @@ class Predictor:
         except SchedulerError as error:
             unknown = (PredictionNote(str(error)),)
             return PacemakerPrediction(mode or LoadMode.REPLACE, unknown=unknown), ([], [])
-        prediction, before, after = result
-        if change.text and not change.commands and any(map(any, prediction.commits)):
-            route = cluster.route if cluster.route and cluster.route.destination else None
-            terminal, node = Terminal(route), "one node" if self.against else ""
-            steps = load_steps(change.text, old.text, result, cluster.shell, terminal, node)
-            self._apply[PACEMAKER] = steps
+        prediction, before, after, refusals = result
+        if old.is_cluster and change.text and not change.commands:
+            self._refusals += refusals
+            self._to_apply.update([PACEMAKER] if prediction.commits else ())
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         conf = old.corosync.source if old.corosync else None
         return prediction, compare_pacemaker_findings(
@@ -417,13 +492,8 @@ class Predictor:
         """Puts the values that saved facts withhold back into their CIB, if the change has them. Otherwise
         each of them would seem to change."""
         source = cluster.file.source
-        elements = change.text.pacemaker.configuration.walk() if change.text else ()
-        pairs = (
-            (pair.get("name") or "", pair.get("value") or "")
-            for pair in elements
-            if pair.tag == "nvpair"
-        )
-        if (cib := restored_cib(source.data, pairs)) != source.data:
+        wanted = change.text and change.text.pacemaker
+        if wanted and (cib := cib_with_saved_values(cluster.pacemaker, wanted)) != source.data:
             for subject in _readable_subjects(
                 subjects_in_text(source.name, cib, cluster.file.targets)
             ):
@@ -438,7 +508,9 @@ class Predictor:
                 return ClusterInput(text.pacemaker, text.file, subject.facts)
         cluster = None
         if not self.against:
-            cluster = most_reliable(list(cluster_views(self._diagnosis.snapshots)))
+            cluster = most_reliable(
+                list(cluster_views(self._current.snapshots or self._diagnosis.snapshots))
+            )
         elif not self._old_subjects:
             cluster = read_cluster(self.against, None, self.options.target)
         if cluster is None or isinstance(cluster, Unknown):

@@ -44,12 +44,9 @@ def run_repairs(
     destinations = parse_outputs(options, (*DIAGNOSIS_FORMATS, SAVED_PLAN))
     if options.format not in _FORMATS:
         fail(f"--fix supports the formats {listed(_FORMATS)}, not {options.format}", Exit.USAGE)
-    plan_file = next((item.file for item in destinations if item.format == SAVED_PLAN), "")
-    consent = consent._replace(
-        prints_json=options.format != "human",
-        plan_file=plan_file,
-        approved=None if approve is None else _read_approved(approve, destinations),
-    )
+    consent = with_saved_plans(consent, options, destinations, approve)
+    if consent.approved and consent.approved.basis:
+        fail("the plan was saved by hadoctor apply, so approve it with that command", Exit.USAGE)
     dialogue = RepairDialogue(options, scope, on, consent)
     course = RepairCourse(
         lambda entered: make_planner(options, entered, on, dialogue),
@@ -105,6 +102,17 @@ def _exit_code(
     if consent.approved:
         return Exit.CLEAN
     return exit_code(planner.diagnosis.report, options)
+
+
+def with_saved_plans(
+    consent: Consent, options: Options, destinations: Sequence[Destination], approve: str | None
+) -> Consent:
+    """Returns the consent with the plan that the run saves or applies, and with its format."""
+    return consent._replace(
+        prints_json=options.format != "human",
+        plan_file=next((item.file for item in destinations if item.format == SAVED_PLAN), ""),
+        approved=None if approve is None else _read_approved(approve, destinations),
+    )
 
 
 def _read_approved(path: str, destinations: Sequence[Destination]) -> SavedPlan:

@@ -138,7 +138,7 @@ class RepairDialogue(Dialogue):
     def invocation(self) -> Invocation:
         return Invocation(self.consent, self.asks, self.same_command, self.diagnose_command)
 
-    def diagnose_command(self, *words: str) -> str:
+    def diagnose_command(self, *words: str) -> Command:
         return as_typed(sh("hadoctor {}", ["diagnose", *self.node_options, *words]))
 
     @property

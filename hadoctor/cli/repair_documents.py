@@ -9,6 +9,7 @@ from hadoctor.cli.repair_log import left_out_jobs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine.withholding import values_of_report, withheld_report, without_values
 from hadoctor.repair.achievements import undo_offer
+from hadoctor.repair.file_planning import FilePlanner
 from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
@@ -39,7 +40,8 @@ def repair_document(
     """Returns the document with the latest diagnosis that the run has. It asks no node."""
     diagnosis = planner.diagnosis
     if format_name == SAVED_PLAN:
-        return plan_fields(_withheld_plan(_saved_plan(outcome, diagnosis, dialogue), diagnosis))
+        plan = _saved_plan(outcome, diagnosis, dialogue)._replace(basis=planner.basis)
+        return plan_fields(_withheld_plan(plan, diagnosis))
     summary = _summary(outcome, planner, dialogue)
     if format_name == JSON_SUMMARY:
         return withheld_report(summary, diagnosis.report)
@@ -140,7 +142,7 @@ def _details(
     ]
     last_plan = outcome.last_plan
     fields: dict[str, Any]
-    if planner.scope is Scope.NODE:
+    if planner.scope is Scope.NODE and not isinstance(planner, FilePlanner):
         fields = _node_fields(outcome, results)
     elif planner.scope is Scope.FILES:
         files = outcome.first_plan.proposals if outcome.first_plan else ()

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
+from hadoctor.collect.inputs.snapshot import CIB, NodeText
 from hadoctor.collect.probe.tasks.cib_secrets import STAND_IN, read_cib_with_stand_ins, stand_in
 from hadoctor.collect.probe.world import World
+from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.facts import Unknown
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml_output import VALUE_ESCAPES
@@ -38,3 +40,24 @@ class CibReader:
             cib.decode("utf-8", "replace"),
         )
         return text.encode("utf-8", "replace")
+
+
+def with_compared_secrets(
+    snapshots: Snapshots, reader: CibReader, world: Callable[[str], World]
+) -> Snapshots | None:
+    """Returns the nodes that were reached over ssh, with CIBs that only hide the secrets which differ from
+    the reader's known values. Returns None if a CIB with a secret could not be read that way."""
+    members, results = [], []
+    for member, result in zip(snapshots.members, snapshots.ssh_results, strict=True):
+        cib = result.node.texts.get(CIB)
+        if isinstance(cib, NodeText) and b"*" in cib.data:
+            live = reader.read(world(member.name))
+            if isinstance(live, Unknown):
+                return None
+            texts = {**result.node.texts, CIB: cib._replace(data=reader.with_known_values(live))}
+            results.append(result._replace(node=result.node._replace(texts=texts)))
+            members.append(make_member(member.name, results[-1].node, member.targets))
+        else:
+            results.append(result)
+            members.append(member)
+    return snapshots._replace(members=tuple(members), ssh_results=tuple(results))

@@ -6,6 +6,7 @@ which has the steps of `hadoctor check`.
 * `input_files` reads the files to diagnose. `bundles` and `bundle_facts` make snapshots from support
   bundles, and `pasted_parts` and `pasted_nodes` from pasted text. `stray_lines` accounts for the lines that
   no reader knows, `pasted_comparison` compares the nodes, and `pasted_lines` chooses lines to quote.
+* `finding_changes` says which findings a change of the configuration adds or removes.
 * `cluster_members` says which nodes belong to one cluster.
 * `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
 * `troubled_resources` finds the warnings about a resource that is in trouble.

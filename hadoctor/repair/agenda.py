@@ -68,14 +68,10 @@ class Agenda:
         """Makes a plan the present one, and shows what is new."""
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
         self.not_offered = {}
-        plan = self._permitted(plan)
-        approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
-        if not self._options.select:
-            plan = self._without_advice(plan, diagnosis.report)
-        jobs = self._due_in_outage(plan.jobs, approved, diagnosis)
-        approved = [job for job in approved if job in jobs]
-        jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)
-        plan = plan._replace(jobs=self._outage.in_order(jobs, diagnosis))
+        if plan.is_from_files:
+            approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
+        else:
+            plan, approved = self._chosen_repairs(plan, diagnosis)
         self.plan = plan
         new_jobs = tuple(job for job in plan.jobs if self._is_new(job, diagnosis))
         is_first = self.first_plan is None
@@ -89,6 +85,19 @@ class Agenda:
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs
+
+    def _chosen_repairs(
+        self, plan: RepairPlan, diagnosis: Diagnosis
+    ) -> tuple[RepairPlan, list[Job]]:
+        """Returns the plan with the jobs that are due, in their order, and those that are approved."""
+        plan = self._permitted(plan)
+        approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
+        if not self._options.select:
+            plan = self._without_advice(plan, diagnosis.report)
+        jobs = self._due_in_outage(plan.jobs, approved, diagnosis)
+        approved = [job for job in approved if job in jobs]
+        jobs = outage_first(one_for_each_finding(jobs, approved), diagnosis.report)
+        return plan._replace(jobs=self._outage.in_order(jobs, diagnosis)), approved
 
     def _permitted(self, plan: RepairPlan) -> RepairPlan:
         """Returns the part of a plan that this run can approve, and notes what a script leaves out."""
@@ -125,7 +134,10 @@ class Agenda:
 
     def prerequisite_of(self, job: Job) -> Job | None:
         """Returns a planned job that must be done first. A rollout restarts daemons, so it waits for the
-        jobs that copy files or open blocked links."""
+        jobs that copy files or open blocked links. The CIB's change from a file waits for corosync.conf."""
+        if self.plan.is_from_files:
+            first = self.plan.jobs[0]
+            return first if isinstance(first.work, Rollout) and first.key != job.key else None
         if not isinstance(job.work, Rollout):
             return None
         for other in self.plan.jobs:

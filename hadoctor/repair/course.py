@@ -91,9 +91,9 @@ class RepairCourse:
         UsageError if --stop-cluster or the approved plan is for another cluster."""
         approved = self._consent.approved
         uses_ssh = not scope.is_local
-        if approved and approved.uses_ssh != uses_ssh:
-            how = "with" if approved.uses_ssh else "without"
-            raise UsageError(f"the plan was made {how} --all or --on: approve it in the same way")
+        if approved and (why := approved.why_not_in(scope)):
+            raise UsageError(why)
+
         if not self._is_reviewed:
             self._enter(scope)
             self._repair()

@@ -39,6 +39,7 @@ from hadoctor.repair.plan.cib_aside import sets_cib_aside
 from hadoctor.repair.plan.planners.failures import FAILURE_CODES
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.client_requests import reports_refusal
+from hadoctor.repair.verify.commits import unexpected_outages, why_not_settled
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.new_starts import (
     MonitorResult,
@@ -52,7 +53,7 @@ from hadoctor.repair.verify.verification import Baseline, added_errors, unit_los
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import Execute, Rollout, flatten
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run
+from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run, commit_of
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
@@ -200,6 +201,9 @@ class JobRun:
         session = self._sessions[self._job.node]
         if not why:
             return session.decide(objection="")
+        if commit_of(work):
+            # Its reverse is a change of its own, which only `undo` predicts.
+            return session.decide(objection=why)._replace(why=why)
         if harm := self._rollback_harm(work):
             kept = session.decide(objection="")
             return kept._replace(why=f"{why}; not rolled back, as {harm}")
@@ -216,7 +220,11 @@ class JobRun:
                 self._operations.relay_key(work, self._sessions, nodes)
             except RefusedError as error:
                 return Result(Status.UNCHANGED, str(error))
-        return self._sessions[self._job.node].begin(work, self._job.prediction)
+        result = self._sessions[self._job.node].begin(work, self._job.prediction)
+        commit = commit_of(work)
+        if commit and not commit.stop_patch and result.status is Status.UNDONE:
+            return result._replace(status=Status.UNCHANGED, entry="")
+        return result
 
     def _verify(self) -> str:
         """Returns why the change must be rolled back, or an empty string."""
@@ -228,6 +236,9 @@ class JobRun:
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
             return why_unverified(work, self._planner.hosts())
+        if commit_of(work):
+            return self._verify_commit()
+
         limit = work.settle_seconds if isinstance(work, Repair) else SETTLE_SECONDS
         try:
             why = why_unresolved(
@@ -242,6 +253,7 @@ class JobRun:
             )
             if not why and self._job.cleanups:
                 why = self._watch_new_starts()
+            why = why or self._planner.why_not_reached(self._job, self._sessions.access)
         except RefusedError as error:
             return str(error)
         if why:
@@ -255,6 +267,18 @@ class JobRun:
             return ""  # A rollback would stop its recovery halfway.
         reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
         return "; ".join(describe_losses(reversible))
+
+    def _verify_commit(self) -> str:
+        """Returns how the cluster differs from the wanted configuration and from the prediction. The
+        losses are measured afterwards, as they cannot cause a rollback."""
+        view = best_member_view(self._snapshots_before)
+        try:
+            why = why_not_settled(self._job, view and view.state, self._sessions, self._tell)
+            why = self._planner.why_not_reached(self._job, self._sessions.access) or why
+            self._planner.diagnose_again()
+        except (RefusedError, ConnectionLostError) as error:
+            return str(error)
+        return why
 
     def _new_failures(self) -> tuple[Failure, ...]:
         return self._retry.new_failures(self._planner.diagnosis.snapshots)
@@ -414,6 +438,10 @@ class JobRun:
         return self._losses or []
 
     @property
+    def _is_commit(self) -> bool:
+        return commit_of(self._job.work) is not None
+
+    @property
     def _is_first_start(self) -> bool:
         """Returns whether the job starts Pacemaker while that runs nowhere."""
         is_start = bool(_started_nodes(self._job))
@@ -447,15 +475,17 @@ class JobRun:
         return losses
 
     def _with_outages(self, result: JobResult) -> JobResult:
-        outages = self._baseline.outages if self._baseline else ()
+        outages = unexpected_outages(self._baseline.outages if self._baseline else (), self._job)
         has_moved = self._job.node and self._job.prediction.interrupts
-        if result.succeeded and (outages or result.worse or has_moved):
+        if result.succeeded and (outages or result.worse or has_moved) and not self._is_commit:
             # The latest diagnosis may be older than the cluster's reaction.
             self._planner.diagnose_again()
         return result._replace(outages=outages, restorable=self._restorable)
 
     def _completed(self, result: JobResult) -> JobResult:
         """Adds to a result how the cluster now differs from before."""
+        if result.state is Status.LOST and self._is_commit:
+            return result  # The node may still be at work.
         if result.state in (Status.KEPT, RunState.DONE):
             result = self._after_kept_job(result)
         elif result.has_changed:

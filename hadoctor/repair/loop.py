@@ -231,7 +231,20 @@ class RepairLoop:
             return events.JobRefused(job, f"not applied: {job.node} could not be locked: {why}")
         if prerequisite := self._agenda.prerequisite_of(job):
             return events.JobBlocked(job, prerequisite)
+        if other := self._unallowed_part(job):
+            return events.JobRefused(
+                job, f"not applied, because --yes does not cover the rest: {other.title}"
+            )
         return None
+
+    def _unallowed_part(self, job: Job) -> Job | None:
+        """Returns another part of the same change from files that the options do not allow. A script must
+        not leave such a change half made."""
+        plan, diagnosis = self._agenda.plan, self._planner.diagnosis
+        if not (plan.is_from_files and self._options.yes) or self._consent.refusal(job, diagnosis):
+            return None
+        parts = (other for other in plan.jobs if not other.is_separate)
+        return next((other for other in parts if self._consent.refusal(other, diagnosis)), None)
 
     def _get_consent(self, job: Job) -> events.JobRefused | None:
         """Returns None if the user allows the job. In a dialogue, the person has already answered, and
@@ -277,7 +290,7 @@ class RepairLoop:
     def _ends_the_run(self, result: JobResult) -> bool:
         if result.verified:
             return False
-        if result.worse or result.interrupted:
+        if result.worse or result.interrupted or self._agenda.plan.is_from_files:
             return True
         return not (self._permission.goes_on_after_failure or result.job.is_retry)
 

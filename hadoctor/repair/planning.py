@@ -23,7 +23,7 @@ from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
+from hadoctor.repair.gate.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
 from hadoctor.repair.gate.local_rollout_gate import gate_for
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.down_services import down_services
@@ -103,6 +103,8 @@ class RepairPlanner:
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
+        self.basis = ""
+        """See `SavedPlan.basis`. A plan of repairs has none."""
         self._proposals: dict[object, tuple[Reported, ...]] = {}
         self._set_diagnosis(diagnosis)
 
@@ -174,6 +176,10 @@ class RepairPlanner:
                     return report
                 return with_upgrade(report, upgrade_targets, diagnoser.rules, diagnoser.settings)
         raise RefusedError(f"{node} no longer answers")
+
+    def why_not_reached(self, job: Job, access: NodeAccess) -> str:
+        """Returns how the cluster differs from what a job was to install. A repair only has findings."""
+        return ""
 
     def checks(self, code: str) -> bool:
         """Returns whether the full diagnosis runs this rule."""

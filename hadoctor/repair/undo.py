@@ -14,18 +14,20 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.undo_risks import undo_risks
-from hadoctor.repair.observe.health import LossKind, describe_losses
+from hadoctor.repair.observe.health import Approval, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import JournalEntry
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import StopConsent
 from hadoctor.repair.permit.operator import Operator, UsageError
+from hadoctor.repair.undo_commit import CommitUndo, Reversal
 from hadoctor.repair.undo_items import UndoItem, undo_items
+from hadoctor.repair.verify.commits import unexpected_outages
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.verification import unit_losses
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
-from hadoctor.repair.work.step import ClusterEvent, Disruption
+from hadoctor.repair.work.step import ClusterEvent, Commit, Disruption, Repair, commit_of
 from hadoctor.repair.work.step_events import work_events
 
 
@@ -39,6 +41,8 @@ class PlannedUndo(NamedTuple):
     disruption: Disruption = Disruption.NONE
     """What the steps of a rollout may do, even if nothing of it is predicted."""
     stops_cluster: bool = False
+    commit: Commit | None = None
+    """The change of the CIB that reverts a commit."""
 
     @property
     def may_interrupt(self) -> bool:
@@ -199,7 +203,73 @@ class UndoRun:
         run = next((run for run in runs if run.identity == item.identity), None)
         if run:
             return self._undo_rollout(item, run, is_named=is_named)
+        if item.is_commit:
+            return self._undo_commit(item, is_named=is_named)
         return self._undo_repair(item, is_named=is_named)
+
+    def _undo_commit(self, item: UndoItem, *, is_named: bool) -> UndoOutcome:
+        sessions, operator = self._sessions, self._operator
+        access, node = sessions.access, item.node or next(iter(sessions))
+        undo = CommitUndo(item, node, sessions)
+
+        def plan() -> Reversal:
+            with operator.progress("predicting the undo"):
+                return undo.plan(self._operations.gate(access, access.routes))
+
+        shown = current = plan()
+        if shown.job is None:
+            return UndoOutcome(item, UndoState.ALREADY_UNDONE)
+        prediction = shown.job.prediction
+        refuse_any(prediction.refusals)
+        if shown.job.needs_person and not self._ask:
+            risks = "; ".join(risk.text for risk in prediction.all_risks)
+            raise RefusedError(f"{risks}; you can only accept that at the prompt on a terminal")
+        self._require_consent_for(item, prediction, is_named=is_named)
+        planned = PlannedUndo(item, prediction, node, commit=commit_of(shown.job.work))
+        if not self._confirm(planned):
+            return UndoOutcome(item, UndoState.DECLINED)
+        if self._ask:
+            current = plan()
+            refuse_any(current.changes_since(shown))
+        job = current.job
+        assert job is not None
+        assert isinstance(job.work, Repair)
+
+        baseline = self._operations.baseline(access, operator.tell_step)
+        with operator.progress("undoing"):
+            result = sessions[node].begin(job.work, job.prediction)
+            why = result.why
+            if result.status is Status.WAITING:
+                why = undo.why_not_verified(current, operator.tell_step)
+                result = sessions[node].decide(objection=why)
+        if result.status is Status.LOST:
+            return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
+        is_committed = result.status is Status.KEPT
+        if not (is_committed or (planned.commit and planned.commit.stop_patch)):
+            raise RefusedError(why)
+        accepted = job.prediction.final_approval(job.disruption)
+        regressions = describe_losses(
+            baseline.losses(accepted if is_committed else Approval(affected=accepted.affected))
+        )
+        if is_committed:
+            outcome = UndoOutcome(
+                item, UndoState.UNDONE, "", tuple(filter(None, (why, *regressions)))
+            )
+        else:
+            outcome = UndoOutcome(item, UndoState.FAILED, why, tuple(regressions))
+        outages = unexpected_outages(baseline.outages, job)
+        return outcome._replace(outages=outages, may_have_interrupted=planned.may_interrupt)
+
+    def _require_consent_for(
+        self, item: UndoItem, prediction: Prediction, *, is_named: bool
+    ) -> None:
+        """Refuses an undo for which --yes is not enough."""
+        if prediction.needs_person and not self._ask:
+            raise RefusedError(
+                f"{prediction.risk}; you can only accept that at the prompt on a terminal"
+            )
+        if not (self._ask or is_named):
+            _require_name(item, prediction.risk or _outage_in(prediction))
 
     def _undo_repair(self, item: UndoItem, *, is_named: bool) -> UndoOutcome:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
@@ -214,12 +284,7 @@ class UndoRun:
             return gate.undo(node, item.cures, commands).with_risks(risks)
 
         prediction = predict()
-        if prediction.needs_person and not self._ask:
-            raise RefusedError(
-                f"{prediction.risk}; you can only accept that at the prompt on a terminal"
-            )
-        if not (self._ask or is_named):
-            _require_name(item, prediction.risk or _outage_in(prediction))
+        self._require_consent_for(item, prediction, is_named=is_named)
         planned = PlannedUndo(item, prediction, node)
         if not self._confirm(planned):
             return UndoOutcome(item, UndoState.DECLINED)
@@ -250,6 +315,9 @@ class UndoRun:
             self._operations.predict_undo(run, sessions),
             run.rollout.disruption,
         )
+        if not run.is_unfinished:
+            gate = self._operations.gate(sessions.access, sessions.access.routes)
+            refuse_any(gate.modes_lost_with(run.rollout).refusals)
         if prediction.disruption > disruption and not (self._ask or run.is_unfinished):
             effect = (*prediction.lines, *prediction.unknown_effects)[-1]
             why = f"it disrupts more than the repair did, so it needs a confirmation: {effect}"

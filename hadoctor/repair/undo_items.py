@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry, Unreadable
-from hadoctor.repair.on_node.records import FileRecord, Record
+from hadoctor.repair.on_node.records import CommitRecord, FileRecord, Record
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.work.actions import Rollout
@@ -51,9 +51,15 @@ class UndoItem(NamedTuple):
         return f"{self.node}:{self.identity}" if self.node else self.identity
 
     @property
+    def is_commit(self) -> bool:
+        """Returns whether it is a change of the CIB that `apply` has committed."""
+        is_kept = self.state == EntryState.KEPT.value
+        return is_kept and any(isinstance(record, CommitRecord) for record in self.records)
+
+    @property
     def description(self) -> str:
         """Returns the title with the node."""
-        place = f" on {self.node}" if self.node else ""
+        place = f" on {self.node}" if self.node and not self.is_commit else ""
         return self.title.removesuffix(place) + place
 
     def __str__(self) -> str:
@@ -77,7 +83,10 @@ def undo_items(
     """Returns the repairs and the changes of the cluster, oldest first as far as the clocks of the nodes
     agree."""
     items = [
-        _item_from_journal(entry, name) for name in sorted(journals) for entry in journals[name]
+        _item_from_journal(entry, name)
+        for name in sorted(journals)
+        for entry in journals[name]
+        if not _is_undo(entry)
     ]
     for run in changes:
         state = "unfinished" if run.is_unfinished else run.state.value
@@ -86,6 +95,12 @@ def undo_items(
         is_restart = run.state is RunState.DONE and not is_reversible(run.rollout)
         items.append(item._replace(is_restart=is_restart))
     return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])
+
+
+def _is_undo(record: EntryInfo | Unreadable) -> bool:
+    """Returns whether an entry is the undo of a commit. The entry of that commit says what became of it."""
+    records = record.entry.records if isinstance(record, EntryInfo) else ()
+    return any(isinstance(item, CommitRecord) and item.undoes for item in records)
 
 
 def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:

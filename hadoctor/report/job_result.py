@@ -13,6 +13,7 @@ from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.new_starts import MonitorResult
+from hadoctor.repair.work.step import commit_of
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -23,6 +24,12 @@ _FAILURE_TEXTS: dict[Status | RunState, str] = {
     RunState.REFUSED: "not started",
     RunState.UNDONE: "FAILED and rolled back",
     RunState.STUCK: "FAILED, and rollback failed too",
+}
+_COMMIT_TEXTS: dict[Status | RunState, str] = {
+    Status.UNDONE: "FAILED before the commit, and any temporary stop was taken back",
+    Status.STUCK: "FAILED before the commit, and its temporary stop could not be taken back",
+    Status.LOST: "FAILED; it is not known whether the change was committed, so run this again",
+    Status.KEPT: "committed, but NOT verified",
 }
 _INTERRUPTED_TEXT = "INTERRUPTED; run this again to finish it, or undo it on all nodes"
 
@@ -84,6 +91,8 @@ def failure_state(result: JobResult) -> str:
     """Returns what has become of a change that did not succeed."""
     if result.retry and result.state is Status.STUCK:
         return "FAILED again" if result.retry.failures else "FAILED to fix the problem"
+    if commit_of(result.job.work) and result.state in _COMMIT_TEXTS:
+        return _COMMIT_TEXTS[result.state]
     is_undone = result.state in (Status.UNDONE, RunState.UNDONE)
     if is_undone and not is_reversible(result.job.work):
         return "FAILED"

@@ -6,11 +6,13 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import Command, plain_lines, rewritten, sh
+from hadoctor.phrase import listed
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
     NO_OP,
     Argv,
+    Commit,
     CuredSymptom,
     Disruption,
     MakeFolder,
@@ -37,13 +39,13 @@ def describe_disruption(disruption: Disruption) -> str:
 
 def repair_details(repair: Repair) -> Lines:
     """Yields the lines below the title of a repair."""
-    yield _plan_text(
-        "dim", f"for {_cured_codes(repair.cures)}; {describe_disruption(repair.disruption)}"
-    )
+    purpose = f"for {_cured_codes(repair.cures)}; " if repair.cures else ""
+    yield _plan_text("dim", purpose + describe_disruption(repair.disruption))
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NO_OP):
             yield from colored_step(step)
-    yield [("dim", f"   verification: diagnose again within {repair.settle_seconds:g} s")]
+    if repair.cures:
+        yield [("dim", f"   verification: diagnose again within {repair.settle_seconds:g} s")]
     reversal = planned_reversibility(repair)
     if reversal.is_possible:
         yield [("dim", f"   can be {'partly ' if reversal.lasting_effects else ''}undone")]
@@ -82,6 +84,8 @@ def _cured_codes(cures: tuple[CuredSymptom, ...]) -> str:
 def colored_step(step: Step) -> Lines:
     from hadoctor.repair.work.cib_patch import patch_diff
 
+    if isinstance(step, Commit):
+        return ([("plain", "   "), HANG, ("plain", text)] for text in _step_rows(step))
     changes = patch_diff(step) if isinstance(step, Run) else []
     lines = ["change the CIB:", *map(masked_command, changes)] if changes else _step_rows(step)
     if isinstance(step, Run) and step.awaited_members > 1:
@@ -110,6 +114,9 @@ def _step_rows(step: Step) -> list[str]:
         old = "/dev/null" if step.before is None else name
         new = "/dev/null" if step.after is None else name
         return difference(step.before or b"", step.after or b"", old, new, is_own_edit=True)
+    if isinstance(step, Commit):
+        stop = [f"first stop {listed(step.removed, len(step.removed))}"] if step.stop_patch else []
+        return list(map(printable, (*step.differences, *stop)))
     if isinstance(step, SetAccess):
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]
     if isinstance(step, MakeFolder):

@@ -12,6 +12,7 @@ from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import with_prediction
+from hadoctor.report.repairs import colored_step
 from hadoctor.report.text import Piece
 
 _DISRUPTIONS = {
@@ -27,6 +28,7 @@ def undo_change(planned: PlannedUndo) -> Change:
     delayed = tuple(_delayed_risks(item, planned.node))
     change = Change(
         title=f"undo {item.name}: {item.description}",
+        steps=tuple(colored_step(planned.commit)) if planned.commit else (),
         effects=tuple(_own_effects(planned)),
         risks=delayed,
         action=f'undo the change "{item.description}"',

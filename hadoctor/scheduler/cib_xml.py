@@ -71,6 +71,12 @@ def attributes(cib: bytes, node: str) -> dict[str, str]:
     return dict(read_attributes(transient_sets(node_states(ET.fromstring(cib), [node]))))
 
 
+def temporary_modes(cib: bytes, node: str) -> list[str]:
+    """Returns `standby` and `maintenance`, as far as the node has them until its Pacemaker restarts."""
+    transient = attributes(cib, node)
+    return [name for name in (STANDBY, "maintenance") if boolean(transient.get(name, ""))]
+
+
 def tickets(cib: bytes) -> frozenset[str]:
     """Returns the tickets that are granted."""
     states = ET.fromstring(cib).iterfind("status/tickets/ticket_state[@granted='true']")
@@ -140,7 +146,8 @@ def without_maintenance(cib: bytes) -> bytes:
 
 def patched(cib: bytes, patch: str) -> bytes:
     """Applies the XML of `cibadmin --patch`. A change that is already in effect is left out."""
-    root = ET.fromstring(cib)
+    # The position of a new element counts comments, too.
+    root = ET.fromstring(cib, ET.XMLParser(target=ET.TreeBuilder(insert_comments=True)))
     for change in ET.fromstring(patch):
         path = "." + change.get("path", "").removeprefix("/cib")
         element, operation = root.find(path), change.get("operation")

@@ -67,3 +67,6 @@ WHY = Format("why")
 """The output of `why --format json`."""
 REPAIR_PLAN = Format("repair-plan")
 """The file of `diagnose --fix --dry-run --output plan=FILE`."""
+TEMPORARY_STOP = "hadoctor-stop-"
+"""Begins the ID of the set with which `apply` stops a resource before removing it. By that, a later run can
+tell this stop from an operator's."""

@@ -52,7 +52,7 @@ def test_one_change_can_replace_an_automatic_utilization():
     copy_cluster_records(cluster, copy)
     pairs = next(element for element in copy.walk() if element.tag == "utilization").children
     assert [pair.get("value") for pair in pairs] == ["4", "512"]
-    assert "cpu" in record_patterns(cluster)
+    assert "vm/cpu" in record_patterns(cluster)
 
 
 def test_the_records_of_a_removed_owner_are_not_copied():

@@ -62,9 +62,10 @@ class ClusterRecord(NamedTuple):
 
 
 def record_patterns(cluster: Pacemaker) -> tuple[str, ...]:
-    """Returns shell patterns for the names of the properties, node attributes and utilization that are
-    records. A name such as `cpu` is a record only for some owners, which `find_records` tells apart."""
-    utilization = (name for _, name in cluster.cached(_written_utilization))
+    """Returns shell patterns for the names of the properties and node attributes that are records.
+
+    Utilization is a record only for some owners, so it is written `RESOURCE/NAME`, or `/NAME` for nodes."""
+    utilization = (f"{owner.name}/{name}" for owner, name in cluster.cached(_written_utilization))
     return tuple(sorted({*cluster.cached(_attribute_patterns), *utilization}))
 
 

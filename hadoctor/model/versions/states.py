@@ -37,6 +37,14 @@ class StateKind(Enum):
     MOVE = "move"
 
 
+_DESCRIPTIONS = {
+    StateKind.STANDBY: "{} is in standby",
+    StateKind.MAINTENANCE: "{} is in maintenance mode",
+    StateKind.UNMANAGED: "{} is unmanaged",
+    StateKind.STOPPED: "{} is stopped",
+    StateKind.UNPROMOTED: "{} is unpromoted",
+    StateKind.MOVE: "a move has left the constraint {}",
+}
 _TEMPORARY_NAMES = ("standby", "maintenance", "maintenance-mode", "")
 _KIND_BY_SWITCH = {
     ("standby", True): StateKind.STANDBY,
@@ -58,6 +66,13 @@ class StateKey(NamedTuple):
     owner: ObjectKey
     name: str = ""
     """Empty if the owner itself is the state, as the constraint of a move is."""
+
+    @property
+    def subject(self) -> str:
+        """Returns the node, resource or constraint that it is about, for a sentence."""
+        return self.owner.name or (
+            "the cluster" if self.name == "maintenance-mode" else "every resource"
+        )
 
 
 class StateSetting(NamedTuple):
@@ -82,6 +97,10 @@ def state_kind(name: str, value: str) -> StateKind | None:
         return _KIND_BY_ROLE.get(value.lower())
     is_true = values.boolean(value)
     return None if is_true is None else _KIND_BY_SWITCH.get((name, is_true))
+
+
+def describe_state(kind: StateKind, key: StateKey) -> str:
+    return _DESCRIPTIONS[kind].format(key.subject)
 
 
 def state_settings(configuration: Element) -> Iterator[StateSetting]:

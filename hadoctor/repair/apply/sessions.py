@@ -31,7 +31,7 @@ from hadoctor.repair.on_node.journal import JournalEntry, Unreadable
 from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import Argv, Repair, Run
+from hadoctor.repair.work.step import STOP_LIMIT, Argv, Repair, Run, commit_of
 from hadoctor.repair.work.step_events import work_events
 from hadoctor.target import Targets
 
@@ -43,6 +43,8 @@ STEP_LIMIT = 45.0
 """The timeout in seconds for a step or its undo, in addition to the timeout of its command."""
 UNDO_LIMIT = 600.0
 """The timeout in seconds for undoing a repair whose steps only the node knows."""
+COMMIT_LIMIT = 600.0
+"""The timeout in seconds for all attempts to commit a change of the CIB."""
 CALL_LIMIT = 60.0
 """The timeout in seconds for a command or a remote call of a rollout."""
 
@@ -85,6 +87,8 @@ class NodeSession:
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
         self._limit = STEP_LIMIT + sum(3 * (STEP_LIMIT + limit) for limit in limits)
+        if commit := commit_of(work):
+            self._limit += COMMIT_LIMIT + (STOP_LIMIT if commit.stop_patch else 0)
         timer = standalone_script(TIMER_MODULE) if work.may_disconnect else b""
         return self._result("begin", work, timer, within, limit=self._limit)
 

@@ -29,6 +29,8 @@ from functools import cached_property
 from itertools import takewhile
 
 from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -37,6 +39,11 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
 from hadoctor.repair.gate.cib_effects import Cleanup, cleanups_of, unsimulated_commands
+from hadoctor.repair.gate.commits import (
+    commit_preconditions,
+    modes_lost_with_connections,
+    modes_lost_with_restarts,
+)
 from hadoctor.repair.gate.end_of_maintenance import EndOfMaintenance
 from hadoctor.repair.gate.new_probes import effects_of_monitors, effects_of_probes
 from hadoctor.repair.gate.objections import (
@@ -62,6 +69,7 @@ from hadoctor.repair.observe.health import (
     partition_health,
 )
 from hadoctor.repair.observe.interruptions import Instance
+from hadoctor.repair.observe.live_cib import LiveCib
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
 from hadoctor.repair.plan.cib_aside import sets_cib_aside
@@ -91,6 +99,7 @@ from hadoctor.repair.work.step import (
     Repair,
     Run,
     Step,
+    commit_of,
 )
 from hadoctor.repair.work.step_events import step_events, undo_events, work_events
 from hadoctor.repair.work.tasks import Task, tasks_of
@@ -100,6 +109,8 @@ from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import ThingKind, port
 
 SCHEDULER_TIMEOUT = 60.0
+COMMIT_TIMEOUT = 240.0
+"""A commit may start or move every resource, and has up to two stages."""
 NOTHING_MOVES = "no resource moves or stops"
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
@@ -284,6 +295,7 @@ class Gate:
 
     def repair(self, node: str, repair: Repair) -> Prediction:
         """Judges a change of one node."""
+        assert commit_of(repair) is None, "a commit is judged by `commit`"
         if unknown := unsimulated_commands(repair.steps):
             checklist = self._checklist()
             checklist.unknown(unknown[0])
@@ -322,6 +334,36 @@ class Gate:
         is_start = any(starts_pacemaker(command) for command in commands)
         prediction = self._simulate(follow, refused_losses, says_if_nothing_moves=is_start)
         return checklist.added_to(prediction)
+
+    def commit(self, repair: Repair, live: LiveCib) -> Prediction:
+        """Judges the commit of a repair that was planned on the `live` CIB. Unlike another repair, it may
+        give up fencing on purpose, so that is a risk and no objection."""
+        commit = commit_of(repair)
+        assert commit is not None
+        checklist = self._checklist()
+        checklist.steps(live.node, repair.steps, self._model())
+        checklist.add(commit_preconditions(commit, live, self.status))
+
+        def follow(simulation: Simulation) -> None:
+            simulation.commit(commit, live)
+            checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
+            checklist.add(modes_lost_with_connections(live, simulation.result().affected))
+
+        # Only an agent can put the secrets back for the scheduler, so this node needs one too.
+        scheduler = Scheduler(COMMIT_TIMEOUT, self._access.routes.get(live.node) or SshRoute())
+        refused = _REFUSED_AFTER_REPAIR - {LossKind.FENCING}
+        prediction = self._simulate(
+            follow, refused, says_if_nothing_moves=True, scheduler=scheduler
+        )
+        return checklist.added_to(prediction)
+
+    def modes_lost_with(self, rollout: Rollout) -> Prediction:
+        """Objects to a rollout whose restarts would end a standby or maintenance that somebody has set."""
+        checklist, answer = self._checklist(), self.status.pacemaker()
+        cib = live_cib(self._access.world(answer[0])) if answer else None
+        if isinstance(cib, bytes):
+            checklist.add(modes_lost_with_restarts(rollout.actions, self.status, cib))
+        return checklist.added_to(Prediction())
 
     def _changes_by_hand(self, simulation: Simulation) -> Iterator[Concern]:
         """Yields what speaks against an end of maintenance. The precondition objects to an unread CIB."""
@@ -444,14 +486,15 @@ class Gate:
         *,
         says_if_nothing_moves: bool = False,
         checklist: Checklist | None = None,
+        scheduler: Scheduler | None = None,
     ) -> Prediction:
         """Lets `follow` take its steps in a simulation, and returns what that predicts. A loss of one of
         the refused kinds is an objection if it remains at the end."""
         checklist = checklist or self._checklist()
         try:
-            with self._scheduler() as scheduler:
+            with scheduler or self._scheduler() as running:
                 simulation = Simulation(
-                    self._access, self.status, scheduler, undoing, self._diagnosis, checklist.action
+                    self._access, self.status, running, undoing, self._diagnosis, checklist.action
                 )
                 follow(simulation)
                 prediction = self._with_handovers(simulation.result(), simulation.handover_harm)

@@ -47,6 +47,7 @@ from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, wit
 from hadoctor.repair.work.step import (
     Argv,
     ClusterEvent,
+    Commit,
     CuredSymptom,
     Disruption,
     Harm,
@@ -93,6 +94,8 @@ class Job(NamedTuple):
     """Whether it is the retry of a resource, which may leave the failures of some nodes on record."""
     is_fallback: bool = False
     """Whether a guess cures the same findings. This job then only runs if nobody can approve the guess."""
+    is_separate: bool = False
+    """Whether it is one setting of a user's file that needs a prompt of its own, even without a risk."""
 
     @property
     def key(self) -> object:
@@ -105,8 +108,11 @@ class Job(NamedTuple):
         """Returns whether the job is a repair that does the same, whichever node runs it."""
         if not isinstance(self.work, Repair):
             return False
-        steps = self.work.steps
-        return all(isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS for step in steps)
+        return all(
+            isinstance(step, Commit)
+            or (isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS)
+            for step in self.work.steps
+        )
 
     @property
     def changed_nodes(self) -> tuple[str, ...]:
@@ -264,6 +270,9 @@ class RepairPlan(NamedTuple):
     absent_nodes: tuple[str, ...] = ()
     """With Scope.WITHOUT_SSH, the other nodes that are not members. `diagnose --fix` must run there too."""
     typed_cleanups: tuple[TypedCleanup, ...] = ()
+    is_from_files: bool = False
+    """Whether its jobs are one change that the user has asked for. They keep their order, and none is left
+    out because of the cluster's findings."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:

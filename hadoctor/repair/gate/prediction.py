@@ -162,6 +162,12 @@ class Prediction(NamedTuple):
     """See `Approval.programs`."""
     other_effects: tuple[str, ...] = ()
     """The lines that describe neither the `reactions` nor the `losses`."""
+    started: frozenset[str] = frozenset()
+    """The primitives that a commit starts or moves, and that must be running afterwards."""
+    promoted: frozenset[str] = frozenset()
+    """Those that it promotes."""
+    postponed: tuple[ClusterAction, ...] = ()
+    """What a commit makes Pacemaker do once maintenance ends, or the resources are managed again."""
 
     @property
     def risk(self) -> str:
@@ -261,6 +267,9 @@ class Prediction(NamedTuple):
             doubts=_united(self.doubts, other.doubts),
             programs=self.programs | other.programs,
             other_effects=_united(self.other_effects, other.other_effects),
+            started=self.started | other.started,
+            promoted=self.promoted | other.promoted,
+            postponed=_united(self.postponed, other.postponed),
         )
 
     @property

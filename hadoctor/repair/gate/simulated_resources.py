@@ -112,7 +112,19 @@ class SimulatedResources:
         """Lets the cluster react to a changed state, and returns its actions."""
         before = self._state()
         assert before is not None
-        self._latest, actions = self._settle(changed)
+        after, actions = self._settle(changed)
+        return self._record(when, before, after, actions, strays)
+
+    def _record(
+        self,
+        when: str,
+        before: ResourceHealth,
+        after: ResourceHealth,
+        actions: tuple[ClusterAction, ...],
+        strays: Collection[Instance] = (),
+    ) -> tuple[ClusterAction, ...]:
+        """Makes `after` the latest state, and notes what the actions that led to it have cost."""
+        self._latest = after
         self._record_losses(when, before, self._latest)
         self._record_actions(when, actions, before, self._latest, strays)
         # Any change may promote a replica, even if no node stops.

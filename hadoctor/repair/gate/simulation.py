@@ -9,7 +9,9 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import have_joined, listed
+from hadoctor.repair.gate import commits
 from hadoctor.repair.gate.cib_effects import Attribute, Cleanup, Patch, after_edit, cib_effect
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
 from hadoctor.repair.gate.erased_history import (
@@ -50,6 +52,7 @@ from hadoctor.repair.observe.interruptions import (
     affected_resources,
     planned_stops,
 )
+from hadoctor.repair.observe.live_cib import LiveCib, model_of
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.observe.strays import (
     find_strays,
@@ -78,12 +81,14 @@ from hadoctor.repair.work.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.work.step import Argv, Harm
+from hadoctor.repair.work.step import Argv, Commit, Harm
 from hadoctor.repair.work.tasks import Task
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes
 from hadoctor.scheduler.moves import active_nodes
 from hadoctor.scheduler.objection import Objection, StopKind
+from hadoctor.scheduler.plan.pacemaker.reaction import simulate_reaction
+from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
@@ -223,6 +228,38 @@ class Simulation(SimulatedResources):
         else:
             changed = after_edit(state, effect, self._access.targets[node])
         self._reactions += self._advance("", changed)
+
+    def commit(self, commit: Commit, live: LiveCib) -> None:
+        """Simulates the temporary stop and the commit, on the very CIB for which they were planned."""
+        if self._live_state:
+            self._live_state = self._live_state._replace(cib=live.text, pacemaker=live.pacemaker)
+        first = self._state(managed=False)
+        if first is None:
+            raise SchedulerError("Pacemaker does not show its state")
+        for patch in filter(None, (commit.stop_patch, commit.patch)):
+            new = model_of(commits.patched_cib(live, patch), self._access.targets[live.node])
+            self._react_to(new)
+        assert self._latest is not None
+        postponed = commits.postponed_actions(self._scheduler, first, self._latest.pacemaker)
+        effects = commits.lasting_effects(first, self._latest, self.result(), postponed)
+        self._further = self._further.plus(effects)
+
+    def _react_to(self, new: Pacemaker) -> None:
+        """Lets the cluster react to a new configuration, with the same simulation as `plan`."""
+        before = self._latest
+        assert before is not None
+        status = SimulatedStatus(parse_xml(before.cib), is_made_up=False)
+        if any(resource.kind == "bundle" for resource in before.pacemaker.top_level_resources):
+            self._objections += commits.running_orphans(self._scheduler, status.cib(new), new)
+        reaction = simulate_reaction(self._scheduler, status, before.pacemaker, new)
+        if not reaction.settled:
+            self._objections.append("the cluster would not settle, according to the scheduler")
+        actions = commits.cluster_actions(reaction.actions)
+        for node in (action.node for action in actions if action.task == "fence"):
+            self._object(f"the scheduler would fence '{node}'", Harm.FENCING, node)
+        after, _ = self._settle(before._replace(cib=reaction.status.cib(new), pacemaker=new))
+        self._reactions += self._record("", before, after, actions)
+        self._check_takeover(before)
 
     def undo_command(self, node: str, words: Argv) -> None:
         """Simulates a command of an undo. There, `ip` brings back a fault of the network."""

@@ -3,6 +3,7 @@
 * The `agent` answers with an `agent_result`. `signals` keeps a change from being interrupted.
 * `apply` runs a repair with `executor` and `disk`, and keeps its `records` in the `journal`. `install` puts
   another node's file in place, and `unmask` puts the secrets back. A key arrives as a `sealed_key`.
+* `commit` changes the CIB from a file, unless the cluster has changed since the plan.
 * `waiting` waits until Pacemaker has finished its actions.
 * `system_log` gets a line for each change.
 * `rollback` and `rollback_timer` undo it, within its `reversibility`.

@@ -21,6 +21,7 @@ from hadoctor.facts.serialize import load
 from hadoctor.repair.on_node import disk
 from hadoctor.repair.on_node.agent_result import DrillResult, Result, Status
 from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.commit import saved_cibs
 from hadoctor.repair.on_node.fallback import (
     arm,
     arm_start,
@@ -30,6 +31,7 @@ from hadoctor.repair.on_node.install import InstallOrder, install_repair
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.records import (
     AccessRecord,
+    CommitRecord,
     FileRecord,
     FolderRecord,
     Record,
@@ -200,7 +202,7 @@ def _redacted(entry: JournalEntry) -> JournalEntry:
     """Returns an entry without its commands and the digests of its files, which may reveal a secret."""
     kept: list[Record] = []
     for record in entry.records:
-        if isinstance(record, (AccessRecord, FolderRecord)):
+        if isinstance(record, (AccessRecord, FolderRecord, CommitRecord)):
             kept.append(record)
         elif isinstance(record, FileRecord):
             before = record.before and record.before._replace(digest="", attributes={})
@@ -291,6 +293,10 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
     execute([word.replace(placeholder, staged_path(identity, number)) for word in command], TIMEOUT)
 
 
+def cibs_of_change(identity: str, key: str) -> tuple[bytes, bytes]:
+    return saved_cibs(_runner.journal, identity, key)
+
+
 def finish() -> None:
     # Never released: no file is changed while the process ends.
     _writing.acquire()
@@ -332,7 +338,7 @@ _WRITE_STEPS: list[Callable[..., None]] = [
     prepare_empty_cib,
 ]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
-_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib]
+_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib, cibs_of_change]
 _STEPS += [_rollout_log.note_change, _rollout_log.log_result]
 _STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]

@@ -10,7 +10,7 @@ import grp
 import json
 import os
 import pwd
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from hadoctor.collect.probe.programs import find_program, run_program
@@ -18,11 +18,13 @@ from hadoctor.collect.probe.world import KEPT_VARIABLES, CommandResult
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.repair.on_node import disk
+from hadoctor.repair.on_node.commit import Committer
 from hadoctor.repair.on_node.disk import FileAttributes
 from hadoctor.repair.on_node.fallback import START_UNIT, arm_start, disarm, joins_soon
 from hadoctor.repair.on_node.journal import Journal
 from hadoctor.repair.on_node.records import (
     AccessRecord,
+    CommitRecord,
     FileRecord,
     FolderRecord,
     NftRecord,
@@ -36,6 +38,7 @@ from hadoctor.repair.work.step import (
     FILE_ARG,
     Access,
     Argv,
+    Commit,
     MakeFolder,
     NftRule,
     Run,
@@ -57,6 +60,7 @@ class Executor:
     def __init__(self, journal: Journal, identity: str) -> None:
         self.journal, self.identity = journal, identity
         self.temp_name = f".hadoctor-{identity}"  # the name under which a new file is written
+        self.committer = Committer(journal, identity)
 
     def prepare(self, step: Step, number: int) -> Record:
         """Returns the undo record of a step before it runs. Raises RefusedError if not as planned."""
@@ -66,6 +70,7 @@ class Executor:
             MakeFolder: self._prepare_folder,
             Run: self._prepare_run,
             NftRule: self._prepare_nft,
+            Commit: lambda commit, _: self.committer.prepare(commit),
         }
         return handlers[type(step)](step, number)
 
@@ -123,6 +128,7 @@ class Executor:
             MakeFolder: self._do_folder,
             Run: self._do_run,
             NftRule: self._do_nft,
+            Commit: self._do_commit,
         }
         return handlers[type(step)](step, record)
 
@@ -179,6 +185,15 @@ class Executor:
         self._execute(step.command, TIMEOUT)
         return record
 
+    def _do_commit(self, step: Commit, record: CommitRecord) -> Record:
+        self.committer.commit(step)
+        return record
+
+    def has_committed(self, records: Iterable[Record]) -> bool:
+        """Returns whether a change of the CIB is in effect, which the node must not revert by itself."""
+        is_commit = any(isinstance(record, CommitRecord) for record in records)
+        return is_commit and self.committer.is_committed()
+
     def check_undo(self, record: Record) -> None:
         """Raises RefusedError if somebody has changed what the record covers since the repair."""
         if isinstance(record, FileRecord):
@@ -203,6 +218,7 @@ class Executor:
             FolderRecord: self._undo_folder,
             RunRecord: self._undo_run,
             NftRecord: self._undo_nft,
+            CommitRecord: self.committer.take_back_stop,
         }
         handlers[type(record)](record)
 

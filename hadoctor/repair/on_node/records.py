@@ -84,4 +84,13 @@ class NftRecord(NamedTuple):
     comment: str
 
 
-Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
+class CommitRecord(NamedTuple):
+    """A change of the CIB. The entry's directory has the CIB before and after it."""
+
+    stopped: tuple[str, ...]
+    """The resources that are stopped before the commit removes them."""
+    undoes: str
+    """The ID of the change that it reverts; otherwise empty."""
+
+
+Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord | CommitRecord

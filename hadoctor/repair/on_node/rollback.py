@@ -51,6 +51,8 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     Returns the entry as UNDONE, or as STUCK if a step failed or nothing can be undone. Raises RefusedError,
     without any change, if somebody has changed a part of the repair since."""
     executor = Executor(journal, entry.identity)
+    if executor.has_committed(entry.records):
+        raise RefusedError("a committed change of the CIB is only undone after a new prediction")
     for record in entry.records:
         executor.check_undo(record)
     # The reason for a failed step quotes its program, which may print a secret.
@@ -97,8 +99,9 @@ def _try_save(journal: Journal, entry: JournalEntry) -> JournalEntry:
 
 def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEntry:
     """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
-    if entry.state is not EntryState.UNDOING and _has_gained_members(entry):
-        why = f"{why}; not rolled back, as that would cut the node off"
+    is_committed = Executor(journal, entry.identity).has_committed(entry.records)
+    if is_committed or (entry.state is not EntryState.UNDOING and _has_gained_members(entry)):
+        why = why if is_committed else f"{why}; not rolled back, as that would cut the node off"
         return _end(
             journal, entry._replace(state=EntryState.KEPT, why=why), "done, but not verified"
         )

@@ -25,11 +25,11 @@ def wait_for_actions(program: str, limit: float) -> CommandResult | Unknown:
         is_late = time.monotonic() + _SLICE + _MARGIN > end
         if isinstance(result, Unknown) or result.code != _TIMED_OUT or is_late:
             return result
-        if _is_controller_idle():
+        if is_controller_idle():
             return CommandResult(0, "", "")
 
 
-def _is_controller_idle() -> bool:
+def is_controller_idle() -> bool:
     # The controller also calls itself idle while it delays a transition.
     delay = _output("crm_attribute", "--query", "--quiet", "--name=transition-delay", "--default=0")
     if delay.strip() not in ("0", "0s"):

@@ -14,7 +14,7 @@ from hadoctor.repair.observe.health import Approval, LiveLoss
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Rollout, TextEdit
 from hadoctor.repair.work.cib_patch import patch_diff
-from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
+from hadoctor.repair.work.step import Commit, Disruption, Repair, Run, WriteFile
 from hadoctor.util.secrets import mask_named_secrets
 
 
@@ -98,6 +98,20 @@ def covers(accepted: Job, job: Job) -> bool:
     return is_same_work(accepted, job) and AcceptedEffects.of(accepted).cover(job)
 
 
+def exact_effects(jobs: Iterable[Job]) -> list[object]:
+    """Returns what jobs do, for a consent that covers neither more nor less. The wording of their risks is
+    left out, as it may have the path of a file."""
+    return [
+        (
+            job.title,
+            work_digest(job),
+            sorted(job.prediction.reactions),
+            AcceptedEffects.of(job)._replace(intent="", risk="", prediction=()),
+        )
+        for job in jobs
+    ]
+
+
 def is_same_work(first: Job, second: Job) -> bool:
     return _outline(first) == _outline(second)
 
@@ -133,6 +147,9 @@ def _changes(part: object) -> object:
     if isinstance(part, Run) and (elements := patch_diff(part)):
         # The undo has the positions of deleted elements, which an earlier job may shift.
         part = part._replace(undo=tuple(elements))
+    if isinstance(part, Commit):
+        # Its planner compares the files and the cluster with those of the plan.
+        return part.parts, part.undoes
     if isinstance(part, TextEdit):
         return _changed_lines(part.before, part.after)
     return (type(part).__name__, *map(_changes, part)) if isinstance(part, tuple) else part

@@ -109,7 +109,9 @@ class PlanConsent:
         earlier = map(AcceptedEffects.of, self._earlier(job))
         has_risk = job.who or job.prediction.all_risks
         has_new_risk = has_risk and not any(known.cover_risks(job) for known in earlier)
-        return bool(has_new_risk or self._has_new_unknown_effect(job) or self._new_outage(job))
+        return job.is_separate or bool(
+            has_new_risk or self._has_new_unknown_effect(job) or self._new_outage(job)
+        )
 
     def _why_no_stop(self, job: Job) -> str:
         if job.stops_cluster and not self._earlier(job):

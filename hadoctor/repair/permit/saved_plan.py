@@ -29,6 +29,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.choose.lost_peers import has_sample_file
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.permit.accepted_work import AcceptedEffects, interrupted_by, work_digest
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.util.formats import REPAIR_PLAN
 
@@ -116,6 +117,8 @@ class SavedPlan(NamedTuple):
     nodes: tuple[SavedNode, ...]
     not_included: tuple[str, ...] = ()
     """The urgent work that needs a further plan, or a person."""
+    basis: str = ""
+    """For `apply`: a digest of the files, of the cluster's configuration, and of the predictions."""
 
     def predates_intent(self, job: Job, diagnosis: Diagnosis) -> bool:
         """Returns whether the job ends a state that was set after the plan, such as another standby."""
@@ -131,6 +134,13 @@ class SavedPlan(NamedTuple):
             if times.get(member.name) and isinstance(changes := member.facts.get(Changes), Changes)
             for origin in filter(None, map(changes.origin, intents))
         )
+
+    def why_not_in(self, scope: Scope) -> str:
+        """Returns why a run with these options cannot apply the plan, or an empty string."""
+        if self.uses_ssh != scope.is_local:
+            return ""
+        how = "with" if self.uses_ssh else "without"
+        return f"the plan was made {how} --all or --on: approve it in the same way"
 
     def why_not_for(self, members: Sequence[Member]) -> str:
         """Returns why the plan is not for these nodes, or an empty string."""
@@ -150,6 +160,8 @@ class SavedPlan(NamedTuple):
 
 def plan_fields(plan: SavedPlan) -> dict[str, Any]:
     fields: dict[str, Any] = {"format": REPAIR_PLAN.mark, **dump(plan)}
+    if not plan.basis:
+        del fields["basis"]
     for change in fields["changes"]:
         for optional in ("not_predicted", "risks"):
             if not change["effects"][optional]:
@@ -181,6 +193,7 @@ def read_plan(data: bytes) -> SavedPlan:
 def _checksum(change: Mapping[str, Any], plan: Mapping[str, Any]) -> str:
     """Ties the words that a reviewer reads to the work. Each change has one, so it can be removed."""
     covered = [{**change, "checksum": None}, plan["uses_ssh"], plan["nodes"]]
+    covered += [plan["basis"]] if "basis" in plan else []
     return sha256(json.dumps(covered, sort_keys=True).encode()).hexdigest()
 
 

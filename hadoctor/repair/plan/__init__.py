@@ -6,6 +6,8 @@
 * `node_plan` calls the `planners` of one node, with a `context` and its `healthy_peers`. `intents`, `urgency`
   and `failed_before` refine the result. `retry_offer` says whether a resource may be retried.
 * `cib_prediction` asks the scheduler about an edit, and `cib_aside` removes a wrong CIB.
+* `commit` and `conf_from_file` make a cluster match its files. `separate_titles` names the edits that have a
+  prompt of their own.
 
 The same functions correct and activate the files for all nodes, for one node whose peers are unreached, and
 for one node that assumes its peers to be like it. The last view gives the printed procedures, whose first

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
+from difflib import SequenceMatcher
 
 from hadoctor.repair.work.step import (
     EDITS_CIB,
@@ -23,6 +24,9 @@ STATUS = "status"
 
 
 _PATCH = ("cibadmin", "--patch", "--xml-text")
+
+_Key = tuple[str, str]
+"""The tag and the ID of an element."""
 
 
 class _NoPatchError(Exception):
@@ -44,6 +48,41 @@ def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tu
     except (_NoPatchError, ET.ParseError):
         return ()
     return (patch, wait_step()) if do else ()
+
+
+def configuration_patch(before: bytes, after: bytes) -> str | None:
+    """Returns the XML that turns the configuration of one CIB into that of another; None if no patch can
+    express it. An element that changes its place is deleted and created again."""
+    try:
+        old, new = _section(before, CONFIGURATION), _section(after, CONFIGURATION)
+        _copy_comments(old, new)
+        return _patch_argv(_changes(old, new, f"/cib/{CONFIGURATION}", may_reorder=True))[-1]
+    except (_NoPatchError, ET.ParseError):
+        return None
+
+
+def _copy_comments(old: ET.Element, new: ET.Element) -> None:
+    """Gives `new` the comments that stay in the CIB, because the position of a new element counts them."""
+    new[:] = [child for child in new if isinstance(child.tag, str)]
+    before, after = _children(old), _children(new)
+    staying = _in_same_order(list(before), list(after))
+    position = 0
+    for child in old:
+        if not isinstance(child.tag, str):
+            new.insert(position, child)
+            position += 1
+        elif (key := (child.tag, child.get("id", ""))) in staying:
+            position = list(new).index(after[key][1], position) + 1
+            _copy_comments(child, after[key][1])
+
+
+def _in_same_order(before: list[_Key], after: list[_Key]) -> dict[_Key, None]:
+    """Returns as many of the common keys as can keep their order."""
+    common = dict.fromkeys(filter(set(after).__contains__, before))
+    if list(common) == [key for key in after if key in common]:
+        return common
+    blocks = SequenceMatcher(None, before, after, autojunk=False).get_matching_blocks()
+    return dict.fromkeys(key for start, _, size in blocks for key in before[start : start + size])
 
 
 def wait_step() -> Run:
@@ -86,22 +125,25 @@ def _section(cib: bytes, name: str) -> ET.Element:
     return section
 
 
-def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element]:
+def _changes(
+    old: ET.Element, new: ET.Element, path: str, *, may_reorder: bool = False
+) -> Iterator[ET.Element]:
     if old.attrib != new.attrib:
         yield _modify_change(old, new, path)
     if (old.text or "").strip() != (new.text or "").strip():
         raise _NoPatchError
     before, after = _children(old), _children(new)
-    common = [key for key in before if key in after]
-    if common != [key for key in after if key in before]:
+    common = _in_same_order(list(before), list(after))
+    if not may_reorder and len(common) < len(before.keys() & after.keys()):
         raise _NoPatchError
     for key, (_, child) in before.items():
-        if key not in after:
+        if key not in common:
             yield ET.Element("change", operation="delete", path=path + _xpath_step(child))
     for key in common:
-        yield from _changes(before[key][1], after[key][1], path + _xpath_step(after[key][1]))
+        inner_path = path + _xpath_step(after[key][1])
+        yield from _changes(before[key][1], after[key][1], inner_path, may_reorder=may_reorder)
     for key, (position, child) in after.items():
-        if key not in before:
+        if key not in common:
             change = ET.Element("change", operation="create", path=path, position=str(position))
             change.append(_copy_without_text(child))
             yield change

@@ -15,6 +15,7 @@ from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import (
     NO_OP,
     ClusterEvent,
+    Commit,
     CuredSymptom,
     MakeFolder,
     NftRule,
@@ -123,6 +124,8 @@ def _step_lines(step: Step) -> Iterator[str]:
     elif isinstance(step, Run) and (changes := cib_patch.patch_diff(step)):
         yield "Change the CIB:"
         yield from (f"  {line}" for line in changes)
+    elif isinstance(step, Commit):
+        yield from step.differences
     elif isinstance(step, NftRule) or step.do != NO_OP:
         yield sh("{}", step.command if isinstance(step, NftRule) else step.do)
 

@@ -148,7 +148,35 @@ class NftRule(NamedTuple):
         return ("nft", "insert", "rule", *place, *self.words, "comment", f'"{self.comment}"')
 
 
-Step = WriteFile | SetAccess | MakeFolder | Run | NftRule
+STOP_LIMIT = 2 * 3600.0
+"""The longest wait in seconds for the stop of the resources that a commit removes."""
+
+
+class Commit(NamedTuple):
+    """Changes the CIB's configuration in one update. Once it is committed, only `undo` reverts it."""
+
+    patch: str
+    """The XML for `cibadmin --patch`, with stand-ins for the secrets that the cluster has."""
+    key: str
+    """The key of those stand-ins."""
+    fingerprint: str
+    """What `cib_fingerprint` must give for the CIB, or else nothing is changed."""
+    records: tuple[str, ...]
+    """Patterns for the names of the attributes that agents may write meanwhile."""
+    parts: tuple[str, ...]
+    """Names the parts that it changes. Unlike the patch, these have no secret, and no position that an
+    earlier change could shift."""
+    differences: tuple[str, ...]
+    """What it changes, for the user to read."""
+    removed: tuple[str, ...] = ()
+    """The resources that leave the CIB, and so must not be running."""
+    stop_patch: str = ""
+    """The patch that stops them first, if one is running."""
+    undoes: str = ""
+    """The ID of the change that it reverts."""
+
+
+Step = WriteFile | SetAccess | MakeFolder | Run | NftRule | Commit
 
 
 class CuredSymptom(NamedTuple):
@@ -195,6 +223,12 @@ class Repair(NamedTuple):
     """What a screen calls it, if not its title. JSON, journals and saved plans keep the title."""
     cleared_nodes: tuple[str, ...] = ()
     """For a cleanup whose command names no node: those on which its resource has failed."""
+
+
+def commit_of(work: object) -> Commit | None:
+    """Returns the commit of a repair that has one."""
+    steps = work.steps if isinstance(work, Repair) else ()
+    return next((step for step in steps if isinstance(step, Commit)), None)
 
 
 def check_command(check: Argv, path: str) -> Command:

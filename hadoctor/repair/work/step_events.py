@@ -35,6 +35,7 @@ from hadoctor.repair.work.step import (
     RELOADS,
     Argv,
     ClusterEvent,
+    Commit,
     Events,
     MakeFolder,
     NftRule,
@@ -49,6 +50,7 @@ _BY_TYPE: dict[type, Events] = {
     # A file only takes effect through a later event.
     **dict.fromkeys((WriteFile, SetAccess, MakeFolder, Install, Require, Expect), NO_EVENT),
     Reload: RELOADS,
+    Commit: EDITS_CIB,
     SetProperty: EDITS_CIB,
     OnStandby: EDITS_CIB,
     InMaintenance: (*EDITS_CIB, ClusterEvent.END_OF_MAINTENANCE),

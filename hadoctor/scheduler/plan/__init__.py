@@ -2,7 +2,7 @@
 
 The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
 what `diagnosis.stop` needs to say whether nodes may be stopped. `drift` compares a cluster with its files.
-`apply` builds the commands that a person runs afterwards.
+`next_step` says how to apply the files afterwards.
 
 The scheduler gets two minutes for the change, and two more for the loss of nodes. To find the line behind
 an action, hadoctor tries at most 100 sets of edits per commit.
@@ -59,6 +59,8 @@ class CurrentConfiguration(NamedTuple):
     each node's configurations, followed by the node itself."""
     snapshots: Snapshots | None = None
     """The nodes of the cluster with their facts; None for a plain configuration file."""
+    has_compared_secrets: bool = False
+    """Whether a secret in the CIBs is only hidden if it differs from those in the user's file."""
 
 
 class ForecastPart(Protocol):
@@ -66,13 +68,6 @@ class ForecastPart(Protocol):
 
     @property
     def outcome(self) -> PlanOutcome: ...
-
-
-class ApplySteps(NamedTuple):
-    """What a person runs to apply a change, and to revert it. A step without commands is a remark."""
-
-    steps: tuple[Instruction, ...] = ()
-    way_back: tuple[Instruction, ...] = ()
 
 
 class Forecast(NamedTuple):
@@ -92,7 +87,8 @@ class Forecast(NamedTuple):
     """The nodes whose loss would leave resources down because of the change."""
     has_drift: bool | None = None
     """Whether the cluster is known to differ from the files; None if that was not the question."""
-    apply: ApplySteps = ApplySteps()
+    apply: tuple[Instruction, ...] = ()
+    """How to make the change. A step without commands is a remark."""
 
     @property
     def outcome(self) -> PlanOutcome:

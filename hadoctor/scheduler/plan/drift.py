@@ -19,11 +19,17 @@ from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.peers import cib_version
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
 from hadoctor.host_name import comparable_name
+from hadoctor.model.cib.element_copies import deep_copy
 from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.crm.implied_levels import with_cluster_levels
+from hadoctor.model.mask import MASK
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.model.reload import CorosyncChange, find_changes
-from hadoctor.model.versions.drift import compare_cib, may_be_equal
+from hadoctor.model.versions.drift import CibComparison, compare_cib, may_be_equal
+from hadoctor.model.versions.wanted import as_model, with_listed_nodes
+from hadoctor.model.versions.wanted_conf import INLINE_KEY, with_cluster_key
+from hadoctor.model.versions.wanted_masks import fill_masked_values
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome, Rejection
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
@@ -79,6 +85,11 @@ class ClusterFiles(NamedTuple):
     unused: tuple[NotCompared, ...] = ()
     is_directory: bool = False
 
+    @property
+    def corosync(self) -> Corosync | None:
+        conf = self.conf.facts.get(Corosync) if self.conf else None
+        return conf if isinstance(conf, Corosync) else None
+
 
 class Drift(NamedTuple):
     """How a cluster differs from its files, and the evidence for that."""
@@ -124,7 +135,9 @@ def find_drift(
         for node, facts in confs:
             results += _compare_corosync(files.conf.source, node, facts, is_unmasked, rejection)
     if files.cib and (text := configuration_text(files.cib)):
-        results += _compare_cibs(text, cibs, mode, is_unmasked)
+        results += _compare_cibs(
+            text, files.corosync, cibs, mode, is_unmasked or current.has_compared_secrets
+        )
     if snapshots:
         unread = {node.name: node.why for node in snapshots.unreachable}
         # All nodes of a partition with quorum have the same CIB, so one of them is enough for it.
@@ -167,7 +180,9 @@ def _compare_corosync(
     if actual_fault and not wanted_fault:
         note = PredictionNote(f"corosync would not start with the current file: {actual_fault}")
         yield DriftDifference(Layer.CONF, node, note)
-    wanted = Corosync(parse(source, actual.target), actual.target)
+    stated = Corosync(parse(source, actual.target), actual.target)
+    # The mask is left in place, to be listed as not compared.
+    wanted = stated if stated.text(INLINE_KEY) == MASK else with_cluster_key(source, actual)
     yield Compared(Layer.CONF, node)
     for edit in find_changes(actual, wanted):
         if (
@@ -198,6 +213,7 @@ def _has_quorum(facts: Facts) -> bool:
 
 def _compare_cibs(
     wanted: ConfigurationText,
+    conf: Corosync | None,
     nodes: list[tuple[str, Facts]],
     mode: LoadMode | None,
     is_unmasked: bool,
@@ -217,7 +233,7 @@ def _compare_cibs(
     newest = max((cib_version(text.file) for _, text in texts), default=())
     # The nodes usually share one model, which is then compared only once.
     comparisons = {
-        model: compare_cib(model, wanted.pacemaker, is_unmasked=is_unmasked)
+        model: _compare(model, with_listed_nodes(wanted.pacemaker, model, conf), is_unmasked)
         for model in dict.fromkeys(text.pacemaker for _, text in texts)
     }
     for node, actual in texts:
@@ -234,14 +250,26 @@ def _compare_cibs(
             if differences != comparisons[actual.pacemaker].differences:
                 why = "is only a part of a configuration, and the cluster has more"
                 yield NotCompared(f"{wanted.file.source.name} {why}", is_required=mode is None)
-        for text, at, _ in differences:
-            yield DriftDifference(Layer.CIB, node, PredictionNote(text, at))
+        for difference in differences:
+            yield DriftDifference(Layer.CIB, node, PredictionNote(difference.text, difference.at))
         for name in masked:
             yield NotCompared(f"{name} is masked", is_required=False)
         if hidden:
             yield NotCompared(
                 f"'pcs config' does not show {listed(hidden, len(hidden))}", is_required=False
             )
+
+
+def _compare(cluster: Pacemaker, wanted: Pacemaker, is_unmasked: bool) -> CibComparison:
+    """Takes each value that the file masks for the cluster's own, as `apply` does."""
+    if MASK not in wanted.source.text:
+        return compare_cib(cluster, wanted, is_unmasked=is_unmasked)
+    filled = deep_copy(with_cluster_levels(wanted, cluster).configuration)
+    masked = [
+        value.name for value in fill_masked_values(filled, cluster.configuration) if value.is_filled
+    ]
+    comparison = compare_cib(cluster, as_model(filled, wanted), is_unmasked=is_unmasked)
+    return comparison._replace(masked=tuple(dict.fromkeys((*masked, *comparison.masked))))
 
 
 def _temporary_modes(file: PacemakerFile) -> Iterator[PredictionNote]:

@@ -8,7 +8,8 @@ The node has never joined the cluster, or it has a different name in the CIB.
 
 ## When to ignore it
 
-If the node is new, or the two files were not saved at the same time.
+If the node is new, or the two files were not saved at the same time. For crm text, and for XML that Pacemaker has
+not written itself, this is only an info, because Pacemaker adds a node to the CIB when it joins.
 
 ## Bad
 
@@ -58,12 +59,15 @@ nodelist {
 * Pacemaker Explained, "Cluster Nodes"
 """
 
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable_node_lists
+
+_SET_BY_PACEMAKER = ("cib-last-written", "dc-uuid", "have-quorum")
 
 
 @rule(
@@ -73,7 +77,7 @@ from . import comparable_node_lists
     may_cause=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
     explains=Condition.NODE_UNFENCEABLE,
 )
-def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
+def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     node_lists = comparable_node_lists(corosync, pacemaker)
     if node_lists is None or not pacemaker.is_complete:
         return
@@ -84,10 +88,12 @@ def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
         if name not in node_lists.cib and node not in renamed
     ]
     if missing:
+        is_from_cluster = file.cib is not None and any(map(file.cib.get, _SET_BY_PACEMAKER))
         names = ", ".join(f"'{node.label}'" for node in missing[:8])
         yield Finding(
             f"the CIB does not have {names} from corosync.conf",
             next(iter(node_lists.cib.values())).span,
             notes=tuple(Occurrence(node.span, f"'{node.label}'") for node in missing[:8]),
             why="the node has not joined yet, or has a different name in the CIB",
+            severity=None if is_from_cluster else Severity.INFO,
         )

@@ -16,8 +16,6 @@ from typing import Any
 from hadoctor.facts import Unknown
 from hadoctor.util.masks import Masks
 
-MASK = "******"
-"""In a file, this value stands for the one that the cluster has."""
 STAND_IN = re.compile(r"\*{6}[0-9a-f]{24}")
 QUERY_TIMEOUT = 8.0
 _ATTRIBUTE_VALUE = re.compile(rb'="([^"<]*)"')
@@ -34,7 +32,7 @@ def read_cib_with_stand_ins(world: Any, key: str) -> bytes | Unknown:
 
 def stand_in(value: str, key: str) -> str:
     digest = hmac.new(key.encode(), value.encode("utf-8", "replace"), "sha256")
-    return MASK + digest.hexdigest()[:24]
+    return "*" * 6 + digest.hexdigest()[:24]
 
 
 def with_stand_ins(cib: bytes, key: str) -> bytes:

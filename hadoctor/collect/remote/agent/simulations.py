@@ -12,6 +12,7 @@ from functools import lru_cache
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
 from hadoctor.collect.probe.programs import end_running_programs, find_program, run_program
+from hadoctor.collect.probe.tasks.cib_secrets import STAND_IN
 from hadoctor.collect.probe.world import ENVIRONMENT, SCRATCH_VARIABLES
 from hadoctor.facts import Unknown
 from hadoctor.util.masks import Masks
@@ -38,6 +39,8 @@ class Secrets:
         """The real value of each masked parameter, by its owner's ID, its name and its masked value."""
         self._shown = {(name, real): stars or "" for (_, name, stars), real in self._real.items()}
         """The masked value of each such parameter, by its name and its real value."""
+        self._stars = {(owner, name): stars or "" for owner, name, stars in self._real}
+        """The same by its owner's ID and its name, for a CIB that has stand-ins instead."""
 
     def unmask(self, cib: bytes) -> bytes:
         """Returns the CIB with the real values instead of the masked ones."""
@@ -45,7 +48,10 @@ class Secrets:
             return cib
         root = fromstring(cib)
         for owner, pair in _parameters(root):
-            real = self._real.get((owner, pair.get("name"), pair.get("value")))
+            name, value = pair.get("name"), pair.get("value", "")
+            if STAND_IN.fullmatch(value):
+                value = self._stars.get((owner, name), value)
+            real = self._real.get((owner, name, value))
             if real is not None:
                 pair.set("value", real)
         return tostring(root)

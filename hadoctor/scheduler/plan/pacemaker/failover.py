@@ -28,14 +28,8 @@ def with_failover(
     """Returns the prediction with the verdict on the new configuration, and the failovers that it breaks."""
     old_verdict = cache(lambda: simulate(old))
     new_verdict = simulate(new)
-    old_pauses, new_pauses = (_pauses(side.pacemaker) for side in (old, new))
-    broken: list[str] = []
-    if new_pauses == old_pauses:
-        broken += _broken_failovers(old_verdict, new_verdict, old.pacemaker)
-    if new_pauses or old_pauses:
-        broken += _broken_failovers(
-            lambda: simulate(_without_pauses(old)), simulate(_without_pauses(new)), old.pacemaker
-        )
+    broken = broken_failovers(old, new, simulate, old_verdict, new_verdict)
+
     verdict = present_state(new_verdict, old_verdict, new.pacemaker)
     survived_before = None
     if not all(loss.survived for loss in verdict.losses):
@@ -44,8 +38,28 @@ def with_failover(
     return prediction._replace(
         verdict=verdict,
         losses_survived_before=survived_before,
-        broken_failovers=tuple(sorted(set(broken))),
+        broken_failovers=broken,
     )
+
+
+def broken_failovers(
+    old: Configuration,
+    new: Configuration,
+    simulate: Callable[[Configuration], Verdict],
+    old_verdict: Callable[[], Verdict],
+    new_verdict: Verdict,
+) -> tuple[str, ...]:
+    """Returns the nodes whose loss would leave resources down because of the change. A standby or
+    maintenance neither counts as such a change, nor hides one."""
+    old_pauses, new_pauses = (_pauses(side.pacemaker) for side in (old, new))
+    broken: list[str] = []
+    if new_pauses == old_pauses:
+        broken += _broken_failovers(old_verdict, new_verdict, old.pacemaker)
+    if new_pauses or old_pauses:
+        broken += _broken_failovers(
+            lambda: simulate(_without_pauses(old)), simulate(_without_pauses(new)), old.pacemaker
+        )
+    return tuple(sorted(set(broken)))
 
 
 def _broken_failovers(

@@ -21,6 +21,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pcs.arguments import implied_setting
 from hadoctor.model.pcs.cib import Cib
 from hadoctor.model.versions.descriptions import is_masked
+from hadoctor.model.versions.wanted_refusals import FileRefusal
 from hadoctor.phrase import listed
 from hadoctor.scheduler.initial_cib import FEATURE_SET
 from hadoctor.scheduler.plan.pacemaker import (
@@ -30,6 +31,7 @@ from hadoctor.scheduler.plan.pacemaker import (
     PacemakerPrediction,
     PredictionNote,
 )
+from hadoctor.scheduler.plan.pacemaker.as_applied import as_applied, commit_as_applied
 from hadoctor.scheduler.plan.pacemaker.commands import Commands
 from hadoctor.scheduler.plan.pacemaker.draft import (
     ConfigurationDraft,
@@ -83,6 +85,14 @@ class OldCluster(NamedTuple):
     objections: Mapping[tuple[str, str], str] = {}
     """Why replicas must not be promoted, by resource and node."""
     leftover_fences: frozenset[str] = frozenset()
+    is_cluster: bool = False
+    """Whether it is a cluster, live or saved, and not just another file. A file is then predicted as `apply`
+    would make it."""
+
+    @property
+    def schema(self) -> str:
+        cib = self.text.file.cib
+        return (cib.get("validate-with") or "") if cib else ""
 
 
 class PredictionResult(NamedTuple):
@@ -92,6 +102,8 @@ class PredictionResult(NamedTuple):
     before: Element
     """The old configuration, whose findings can be compared with those of the new one."""
     after: Element
+    refusals: tuple[FileRefusal, ...] = ()
+    """Why `apply` would not take the file."""
 
 
 def predict(
@@ -116,8 +128,17 @@ def predict(
         )
     initial, deferred = simulation.pacemaker, Effects()
     never_started = [] if has_status(old.text.file) else list(_never_started(simulation))
+    applied = None
+    if old.is_cluster and change.text and not change.commands:
+        applied = as_applied(change.text, change.conf_beside, initial, old.schema, mode)
     try:
-        _apply(ConfigurationDraft(simulation, old.text.file.targets), change, load_mode, old.text)
+        if applied and applied.is_predicted:
+            load_mode = applied.mode or load_mode
+            commit_as_applied(simulation, applied)
+        else:
+            _apply(
+                ConfigurationDraft(simulation, old.text.file.targets), change, load_mode, old.text
+            )
         deferred = simulation.after_maintenance()
     except ExistsError:
         # The script creates an object that already exists, so it is taken for a new version of the script
@@ -127,7 +148,8 @@ def predict(
         simulation.unknown.append(PredictionNote(str(error)))
     except RejectedError as error:
         simulation.rejected.append(PredictionNote(str(error)))
-    _note_masked_values(simulation, old)
+    if not (applied and applied.is_predicted):
+        _note_masked_values(simulation, old)
     simulation.warnings += _switchover_warnings(simulation, deferred, old)
     _note_never_started(simulation, initial, never_started)
     if simulation.commits[1:]:
@@ -155,7 +177,8 @@ def predict(
             lambda configuration: simulate_losses(configuration, judge, route=old.route),
             old.present_state,
         )
-    return PredictionResult(prediction, initial.configuration, simulation.pacemaker.configuration)
+    after, refusals = simulation.pacemaker.configuration, applied.refusals if applied else ()
+    return PredictionResult(prediction, initial.configuration, after, refusals)
 
 
 def _apply(

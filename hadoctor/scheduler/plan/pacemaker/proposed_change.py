@@ -43,6 +43,8 @@ class ProposedChange(NamedTuple):
     corosync_predicted_separately: bool = False
     corosync: Corosync | None = None
     """The new corosync.conf, if the change also edits the votes or the nodes there."""
+    conf_beside: Corosync | None = None
+    """The corosync.conf among the same cluster's files, even if it is unchanged."""
 
 
 def read_change(

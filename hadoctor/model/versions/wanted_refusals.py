@@ -1,0 +1,173 @@
+"""Finds the reasons why a wanted configuration must not replace that of a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.model.cib.releases import newest_schema, schema_version_text
+from hadoctor.model.cib.schema import SCHEMAS, validate
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.versions.removal import removed_resources, renamed_primitives
+from hadoctor.model.versions.states import (
+    TARGET_ROLE,
+    StateKey,
+    StateKind,
+    state_kind,
+    state_settings,
+)
+from hadoctor.phrase import listed
+from hadoctor.source import Span
+from hadoctor.syntax.derived import original_span
+
+_STATE_PHRASES = {
+    StateKind.MAINTENANCE: "is in maintenance",
+    StateKind.UNMANAGED: "is unmanaged",
+    StateKind.STOPPED: "is stopped",
+    StateKind.UNPROMOTED: "is kept unpromoted",
+    StateKind.MOVE: "has been moved or banned",
+}
+
+
+class Obstacle(Enum):
+    """Why files are not applied. The values are those in JSON."""
+
+    MASK = "mask"
+    OTHER_CLUSTER = "other-cluster"
+    MEMBERSHIP = "membership"
+    """A node would join or leave."""
+    STATE = "state"
+    """A state that somebody has set would be lost, or is in the way."""
+    PROMOTABLE = "promotable"
+    SCHEMA = "schema"
+    INVALID = "invalid"
+    UNSUPPORTED = "unsupported"
+    NODE_MISSING = "node-missing"
+    UNAVAILABLE = "unavailable"
+    """A node, its lock or its CIB cannot be had."""
+    UNSAFE = "unsafe"
+    """The safety check objects."""
+    CHANGED = "changed"
+    """The cluster has changed since the plan."""
+
+
+class FileRefusal(NamedTuple):
+    obstacle: Obstacle
+    text: str
+    at: Span | None = None
+    way_forward: tuple[str, ...] = ()
+    has_manual_steps: bool = False
+    """Whether it is a change of corosync.conf for which `plan` has numbered steps."""
+
+
+def foreign_nodes_and_name(
+    cluster: Pacemaker, file: Pacemaker, *, is_whole: bool
+) -> Iterator[FileRefusal]:
+    """Yields what shows that a file describes other nodes, or another cluster."""
+    actual, stated = (setting_text(side.property("cluster-name")) for side in (cluster, file))
+    old, new = ({node.name or "" for node in side.members} for side in (cluster, file))
+    if actual and stated and actual != stated:
+        text = f"the file is for the cluster '{stated}', but this is '{actual}'"
+        yield FileRefusal(Obstacle.OTHER_CLUSTER, text)
+    elif new and old.isdisjoint(new):
+        text = f"the file is for {listed(sorted(new))}, but this cluster has {listed(sorted(old))}"
+        yield FileRefusal(Obstacle.OTHER_CLUSTER, text)
+    elif joining := sorted(new - old - cluster.resources.keys() - file.resources.keys()):
+        yield FileRefusal(Obstacle.MEMBERSHIP, f"only the file has the node {listed(joining)}")
+    elif new and is_whole and (leaving := sorted(old - new)):
+        yield FileRefusal(Obstacle.MEMBERSHIP, f"only the cluster has the node {listed(leaving)}")
+
+
+def lost_states(old: Pacemaker, new: Pacemaker, own: Collection[StateKey]) -> Iterator[FileRefusal]:
+    """Yields the states that a rename or a regrouping would take from a primitive."""
+    before, after = (_states_by_primitive(side, own) for side in (old, new))
+    heirs = {item.id: [item] for item in new.primitives if item.id in before}
+    heirs |= {item.id: successors for item, successors in renamed_primitives(old, new)}
+    for name, successors in heirs.items():
+        for successor in successors:
+            for kind, _ in sorted(before.get(name, set()) - after[successor.id], key=str)[:1]:
+                edit = (
+                    "regrouping it" if successor.id == name else f"renaming it to '{successor.id}'"
+                )
+                text = f"'{name}' {_STATE_PHRASES[kind]}, and {edit} would end that"
+                way = "End that state first, or wait until whoever has set it ends it."
+                yield FileRefusal(Obstacle.STATE, text, original_span(successor.span), (way,))
+
+
+def gained_states(old: Pacemaker, new: Pacemaker) -> Iterator[str]:
+    """Yields a sentence for each primitive that inherits a state from its new group or clone."""
+    before, after = (_states_by_primitive(side, ()) for side in (old, new))
+    for name in filter(before.__contains__, after):
+        for kind, _ in sorted(after[name] - before[name], key=str)[:1]:
+            yield f"'{name}' will be in a group or clone that {_STATE_PHRASES[kind]}"
+
+
+def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
+    """Yields the removals that the configuration alone speaks against."""
+    paused = _states_by_primitive(old, ())
+    in_maintenance = state_kind("maintenance-mode", setting_text(old.property("maintenance-mode")))
+    for resource in removed_resources(old, new):
+        kinds = {in_maintenance, *(kind for kind, _ in paused.get(resource.id, ()))}
+        for kind in sorted(kinds & {StateKind.MAINTENANCE, StateKind.UNMANAGED}, key=str)[:1]:
+            assert kind is not None
+            text = f"'{resource.id}' {_STATE_PHRASES[kind]}, so it cannot be stopped before it is removed"
+            yield FileRefusal(Obstacle.STATE, text, None, ("End that state first.",))
+    renamed = [(before, after) for before, heirs in renamed_primitives(old, new) for after in heirs]
+    renamed += (
+        (before, after)
+        for before in old.primitives
+        if (after := new.resources.get(before.id)) and _clone_id(before) != _clone_id(after)
+    )
+    for before, after in renamed:
+        if before.promotable and after.promotable:
+            text = (
+                f"the promotable resource '{_clone_id(before)}' or its primitive would be renamed,"
+                " and its agent would forget which node has the newest data"
+            )
+            way = "Rename it manually in maintenance mode, as its agent's manual describes."
+            yield FileRefusal(Obstacle.PROMOTABLE, text, original_span(after.span), (way,))
+
+
+def schema_refusals(old: Pacemaker, new: Pacemaker, schema: str) -> Iterator[FileRefusal]:
+    """Yields why Pacemaker would not accept the new configuration. `schema` is the CIB's validate-with."""
+
+    def problems(side: Pacemaker, version: str) -> list[tuple[str, Span]]:
+        found = validate(side.configuration, version) if version in SCHEMAS else ()
+        return [(item.text, item.at) for item in found if item.rejects_configuration]
+
+    present, newest = map(schema_version_text, (schema, newest_schema(old.target)))
+    found = problems(new, present if present in SCHEMAS else newest)
+    # If hadoctor's model rejects what the cluster runs with, only Pacemaker itself can judge.
+    if not found or problems(old, newest):
+        return
+    if invalid := problems(new, newest):
+        text, at = invalid[0]
+        yield FileRefusal(Obstacle.INVALID, f"Pacemaker would reject it: {text}", original_span(at))
+    else:
+        text = f"the CIB's schema {schema} is too old for the file: {found[0][0]}"
+        yield FileRefusal(Obstacle.SCHEMA, text, original_span(found[0][1]))
+
+
+def _clone_id(resource: Resource) -> str:
+    return resource.clone.id if resource.clone else ""
+
+
+def _states_by_primitive(
+    pacemaker: Pacemaker, ignored: Collection[StateKey]
+) -> dict[str, set[tuple[StateKind, str]]]:
+    """Returns the states that are in effect for each primitive. A move comes with its constraint's ID."""
+    moves: dict[str, set[tuple[StateKind, str]]] = {}
+    for key, _, element in state_settings(pacemaker.configuration):
+        if not key.name and key not in ignored:
+            moves.setdefault(element.get("rsc") or "", set()).add((StateKind.MOVE, element.id))
+    names = {TARGET_ROLE, "is-managed", "maintenance"} - {key.name for key in ignored}
+    states = {}
+    for primitive in pacemaker.primitives:
+        kinds = (state_kind(name, setting_text(primitive.meta(name))) for name in names)
+        states[primitive.id] = {(kind, "") for kind in kinds if kind}.union(
+            *(moves.get(owner.id, ()) for owner in primitive.self_and_ancestors)
+        )
+    return states

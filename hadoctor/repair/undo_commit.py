@@ -1,0 +1,92 @@
+"""Plans the undo of a commit, as a change of its own with the same invariants."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from hadoctor.collect.compared_cib import CibReader
+from hadoctor.command import in_order
+from hadoctor.facts.serialize import LoadError, load
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.versions.reversal import reverted
+from hadoctor.model.versions.wanted_refusals import gained_states
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.file_jobs import separate_risks
+from hadoctor.repair.gate.commit_job import commit_job
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.observe.live_cib import LiveCib, model_of, read_live_cib
+from hadoctor.repair.observe.status import poll
+from hadoctor.repair.observe.waiting import Notify
+from hadoctor.repair.permit.accepted_work import exact_effects
+from hadoctor.repair.plan.commit import commit_repair, differences, why_not_in_effect
+from hadoctor.repair.undo_items import UndoItem
+from hadoctor.repair.verify.commits import why_not_settled
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Harm, commit_of
+
+
+class Reversal(NamedTuple):
+    job: Job | None
+    """None if the cluster no longer has anything of the change."""
+    live: LiveCib
+    result: Pacemaker
+
+    def changes_since(self, shown: Reversal) -> Iterator[str]:
+        """Yields why a yes to an earlier plan does not cover this one."""
+        if differences(self.live.pacemaker, shown.live.pacemaker):
+            yield "somebody has changed the CIB since the prompt"
+        if (
+            self.job is None
+            or shown.job is None
+            or exact_effects([self.job]) != exact_effects([shown.job])
+        ):
+            yield "the predicted effects have changed since the prompt"
+        else:
+            yield from self.job.prediction.refusals
+
+
+class CommitUndo:
+    """The undo of one commit in the journal of `node`. Its methods raise RefusedError."""
+
+    def __init__(self, item: UndoItem, node: str, sessions: Sessions) -> None:
+        self._item, self._node, self._sessions = item, node, sessions
+        self.reader = CibReader()
+        answer: Any = sessions.ask(node, "cibs_of_change", item.identity, self.reader.key)
+        try:
+            cibs = load(tuple[bytes, bytes], answer, "the answer")
+        except LoadError as error:
+            raise RefusedError(f"{node}: {error}") from error
+        self._before, self._after = (model_of(cib, sessions.access.targets[node]) for cib in cibs)
+
+    def plan(self, gate: Gate) -> Reversal:
+        """The node of the journal commits the undo, because only it has the former secrets."""
+        live = read_live_cib(self._sessions.access, gate.status, self.reader, self._node)
+        undo = reverted(self._before, self._after, live.pacemaker, live.schema)
+        for refusal in undo.refusals:
+            raise RefusedError(in_order(f"{refusal.text}.", *refusal.way_forward))
+        repair = commit_repair(
+            f"undo {self._item.identity}", live, undo.result, self._item.identity
+        )
+        if repair is None:
+            return Reversal(None, live, undo.result)
+        risks = [risk for edit in undo.guesses for risk in separate_risks(edit)]
+        texts = [] if undo.changes_state else list(gained_states(live.pacemaker, undo.result))
+        if undo.changes_state:
+            texts.append("this sets or ends a state on which somebody may rely by now")
+        risks += (Risk(text, needs_person=True, harm=Harm.PLANNED_WORK) for text in texts)
+        return Reversal(commit_job(repair, live, gate, risks), live, undo.result)
+
+    def why_not_verified(self, reversal: Reversal, notify: Notify) -> str:
+        job, access = reversal.job, self._sessions.access
+        assert job is not None
+        commit = commit_of(job.work)
+        assert commit is not None
+        why = why_not_settled(job, reversal.live.cluster, self._sessions, notify)
+        try:
+            live = read_live_cib(access, poll(access, [self._node]), self.reader)
+        except RefusedError as error:
+            return str(error)
+        return why_not_in_effect(commit, live, reversal.result) or why
