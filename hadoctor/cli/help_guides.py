@@ -23,13 +23,16 @@ class Guide(NamedTuple):
 
 
 EXIT_MEANINGS = {
-    Exit.CLEAN: "No findings, or only below the severity of --fail-on.",
-    Exit.FINDINGS: "Findings, incidents, or a change that disrupts running resources.",
+    Exit.CLEAN: "No findings, or only below the severity of --fail-on. For apply, the change was made,"
+    " or there was nothing to do.",
+    Exit.FINDINGS: "Findings, incidents, a change that disrupts running resources, or differences that"
+    " apply has left.",
     Exit.USAGE: "A mistake in the command line or the settings.",
-    Exit.INPUT: "An input or the state of a node could not be read or checked.",
+    Exit.INPUT: "An input or the state of a node could not be read or checked, or apply refused the files"
+    " before it changed anything.",
     Exit.INTERNAL: "hadoctor itself failed.",
-    Exit.CHANGE_FAILED: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
-    " drill was aborted.",
+    Exit.CHANGE_FAILED: "A fix, repair or applied change failed or left the cluster worse, a saved plan no"
+    " longer matches, a change cannot be undone, or a drill was aborted.",
 }
 _SETTINGS_GROUP = {"Settings": "--config --no-config"}
 
@@ -50,6 +53,7 @@ GUIDES = {
             "Why is the resource web not running?": "hadoctor why web",
             "What happened last night?": "hadoctor history --since yesterday",
             "What will this change do?": "hadoctor plan new.crm",
+            "Make that change, after confirmation": "hadoctor apply new.crm",
             "Show a command's options and examples": "hadoctor diagnose --help",
         },
     ),
