@@ -7,7 +7,7 @@ from .examples import filled
 from .pages import Block, Command, blocks
 from .words import needs_cluster
 
-_NEED_ARGUMENTS = ("plan", "why", "generate", "show", "convert", "explain")
+_NEED_ARGUMENTS = ("plan", "apply", "why", "generate", "show", "convert", "explain")
 
 
 def runnable(page: str) -> list[Block]:

@@ -21,6 +21,7 @@ _INPUTS = {
     "history": ("inputs",),
     "why": ("inputs",),
     "plan": ("against",),
+    "apply": (),
     "undo": (),
     "drill": (),
 }
@@ -95,6 +96,8 @@ def _is_live(arguments: list[str]) -> bool:
     given = parsed(arguments)
     if "help" in given or arguments[0] == "rule":
         return False
-    if given.keys() & {"all_", "on", "install_completion"} or given.get("what") == "facts":
+    if given.keys() & {"all_", "on", "install_completion"}:
+        return True
+    if given.get("what") in ("facts", "files"):
         return True
     return arguments[0] in _INPUTS and not given.keys() & _INPUTS[arguments[0]]
