@@ -4,18 +4,23 @@ import json
 import random
 import shutil
 import textwrap
+from contextlib import nullcontext
 from hashlib import sha512
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from hadoctor.cli.cluster_input import ClusterInput
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.plan_stop import cluster_views
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.probe.world import CommandResult, DirectWorld
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.repair.apply import sessions
 from hadoctor.scheduler import simulate
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.masks import Masks
@@ -97,9 +102,43 @@ def live_drift(cli, write, monkeypatch):
     return run
 
 
+@pytest.fixture
+def over_ssh(monkeypatch):
+    """Returns the snapshots of a node, which answers a further query of its CIB with `result`."""
+    monkeypatch.setattr(ClusterInput, "scheduler", lambda _, limit: simulate.Scheduler(limit))
+
+    def snapshots(password, result=None):
+        node = node_with(password)
+        world = DirectWorld()
+        cib = CommandResult(0, node.texts["cib.xml"].data.decode(), "")
+        world.run = lambda *_, **__: result or cib
+        access = SimpleNamespace(world=lambda _: world)
+        monkeypatch.setattr(sessions, "read_only_access", lambda _: nullcontext(access))
+        return asked_with_all(node)
+
+    return snapshots
+
+
+@pytest.mark.parametrize(
+    ("stored", "wanted", "code"),
+    [("Plugh7x", "Plugh7x", 0), ("x7", "x7", 0), ("Xyzzy9q", "Plugh7x", 1), ("y8", "x7", 1)],
+)
+def test_a_password_is_compared_on_the_node(live_drift, over_ssh, stored, wanted, code):
+    done = live_drift(over_ssh(stored), wanted)
+    assert done.code == code
+    assert "is masked" not in done.out
+    assert not any(secret in done.out + done.err for secret in (stored, wanted))
+
+
 @pytest.mark.parametrize("password", ["Plugh7x", "x7"])
-def test_a_password_that_the_node_has_masked_is_not_drift(live_drift, password):
-    done = live_drift(asked_with_all(node_with(password)), password)
+def test_a_password_that_the_node_cannot_compare_is_not_drift(live_drift, over_ssh, password):
+    done = live_drift(over_ssh(password, CommandResult(1, "", "failed")), password)
+    assert done.code == 0
+    assert "not compared: password of 'fence-n1' is masked" in done.out
+
+
+def test_the_mask_in_a_file_is_not_drift(live_drift, over_ssh):
+    done = live_drift(over_ssh("Plugh7x"), '"******"')
     assert done.code == 0
     assert "not compared: password of 'fence-n1' is masked" in done.out
 
@@ -177,11 +216,11 @@ def test_a_setting_that_only_a_node_has_is_listed_once(cli, write):
 @pytest.mark.parametrize("option", ["", "--fail-on change"])
 def test_the_plan_for_one_timeout_fits_a_small_terminal(cli, write, option):
     write({"git/cluster.crm": CRM.replace("timeout=30s", "timeout=45s")})
-    out = cli(f"plan git --against facts {option}").out.partition("\n\nTo apply the change")[0]
+    out = cli(f"plan git --against facts {option}").out
     assert out.startswith("The cluster differs" if option else "1 edit")
     assert (out.count("30s"), out.count("45s")) == (1, 1)
-    # Three more rows have the command that applies the change.
-    assert sum(len(textwrap.wrap(line, 80)) or 1 for line in out.splitlines()) <= 15 - 3
+    assert out.endswith("  hadoctor apply git --all\n")
+    assert sum(len(textwrap.wrap(line, 80)) or 1 for line in out.splitlines()) <= 15
 
 
 CONF_EDITS = [

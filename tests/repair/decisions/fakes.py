@@ -168,6 +168,8 @@ class FakeCluster:
     runs: tuple[RolloutRun, ...] = ()
     prediction: Prediction = field(default_factory=Prediction)
     """What the gate says about a rollback, an undo, or the rest of an interrupted run."""
+    lost_modes: Prediction = field(default_factory=Prediction)
+    """What it says about the standbys that the restarts of a rollout would end."""
     answer: Status | RunState | None = None
     """How an undo or a resumed run ends, if it goes wrong. `why` is the reason."""
     why: str = ""
@@ -279,7 +281,12 @@ class FakeCluster:
             self.judged.append(arguments)
             return self.prediction
 
-        return SimpleNamespace(undo=judge, predict_remainder=judge, status=self.status)
+        return SimpleNamespace(
+            undo=judge,
+            predict_remainder=judge,
+            modes_lost_with=lambda _: self.lost_modes,
+            status=self.status,
+        )
 
     def _baseline(self, access, notify):
         assert access is self.locked_access
@@ -402,6 +409,8 @@ class FakeSessions(Sessions):
 class FakePlanner:
     """Like the real planner, it sees a change of the cluster only after a new diagnosis."""
 
+    basis = ""
+
     def __init__(self, cluster, scope):
         self._cluster, self.scope, self.installed = cluster, scope, []
         self.accesses, self.reports = [], []
@@ -425,6 +434,9 @@ class FakePlanner:
 
     def causes(self):
         return {}
+
+    def why_not_reached(self, _job, _access):
+        return ""
 
     def checks(self, _code):
         return True

@@ -66,6 +66,9 @@ FULL_STOP = Job(
 )
 HARMLESS = Job("harmless", Repair("harmless", (), ()), "n9")
 JOBS = (REPAIR, ROLLOUT, TRANSFER, FULL_STOP)
+COMMIT = step.Commit(
+    "<diff/>", "key", "digest", ("a",), ("resources/a//", "resources/b//"), ("text",)
+)
 
 
 class Terminal:
@@ -173,8 +176,21 @@ def other_work():
 
 
 def test_each_kind_of_step_is_varied():
-    assert {*map(type, STEPS)} == {*get_args(step.Step)}
+    assert {*map(type, STEPS)} | {step.Commit} == {*get_args(step.Step)}
     assert {*map(type, ACTIONS)} == {*get_args(actions.Action)}
+
+
+@pytest.mark.parametrize(
+    ("place", "varied"), [pytest.param(*case, id=case[0]) for case in variations(COMMIT, "commit")]
+)
+def test_a_yes_to_a_commit_covers_its_parts(place, varied):
+    """Its other fields differ between two plans for one change. `test_file_planning` shows that the planner
+    refuses other values."""
+    accepted, job = (Job("a", Repair("a", (), (commit,)), "n1") for commit in (COMMIT, varied))
+    if place.startswith(("commit.parts", "commit.undoes")):
+        assert_asks_again(accepted, job, [PLAN])
+    else:
+        assert (further_questions(accepted, job), is_approved(accepted, job)) == ([], True)
 
 
 @pytest.mark.parametrize(("accepted", "job"), [*other_work()])
