@@ -1,0 +1,61 @@
+"""A value that consists of the mask means "keep the cluster's value"."""
+
+from tests.repair.tables import table
+
+from .building import BASE, EDIT, assert_means, build, edited, obstacles, value_of, xml
+
+MASKED = 'Plugh7x => "******"'
+
+
+def test_the_cluster_keeps_a_masked_value():
+    wanted = build(BASE, edited(MASKED, EDIT))
+    assert_means(wanted.lasting, edited(EDIT))
+    assert (wanted.masked, obstacles(wanted)) == (("password of 'fence'",), [])
+
+
+def test_a_part_can_mask_a_value_too():
+    part = 'primitive fence stonith:fence_ipmilan params password="******" ip=192.0.2.2'
+    wanted = build(BASE, part, is_whole=False)
+    assert_means(wanted.lasting, edited("192.0.2.1 => 192.0.2.2"))
+
+
+@table(
+    "cluster, file, is_refused",
+    {
+        "any parameter": ("", ['fake=one => fake="******"'], False),
+        "a new parameter": ("", ['fake=one += passwd="******"'], True),
+        "a renamed parameter": ("", [MASKED, "password= => passwd="], True),
+        "a renamed resource": ("", [MASKED, "primitive fence => primitive ipmi"], True),
+        "the value of a member": ("", ['group g a b += params fake="******"'], True),
+        "a part of a value": ("", ['Plugh7x => "db://me:******@host"'], True),
+        "fewer stars": ("", ['Plugh7x => "***"'], True),
+        "more stars": ("", ['Plugh7x => "*******"'], True),
+        "the mark of a support bundle": ("", ['Plugh7x => "*CENSORED*"'], True),
+        "a pattern": ("", ['fake=one => fake="/srv/**/*.log"'], False),
+        "stars that the cluster has": ('Plugh7x => "a***b"', ['Plugh7x => "a***b"'], False),
+    },
+)
+def test_a_mask_needs_a_whole_value_to_keep(cluster, file, is_refused):
+    wanted = build(edited(cluster), edited(*file))
+    assert obstacles(wanted) == ["mask"] * is_refused
+    assert is_refused or "******" not in xml(wanted.lasting)
+    assert "Plugh7x" not in repr([refusal.text for refusal in wanted.refusals])
+
+
+def test_a_refusal_has_the_line_of_the_value():
+    (refusal,) = build(BASE, edited('fake=one += passwd="******"')).refusals
+    assert refusal.at.line == 3
+
+
+def test_each_node_keeps_its_own_value():
+    text = "primitive d Dummy params rule #uname eq n1 passwd={} params rule #uname eq n2 passwd={}"
+    cluster = edited(text.format("first", "second"))
+    wanted = build(cluster, edited(text.format('"******"', '"******"'), EDIT))
+    assert_means(wanted.lasting, edited(EDIT, text=cluster))
+
+
+def test_values_are_never_exchanged_between_nodes():
+    sets = "params rule #uname eq n1 passwd={0}", "params rule #uname eq n2 passwd={1}"
+    cluster = edited(f"primitive d Dummy {sets[0]} {sets[1]}".format("first", "second"))
+    wanted = build(cluster, edited(f"primitive d Dummy {sets[1]}".format("", '"******"')))
+    assert obstacles(wanted) == ["mask"] or value_of(wanted.lasting, "passwd") == "second"

@@ -1,0 +1,139 @@
+"""The files that must not replace a cluster's configuration, each beside the nearest that may."""
+
+from hadoctor.model.versions.wanted_refusals import uncertain_states
+from tests.repair.tables import table
+from tests.scheduler.plan.test_drift import model
+
+from .building import (
+    BASE,
+    EDIT,
+    MAINTENANCE,
+    MOVED,
+    RENAMED_C,
+    STANDBY,
+    STOPPED,
+    UNMANAGED,
+    WITHOUT_C,
+    build,
+    edited,
+    meta,
+    obstacles,
+)
+
+NAMED = "stonith-enabled=true += cluster-name="
+STOPPED_GROUP = meta("g", "target-role=Stopped")
+RENAMED_GROUP = ["group g => group h", "home g => home h"]
+LEAVES_GROUP = "group g a b => group g a"
+
+
+@table(
+    "cluster, file, expected",
+    {
+        "the same name": (f"{NAMED}web", [f"{NAMED}web"], []),
+        "no name in the file": (f"{NAMED}web", [], []),
+        "another name": (f"{NAMED}web", [f"{NAMED}shop"], ["other-cluster"]),
+        "other nodes": ("", ["n1 => m1", "n2 => m2"], ["other-cluster"]),
+        "a node joins": ("", ["node 3: n3"], ["membership"]),
+        "a node leaves": ("", ["node 2: n2 =>"], ["membership"]),
+        "a remote node joins": ("", ["node r1:remote", "primitive r1 ocf:pacemaker:remote"], []),
+    },
+)
+def test_the_file_must_be_for_this_cluster_and_its_nodes(cluster, file, expected):
+    assert obstacles(build(edited(cluster), edited(*file))) == expected
+
+
+@table(
+    "part, expected",
+    {
+        "one of the nodes": ("node 2: n2", []),
+        "a further one": ("node 2: n2\nnode 3: n3", ["membership"]),
+    },
+)
+def test_a_part_need_not_have_all_nodes(part, expected):
+    assert obstacles(build(BASE, part, is_whole=False)) == expected
+
+
+@table(
+    "state, file, is_refused",
+    {
+        "a rename": ("", [RENAMED_C], False),
+        "a rename of a stopped resource": (STOPPED, [RENAMED_C], True),
+        "and it stays stopped": (STOPPED, [STOPPED, RENAMED_C], False),
+        "another agent replaces it": (STOPPED, [WITHOUT_C, "primitive d systemd:nginx"], False),
+        "a rename of a moved resource": (MOVED, [RENAMED_C], True),
+        "a rename during a standby": (STANDBY, [RENAMED_C], False),
+        "a rename of a group": ("", RENAMED_GROUP, False),
+        "a rename of a stopped group": (STOPPED_GROUP, RENAMED_GROUP, True),
+        "a rename of a moved group": ("location cli-prefer-g g inf: n2", RENAMED_GROUP, True),
+        "a member leaves a group": ("", [LEAVES_GROUP], False),
+        "it leaves a stopped group": (STOPPED_GROUP, [LEAVES_GROUP], True),
+        "it leaves an unmanaged group": (meta("g", "is-managed=false"), [LEAVES_GROUP], True),
+        "it is stopped itself": (meta("b", "target-role=Stopped"), [LEAVES_GROUP], False),
+        "a stopped resource joins a group": (STOPPED, ["group g a b += c"], False),
+    },
+)
+def test_a_rename_or_regrouping_must_not_lose_a_state(state, file, is_refused):
+    assert set(obstacles(build(edited(state), edited(*file)))) == (
+        {"state"} if is_refused else set()
+    )
+
+
+@table(
+    "state, is_refused",
+    {
+        "running": ("", False),
+        "stopped": (STOPPED, False),
+        "a node is in standby": (STANDBY, False),
+        "unmanaged": (UNMANAGED, True),
+        "unmanaged by default": ("rsc_defaults is-managed=false", True),
+        "another one is unmanaged": (meta("g", "is-managed=false"), False),
+        "in maintenance": (meta("c", "maintenance=true"), True),
+        "the cluster is in maintenance": (MAINTENANCE, True),
+    },
+)
+def test_a_resource_is_only_removed_if_it_can_be_stopped(state, is_refused):
+    assert obstacles(build(edited(state), edited(WITHOUT_C))) == ["state"] * is_refused
+
+
+@table(
+    "file, is_refused",
+    {
+        "its clone is renamed": (["db-clone => ms-db"], True),
+        "its primitive is renamed": (["primitive db => primitive pg", "db meta => pg meta"], True),
+        "it is removed": (
+            ["primitive db ocf:pacemaker:Stateful =>", "clone db-clone db meta promotable=true =>"],
+            False,
+        ),
+        "it is edited": ([meta("db-clone", "notify=true")], False),
+    },
+)
+def test_a_promotable_resource_is_never_renamed(file, is_refused):
+    assert obstacles(build(BASE, edited(*file))) == ["promotable"] * is_refused
+
+
+def test_an_ordinary_clone_may_be_renamed():
+    assert obstacles(build(edited("clone old c"), edited("clone new c"))) == []
+
+
+ALERT = "alert mail /usr/local/bin/alert"
+
+
+@table(
+    "schema, edit, expected",
+    {
+        "an old schema": ("pacemaker-2.0", EDIT, []),
+        "it is too old for an alert": ("pacemaker-2.0", ALERT, ["schema"]),
+        "the first with alerts": ("pacemaker-2.5", ALERT, []),
+        "an unknown schema": ("pacemaker-next", ALERT, []),
+        "no schema allows it": ("pacemaker-3.7", "interval=10s += on-fail=panic", ["invalid"]),
+    },
+)
+def test_the_schema_must_allow_the_file(schema, edit, expected):
+    assert obstacles(build(BASE, edited(edit), schema=schema)) == expected
+
+
+@table("state, count", {"a running group": ("", 0), "a stopped group": (STOPPED_GROUP, 1)})
+def test_a_new_member_inherits_the_state_of_its_group(state, count):
+    old = edited(state)
+    new = edited("group g a b += c", text=old)
+    assert len([*uncertain_states(model(old), model(new))]) == count
