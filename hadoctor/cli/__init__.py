@@ -40,7 +40,7 @@ COMMANDS = {
     "apply": "Change a cluster so that it matches its files, with a prediction, a check and an undo.",
     "history": "Show what happened in a cluster and why, from its logs.",
     "why": "Explain why a resource or node is in its state, and what would change it.",
-    "undo": "Undo a repair.",
+    "undo": "Undo a repair, or a change from files.",
     "drill": "Test failover: put a node in standby, measure the outage, and bring the node back online.",
     "generate": "Generate all configuration files for a cluster.",
     "show": "Export the cluster's files or a node's state, or show the settings in effect.",

@@ -20,12 +20,13 @@ from hadoctor.cli.options import (
     NoConfig,
     On,
     Options,
-    Output,
     format_option,
 )
-from hadoctor.report import JSON_SUMMARY
+from hadoctor.report import JSON_SUMMARY, SAVED_PLAN
 
 FORMATS = ("human", "json", JSON_SUMMARY)
+DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
+"""The formats of --output."""
 
 
 @opens_logins_with("all_", "on")
@@ -78,7 +79,15 @@ def apply(
     ] = None,
     load: Load = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
-    output: Output = None,
+    output: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--output",
+            metavar="FORMAT=FILE",
+            autocompletion=complete_from([f"{name}=" for name in DOCUMENTS]),
+            help="Also write a report or the saved plan to a file; repeatable.",
+        ),
+    ] = None,
     config: ConfigFile = None,
     no_config: NoConfig = False,
     color: Color = DEFAULT_OPTIONS.color,

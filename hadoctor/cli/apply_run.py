@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NoReturn
 
 from hadoctor.cli.all_nodes import NoNodeAnswers
+from hadoctor.cli.apply import DOCUMENTS
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.exit import Exit, fail, say
@@ -44,7 +45,7 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import PlanRequest
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.report import JSON_SUMMARY, SAVED_PLAN
+from hadoctor.report import SAVED_PLAN
 from hadoctor.report.applied import ApplyResult, apply_fields, ending_of, refusal_line
 from hadoctor.report.ending import ending_lines
 from hadoctor.report.forecast.corosync import lines as corosync_lines
@@ -55,8 +56,6 @@ from hadoctor.scheduler.plan.drift import ClusterFiles
 from hadoctor.scheduler.plan.pacemaker import LoadMode
 from hadoctor.scheduler.plan.pacemaker.proposed_change import configuration_text
 from hadoctor.source import TooLargeError
-
-_DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
 
 
 class ApplyDialogue(RepairDialogue):
@@ -82,11 +81,11 @@ def run_apply(
     approve: str | None,
 ) -> NoReturn:
     """`on` has the values of --on. It is empty for --all, and None for this node alone."""
-    destinations = parse_outputs(options, ("human", *_DOCUMENTS))
+    destinations = parse_outputs(options, ("human", *DOCUMENTS))
     if options.format == SAVED_PLAN:
         fail("--output plan=FILE saves a plan", Exit.USAGE)
     if any(item.format == "human" for item in destinations):
-        fail(f"--output takes {', '.join(_DOCUMENTS)}", Exit.USAGE)
+        fail(f"--output takes {', '.join(DOCUMENTS)}", Exit.USAGE)
     consent = with_saved_plans(consent, options, destinations, approve)
     scope = Scope.NODE if on is None else Scope.CLUSTER
     approved = consent.approved
@@ -123,9 +122,12 @@ def run_apply(
     result = _result(*_run_loop(planner, consent, dialogue), planner, dialogue)
 
     def document(name: str) -> dict[str, Any]:
-        fields = repair_document(name, result.outcome, planner, dialogue)
         own = {"apply": apply_fields(result), "undo": result.undo_command or None, "next": None}
-        return fields if name == SAVED_PLAN else fields | without_values(own, dialogue.withheld)
+        overrides = without_values(own, dialogue.withheld)
+        fields = repair_document(name, result.outcome, planner, dialogue)
+        if "short_report" in fields:
+            fields["short_report"] |= overrides
+        return fields if name == SAVED_PLAN else fields | overrides
 
     if dialogue.human:
         if result.outcome.shown:

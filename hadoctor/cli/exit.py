@@ -22,7 +22,7 @@ class Exit:
     """An input or the state of a node could not be read or checked."""
     INTERNAL = 4
     CHANGE_FAILED = 5
-    """A fix, a repair or an undo has failed, or a drill was aborted."""
+    """A fix, a repair, a change from files or an undo has failed, or a drill was aborted."""
 
 
 class Failed(SystemExit):

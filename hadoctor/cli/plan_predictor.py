@@ -54,11 +54,10 @@ from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.reload import find_changes
 from hadoctor.model.versions.drift import cib_with_saved_values
 from hadoctor.model.versions.wanted_conf import INLINE_KEY, conf_refusals, with_cluster_key
 from hadoctor.model.versions.wanted_refusals import FileRefusal
-from hadoctor.repair.observe.conf_checks import why_rejected
+from hadoctor.repair.observe.conf_checks import needs_replacing, why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart, PlanOutcome
 from hadoctor.scheduler.plan.corosync import CorosyncPlan
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
@@ -271,9 +270,10 @@ class Predictor:
         places = places_of((*forecast.new_findings, *forecast.removed))
         withheld = withheld_values(places, [*configurations, *self._cibs])
         forecast = without_values(forecast, withheld)
-        if forecast.outcome is PlanOutcome.INCOMPLETE and not self._refusals:
-            return forecast
-        is_possible = self._to_apply and forecast.outcome <= PlanOutcome.DISRUPTIVE
+        programs = (part for name, part in forecast.parts.items() if name in (COROSYNC, PACEMAKER))
+        is_possible = self._to_apply and all(
+            part.outcome <= PlanOutcome.DISRUPTIVE for part in programs
+        )
         refusals = without_values(tuple(self._refusals), withheld)
         # The command has only names and paths, and stars in those would make it fail.
         return forecast._replace(
@@ -428,12 +428,11 @@ class Predictor:
                 for subject in current.subjects
                 if subject.scope == COROSYNC
             )
+            after = part.after
             if (
                 part.edits
                 or part.required_action
-                or any(
-                    isinstance(file, Unknown) or find_changes(file, part.after) for file in files
-                )
+                or any(needs_replacing(file, after, after.target) for file in files)
             ):
                 self._to_apply.add(COROSYNC)
                 self._refusals += conf_refusals(part.before, part.after)
@@ -481,8 +480,8 @@ class Predictor:
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         conf = old.corosync.source if old.corosync else None
         return prediction, compare_pacemaker_findings(
-            Version(before, conf),
-            Version(after, conf and (self._new_conf or conf)),
+            Version(before, conf, cluster.facts),
+            Version(after, conf and (self._new_conf or conf), cluster.facts),
             remarks,
             self._check,
             cluster.file.targets,

@@ -9,6 +9,12 @@ from hadoctor.collect.inputs import corosync, pacemaker
 from hadoctor.collect.inputs.notations import CIB
 from hadoctor.engine.fingerprint import finding_objects, fingerprint
 from hadoctor.engine.suppressions import apply_suppressions, find_suppressions
+from hadoctor.facts import Facts
+from hadoctor.facts.input_facts import SbdFile
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.installed_agents import InstalledAgents
+from hadoctor.facts.node.routing import NetworkRoutes
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Reported
 from hadoctor.model.cib.element_copies import deep_copy
@@ -22,6 +28,8 @@ from hadoctor.target import Targets
 CheckFunction = Callable[[Sequence[Subject | Input]], Sequence[Reported]]
 FindingChanges = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
+_SURROUNDINGS: tuple[type, ...] = (SbdFile, SbdDisks, InstalledAgents, Interfaces, NetworkRoutes)
+"""What a configuration must fit on a node. Other facts describe the present configuration's resources."""
 
 
 class Version(NamedTuple):
@@ -29,6 +37,8 @@ class Version(NamedTuple):
 
     configuration: Element
     conf: Source | None
+    node: Facts | None = None
+    """The facts of a node that would run it."""
 
 
 def compare_corosync_findings(
@@ -68,6 +78,9 @@ def _pacemaker_findings(
     """Returns the findings of a version, without those that its corosync.conf has by itself."""
     xml = render(_without_comments(version.configuration), 0).encode("utf-8", "replace")
     cib = pacemaker.pacemaker_subject(Source("", xml), CIB, targets)
+    if version.node and isinstance(cib, Subject):
+        known: dict[type, object] = {kind: version.node.get(kind) for kind in _SURROUNDINGS}
+        cib = cib._replace(facts=cib.facts.with_(known))
     if version.conf is None:
         return check([cib])
     conf = corosync.corosync_subject(version.conf, targets.corosync)

@@ -18,7 +18,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.separate_edits import EditKind, SeparateEdit
 from hadoctor.model.versions.wanted import WantedCib, with_edits
 from hadoctor.model.versions.wanted_conf import with_cluster_key
-from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle, gained_states
+from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle, uncertain_states
 from hadoctor.repair.gate.commit_job import commit_job
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job, repair_plan
@@ -151,8 +151,9 @@ class JobBuilder(NamedTuple):
             if self.files.conf and old_conf
             else old_conf
         )
+        node = next(host.facts for host in self.hosts if host.name == live.node)
         old, new = (
-            Version(side.configuration, file.source if file else None)
+            Version(side.configuration, file.source if file else None, node)
             for side, file in ((live.pacemaker, old_conf), (wanted, conf))
         )
         targets = self.access.targets[live.node]
@@ -162,7 +163,7 @@ class JobBuilder(NamedTuple):
         yield from new_error_risks(added)
         before, after = (self._for_failover(live, side, conf) for side in (live.pacemaker, wanted))
         yield from failover_risks(before, after, self.access.routes[live.node])
-        for text in gained_states(live.pacemaker, wanted):
+        for text in uncertain_states(live.pacemaker, wanted):
             yield Risk(text, needs_person=True, harm=Harm.PLANNED_WORK)
 
     def _for_failover(

@@ -107,7 +107,7 @@ class FilePlanner(RepairPlanner):
                 jobs=tuple(job for job in self._jobs(builder) if job.key not in self._done)
             )
         if self._shown is None:
-            self._begin(now, live)
+            now = self._first_plan(now, live)
         elif self._shown.has_effects and exact_effects(self._shown.jobs) != exact_effects(now.jobs):
             return self._after_foreign_change("the predicted effects have changed")
         self._shown = now
@@ -161,16 +161,20 @@ class FilePlanner(RepairPlanner):
         targets = self.diagnosis.snapshots.members[0].targets
         return run(subjects, self._diagnoser.rules, targets, self._diagnoser.settings).findings
 
-    def _begin(self, first: _Shown, live: LiveCib | None) -> None:
+    def _first_plan(self, first: _Shown, live: LiveCib | None) -> _Shown:
         self.basis = self._basis(first, live)
-        is_needed = not all(map(self.is_optional, first.jobs))
-        if is_needed and self._approved_basis not in (None, self.basis):
+        if self._approved_basis in (None, self.basis):
+            return first
+        if not all(map(self.is_optional, first.jobs)):
             text = (
                 "the files, the cluster or the predicted effects have changed since the saved plan"
             )
             raise FilesRefusedError(
                 FileRefusal(Obstacle.CHANGED, text, None, (f"Please {SAVE_AGAIN}.",))
             )
+        # The plan has been applied, and somebody may have stopped the same resource again since.
+        self._done.update(job.key for job in first.jobs)
+        return first._replace(jobs=())
 
     def _basis(self, first: _Shown, live: LiveCib | None) -> str:
         """Secrets are masked first, as a weak password can be found from a digest."""

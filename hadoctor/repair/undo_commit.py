@@ -10,12 +10,13 @@ from hadoctor.command import in_order
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.reversal import reverted
-from hadoctor.model.versions.wanted_refusals import gained_states
+from hadoctor.model.versions.wanted_refusals import uncertain_states
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.file_jobs import separate_risks
 from hadoctor.repair.gate.commit_job import commit_job
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.gate.later_harm import failover_risks
 from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.live_cib import LiveCib, model_of, read_live_cib
 from hadoctor.repair.observe.status import poll
@@ -26,6 +27,7 @@ from hadoctor.repair.undo_items import UndoItem
 from hadoctor.repair.verify.commits import why_not_settled
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Harm, commit_of
+from hadoctor.scheduler.verdict.survive import Configuration
 
 
 class Reversal(NamedTuple):
@@ -73,10 +75,17 @@ class CommitUndo:
         if repair is None:
             return Reversal(None, live, undo.result)
         risks = [risk for edit in undo.guesses for risk in separate_risks(edit)]
-        texts = [] if undo.changes_state else list(gained_states(live.pacemaker, undo.result))
+        texts = [] if undo.changes_state else list(uncertain_states(live.pacemaker, undo.result))
         if undo.changes_state:
             texts.append("this sets or ends a state on which somebody may rely by now")
         risks += (Risk(text, needs_person=True, harm=Harm.PLANNED_WORK) for text in texts)
+        if differences(live.pacemaker, self._after):
+            # With the later changes, the result is a configuration that the cluster has never had.
+            old, new = (
+                Configuration("", side, None, None, (live.schema,))
+                for side in (live.pacemaker, undo.result)
+            )
+            risks += failover_risks(old, new, self._sessions.access.routes[live.node])
         return Reversal(commit_job(repair, live, gate, risks), live, undo.result)
 
     def why_not_verified(self, reversal: Reversal, notify: Notify) -> str:

@@ -21,6 +21,7 @@ from hadoctor.scheduler.plan.next_step import way_forward
 _REPAIR_BY_MODE = {StateKind.STANDBY: "PCM005", StateKind.MAINTENANCE: "PCM004"}
 """The end of these can promote an outdated replica or start a service twice, so a repair checks it first."""
 _REPAIR_OF_TEMPORARY_MODE = "RUN064"
+_WITHOUT_STATE = {"target-role": "Started", "is-managed": "true", "maintenance": "false"}
 
 
 class ApplyResult(NamedTuple):
@@ -41,6 +42,13 @@ class ApplyResult(NamedTuple):
         done = (result.job for result in self.outcome.results if result.succeeded)
         return list(action_sentences(action for job in done for action in job.prediction.postponed))
 
+    def way_around(self, refusal: FileRefusal) -> tuple[str, ...]:
+        way = (*refusal.way_forward, *(from_steps([step]) for step in way_forward(refusal)))
+        if refusal.state is None:
+            return way
+        command, node = self.command_to_end(KeptState(*refusal.state))
+        return *way, instruction("To end it", command, node=node)
+
     def command_to_end(self, state: KeptState) -> tuple[Command, str]:
         """Returns the command that ends a state, and where to run it."""
         key, shell = state.key, self.shell
@@ -49,6 +57,8 @@ class ApplyResult(NamedTuple):
             return self.diagnose_command("--fix", "--select", code), ""
         if state.kind is StateKind.MOVE:
             return shell.delete_constraint(key.owner.name), "a node"
+        if state.is_inherited:
+            return shell.set_meta(key.owner.name, key.name, _WITHOUT_STATE[key.name]), "a node"
         if key.owner.name:
             return shell.delete_meta(key.owner.name, key.name), "a node"
         return sh(
@@ -108,7 +118,7 @@ def _kept_lines(result: ApplyResult) -> Iterator[str]:
 def _steps(result: ApplyResult) -> Iterator[NextStep]:
     outcome = result.outcome
     for refusal in result.refusals[:1]:
-        if way := (*refusal.way_forward, *(from_steps([step]) for step in way_forward(refusal))):
+        if way := result.way_around(refusal):
             yield NextStep(instructions=way)
     if outcome.has_left_maintenance:
         yield NextStep("next, when all nodes are back", "run the same command again")
@@ -123,7 +133,7 @@ def apply_fields(result: ApplyResult) -> dict[str, Any]:
     """Returns the field `apply` of the JSON."""
     return {
         "complete": not (result.remaining or result.refusals or result.outcome.failed),
-        "refused": [_refusal_object(refusal) for refusal in result.refusals],
+        "refused": [_refusal_object(item, result.way_around(item)) for item in result.refusals],
         "kept": [
             {
                 "state": state.kind.value,
@@ -137,11 +147,7 @@ def apply_fields(result: ApplyResult) -> dict[str, Any]:
     }
 
 
-def _refusal_object(refusal: FileRefusal) -> dict[str, Any]:
-    ways: Sequence[str] = (
-        *refusal.way_forward,
-        *(from_steps([step]) for step in way_forward(refusal)),
-    )
+def _refusal_object(refusal: FileRefusal, ways: Sequence[str]) -> dict[str, Any]:
     return {
         "reason": refusal.obstacle.value,
         "message": refusal.text,

@@ -70,3 +70,6 @@ REPAIR_PLAN = Format("repair-plan")
 TEMPORARY_STOP = "hadoctor-stop-"
 """Begins the ID of the set with which `apply` stops a resource before removing it. By that, a later run can
 tell this stop from an operator's."""
+TEMPORARY_ROLE = "STOPPED"
+"""The target role in that set. If an operator stops the resource too, crm or pcs overwrites it with the usual
+spelling, and the stop is the operator's from then on."""

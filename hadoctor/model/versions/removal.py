@@ -13,7 +13,7 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.versions.parts import ObjectKey, config_objects
 from hadoctor.model.versions.states import TARGET_ROLE
 from hadoctor.syntax.element import Element, Value
-from hadoctor.util.formats import TEMPORARY_STOP
+from hadoctor.util.formats import TEMPORARY_ROLE, TEMPORARY_STOP
 
 
 def removed_resources(old: Pacemaker, new: Pacemaker) -> list[Resource]:
@@ -33,11 +33,12 @@ def to_stop_first(old: Pacemaker, new: Pacemaker) -> tuple[str, ...]:
 
 
 def renamed_primitives(old: Pacemaker, new: Pacemaker) -> Iterator[tuple[Resource, list[Resource]]]:
-    """Yields each removed primitive with the new ones that may take its place. The same agent is enough,
-    because a rename may come with other edits."""
+    """Yields each removed primitive or bundle with the new ones that may take its place. The same agent is
+    enough, because a rename may come with other edits."""
     added = removed_resources(new, old)
     for before in removed_resources(old, new):
-        if successors := [after for after in added if after.agent and after.agent == before.agent]:
+        alike = (before.kind, before.agent)
+        if successors := [after for after in added if (after.kind, after.agent) == alike]:
             yield before, successors
 
 
@@ -47,23 +48,31 @@ def with_temporary_stops(configuration: Element, names: Iterable[str]) -> Elemen
     objects = config_objects(copy)
     for name in names:
         owner, set_id = objects[ObjectKey("resources", name)], f"{TEMPORARY_STOP}{name}"
-        nvset = _element(owner, "meta_attributes", id=set_id, score="INFINITY")
-        pair = _element(owner, "nvpair", id=f"{set_id}-role", name=TARGET_ROLE, value="Stopped")
-        nvset.children.append(pair)
-        # In a bundle, the schema wants the primitive last.
-        owner.children = [nvset, *(child for child in owner.children if child.id != set_id)]
+        nvset = next((child for child in owner.children if child.id == set_id), None)
+        if nvset is None:
+            nvset = _element(owner, "meta_attributes", id=set_id, score="INFINITY")
+            # In a bundle, the schema wants the primitive last.
+            owner.children = [nvset, *owner.children]
+        pair = _element(
+            owner, "nvpair", id=f"{set_id}-role", name=TARGET_ROLE, value=TEMPORARY_ROLE
+        )
+        others = (child for child in nvset.children if child.get("name") != TARGET_ROLE)
+        nvset.children = [pair, *others]
     return copy
 
 
 def without_temporary_stops(configuration: Element) -> Element:
+    """Returns a copy without them. What an operator's command has written into their sets stays."""
     copy = deep_copy(configuration)
-    for element in list(copy.walk()):
-        element.children = [child for child in element.children if not _is_stop(child)]
+    for owner in list(copy.walk()):
+        for nvset in list(owner.all("meta_attributes")):
+            if nvset.id.startswith(TEMPORARY_STOP):
+                nvset.children = [
+                    pair for pair in nvset.children if pair.get("value") != TEMPORARY_ROLE
+                ]
+                if not nvset.children:
+                    owner.children = [child for child in owner.children if child is not nvset]
     return copy
-
-
-def _is_stop(element: Element) -> bool:
-    return element.tag == "meta_attributes" and element.id.startswith(TEMPORARY_STOP)
 
 
 def _element(beside: Element, tag: str, **attributes: str) -> Element:

@@ -72,6 +72,8 @@ def keep_states(
         if _meaning(before) == _meaning(after) or key.name not in in_use:
             continue
         was, becomes = _kind(before), _kind(after)
+        if after and not (was or becomes):
+            kept += _inherited_state(key, cluster)
         if key.name == TARGET_ROLE and key.owner.name and after and not becomes:
             if _is_held_back(key, cluster):
                 edits.append(SeparateEdit(EditKind.START, key, before, after))
@@ -144,12 +146,11 @@ def _concerns_existing(
     key: StateKey, setting: StateSetting, cluster: Pacemaker, wanted: Pacemaker
 ) -> bool:
     """Returns whether a setting affects something that the cluster has and keeps. The states of a new
-    resource are simply a part of it, and those of a removed one leave with it."""
+    resource, group or clone are simply a part of it, and those of a removed one leave with it."""
     if key.owner.section not in ("resources", "constraints"):
         return True
     name = key.owner.name if key.name else setting.element.get("rsc") or ""
-    resource = wanted.resources.get(name)
-    return resource is not None and any(item.id in cluster.resources for item in resource.walk())
+    return name in wanted.resources and name in cluster.resources
 
 
 def _is_held_back(key: StateKey, cluster: Pacemaker) -> bool:
@@ -157,6 +158,14 @@ def _is_held_back(key: StateKey, cluster: Pacemaker) -> bool:
     resource = cluster.resources.get(key.owner.name)
     role = resource.meta(TARGET_ROLE) if resource else None
     return role is not None and (role.value or "").lower() not in ("started", "promoted", "master")
+
+
+def _inherited_state(key: StateKey, cluster: Pacemaker) -> Iterator[StateSetting]:
+    """Yields the state that a resource has from its group, its clone or the defaults."""
+    resource = cluster.resources.get(key.owner.name) if key.owner.section == "resources" else None
+    setting = resource.meta(key.name) if resource else None
+    if setting and (inherited := StateSetting(key, setting.set, setting.pair)).kind:
+        yield inherited
 
 
 def _overrides_a_state(key: StateKey, stated: _Settings, wanted: Pacemaker) -> bool:

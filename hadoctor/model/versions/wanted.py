@@ -37,7 +37,9 @@ from hadoctor.model.versions.wanted_masks import MaskedValue, fill_masked_values
 from hadoctor.model.versions.wanted_refusals import (
     FileRefusal,
     Obstacle,
+    edits_of_unmanaged,
     foreign_nodes_and_name,
+    garbled_values,
     lost_states,
     schema_refusals,
     unsafe_removals,
@@ -64,6 +66,8 @@ def wanted_from_file(
     wanted = deep_copy(with_cluster_levels(file, cluster).configuration)
     masked = fill_masked_values(wanted, cluster.configuration)
     refusals += _mask_refusals(masked)
+    if file.notation == "crm":
+        refusals += garbled_values(cluster.configuration, wanted)
     if not is_whole:
         wanted = _added_to(without_temporary_stops(cluster.configuration), wanted)
     result = build_wanted(cluster, as_model(wanted, file), schema)
@@ -93,6 +97,7 @@ def build_wanted(
     refusals = (
         *lost_states(actual, lasting, own),
         *unsafe_removals(actual, lasting),
+        *edits_of_unmanaged(actual, lasting),
         *(schema_refusals(actual, lasting, schema) if changed else ()),
     )
     separate = tuple(sorted(edits, key=lambda edit: edit.kind))
@@ -140,7 +145,7 @@ def _mask_refusals(masked: Iterable[MaskedValue]) -> Iterator[FileRefusal]:
         if value.is_partial:
             yield FileRefusal(Obstacle.MASK, f"{value.name} is only partly masked", value.at, way)
         elif not value.is_filled:
-            text = f"{value.name} is masked, but the cluster has no value to keep"
+            text = f"{value.name} is masked, but the cluster has no matching value to keep"
             yield FileRefusal(Obstacle.MASK, text, value.at, way)
 
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Hashable
 from typing import NamedTuple
 
 from hadoctor.model.crm.object_kinds import RESOURCES
 from hadoctor.model.mask import MASK
-from hadoctor.model.versions.parts import ObjectKey, config_objects
+from hadoctor.model.versions.parts import ObjectKey, comparable_content, config_objects
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
@@ -18,6 +18,13 @@ _ANY_MASK = re.compile(r"\*{3}|\*[A-Z ]+\*")
 
 _Place = tuple[tuple[str, ...], str]
 """The path of an element within its object, and the name of an attribute."""
+
+
+class _Holder(NamedTuple):
+    """An element with a value, and the rules under which that applies."""
+
+    element: Element
+    rules: tuple[Hashable, ...]
 
 
 class MaskedValue(NamedTuple):
@@ -33,24 +40,44 @@ def fill_masked_values(wanted: Element, cluster: Element) -> list[MaskedValue]:
     masked values. `wanted` must be a copy. A value with asterisks that the cluster has too is no mask."""
     actual, masked = config_objects(cluster), []
     for key, owner in config_objects(wanted).items():
-        places = [
-            (place, element)
-            for place, element in _places(owner)
-            if _ANY_MASK.search(element.get(place[1]) or "")
-        ]
-        counterparts = dict(_places(actual[key])) if places and key in actual else {}
-        for place, element in places:
+        for place, holders in _holders_by_place(owner).items():
             attribute = place[1]
-            text = element.get(attribute)
-            kept = counterparts[place].get(attribute) if place in counterparts else None
-            if text != MASK and text == kept:
-                continue
-            at = original_span(element.place(attribute))
-            is_filled = text == MASK and kept is not None
-            masked.append(MaskedValue(_name(key, element, attribute), at, text != MASK, is_filled))
-            if is_filled:
-                element.attributes[attribute] = element.attributes[attribute].with_text(kept or "")
+            for holder in holders:
+                element = holder.element
+                if not _ANY_MASK.search(text := element.get(attribute) or ""):
+                    continue
+                present = _holders_by_place(actual[key]).get(place, []) if key in actual else []
+                counterpart = _counterpart(holder, holders, present)
+                kept = counterpart.get(attribute) if counterpart else None
+                if text != MASK and text == kept:
+                    continue
+                at = original_span(element.place(attribute))
+                is_filled = text == MASK and kept is not None
+                name = _name(key, element, attribute)
+                masked.append(MaskedValue(name, at, text != MASK, is_filled))
+                if is_filled:
+                    value = element.attributes[attribute]
+                    element.attributes[attribute] = value.with_text(kept or "")
     return masked
+
+
+def _counterpart(holder: _Holder, stated: list[_Holder], present: list[_Holder]) -> Element | None:
+    """Returns the cluster's element for one of the file's at the same place; None if that is uncertain.
+
+    An object can repeat a name, such as a password for each node. If the file has another number of them,
+    their positions say nothing, and neither do their IDs, which crm numbers by position."""
+    if len(stated) == len(present) == 1:
+        return present[0].element
+    ours, theirs = (
+        [other.element for other in side if other.rules == holder.rules]
+        for side in (stated, present)
+    )
+    if len(ours) != len(theirs):
+        return None
+    by_id = {element.id: element for element in theirs}
+    if by_id.keys() == {element.id for element in ours} and len(by_id) == len(ours):
+        return by_id[holder.element.id]
+    return theirs[ours.index(holder.element)]
 
 
 def _name(key: ObjectKey, element: Element, attribute: str) -> str:
@@ -58,17 +85,17 @@ def _name(key: ObjectKey, element: Element, attribute: str) -> str:
     return f"{name or attribute} of '{key.name or key.section}'"
 
 
-def _places(owner: Element) -> Iterator[tuple[_Place, Element]]:
-    """Yields the attributes of an object, without those of its members. Sets with different rules may have
-    different values for one name, so a repeated name is told apart by its number."""
-    seen: dict[_Place, int] = {}
-    for (steps, attribute), element in _unnumbered_places(owner, ()):
-        number = seen[steps, attribute] = seen.get((steps, attribute), 0) + 1
-        yield ((*steps, str(number)), attribute), element
+def _holders_by_place(owner: Element) -> dict[_Place, list[_Holder]]:
+    """Returns the attributes of an object, without those of its members."""
+    holders: dict[_Place, list[_Holder]] = {}
 
+    def add(element: Element, path: tuple[str, ...], rules: tuple[Hashable, ...]) -> None:
+        rules += tuple(map(comparable_content, element.all("rule")))
+        for attribute in element.attributes:
+            holders.setdefault((path, attribute), []).append(_Holder(element, rules))
+        for child in element.children:
+            if child.tag not in RESOURCES:
+                add(child, (*path, child.tag, child.get("name") or ""), rules)
 
-def _unnumbered_places(element: Element, path: tuple[str, ...]) -> Iterator[tuple[_Place, Element]]:
-    yield from (((path, attribute), element) for attribute in element.attributes)
-    for child in element.children:
-        if child.tag not in RESOURCES:
-            yield from _unnumbered_places(child, (*path, child.tag, child.get("name") or ""))
+    add(owner, (), ())
+    return holders

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator
 from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import SCHEMAS, validate
+from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
@@ -22,7 +24,10 @@ from hadoctor.model.versions.states import (
 from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
+from hadoctor.syntax.element import Element
 
+END_STATE = "End that state first, or wait until whoever has set it ends it."
+_CHARACTER_REFERENCE = re.compile(r"&#\d+;")
 _STATE_PHRASES = {
     StateKind.MAINTENANCE: "is in maintenance",
     StateKind.UNMANAGED: "is unmanaged",
@@ -61,6 +66,8 @@ class FileRefusal(NamedTuple):
     way_forward: tuple[str, ...] = ()
     has_manual_steps: bool = False
     """Whether it is a change of corosync.conf for which `plan` has numbered steps."""
+    state: tuple[StateKind, StateKey] | None = None
+    """The state that is in the way."""
 
 
 def foreign_nodes_and_name(
@@ -81,28 +88,66 @@ def foreign_nodes_and_name(
         yield FileRefusal(Obstacle.MEMBERSHIP, f"only the cluster has the node {listed(leaving)}")
 
 
+def garbled_values(cluster: Element, from_crm: Element) -> Iterator[FileRefusal]:
+    """Yields the new values in which crm's notation has turned a letter such as é into `&#233;`."""
+    present = {value.text for element in cluster.walk() for value in element.attributes.values()}
+    for element in from_crm.walk():
+        for name, value in element.attributes.items():
+            if _CHARACTER_REFERENCE.search(value.text) and value.text not in present:
+                text = "crm text cannot express this value, as it has a character outside ASCII"
+                way = "Keep this cluster as XML: hadoctor show files cluster.xml writes that."
+                at = original_span(element.place(name))
+                yield FileRefusal(Obstacle.UNSUPPORTED, text, at, (way,))
+
+
 def lost_states(old: Pacemaker, new: Pacemaker, own: Collection[StateKey]) -> Iterator[FileRefusal]:
     """Yields the states that a rename or a regrouping would take from a primitive."""
     before, after = (_states_by_primitive(side, own) for side in (old, new))
     heirs = {item.id: [item] for item in new.primitives if item.id in before}
     heirs |= {item.id: successors for item, successors in renamed_primitives(old, new)}
+    refusals: dict[object, FileRefusal] = {}
     for name, successors in heirs.items():
         for successor in successors:
-            for kind, _ in sorted(before.get(name, set()) - after[successor.id], key=str)[:1]:
+            for kind, move in sorted(before.get(name, set()) - after[successor.id], key=str)[:1]:
                 edit = (
                     "regrouping it" if successor.id == name else f"renaming it to '{successor.id}'"
                 )
-                text = f"'{name}' {_STATE_PHRASES[kind]}, and {edit} would end that"
-                way = "End that state first, or wait until whoever has set it ends it."
-                yield FileRefusal(Obstacle.STATE, text, original_span(successor.span), (way,))
+                refusal = _blocked_by(old, name, kind, f"and {edit} would end that", move)
+                refusals.setdefault(
+                    refusal.state, refusal._replace(at=original_span(successor.span))
+                )
+    yield from refusals.values()
 
 
-def gained_states(old: Pacemaker, new: Pacemaker) -> Iterator[str]:
-    """Yields a sentence for each primitive that inherits a state from its new group or clone."""
+def _blocked_by(
+    cluster: Pacemaker, name: str, kind: StateKind, consequence: str, move: str = ""
+) -> FileRefusal:
+    """Returns the refusal for a state of a resource. `move` is the ID of a move's constraint."""
+    owners = [item.id for item in cluster.resources[name].self_and_ancestors]
+    keys = (
+        setting.key
+        for owner in ([move] if move else [*owners, ""])
+        for setting in state_settings(cluster.configuration)
+        if setting.kind is kind and setting.key.owner.name == owner
+    )
+    text = f"'{name}' {_STATE_PHRASES[kind]}, {consequence}"
+    state = next(((kind, key) for key in keys), None)
+    return FileRefusal(Obstacle.STATE, text, None, (END_STATE,), state=state)
+
+
+def uncertain_states(old: Pacemaker, new: Pacemaker) -> Iterator[str]:
+    """Yields a sentence for each primitive that inherits a state from its new group or clone, and for each
+    state that leaves with its resource while another resource comes, which may be its successor."""
     before, after = (_states_by_primitive(side, ()) for side in (old, new))
     for name in filter(before.__contains__, after):
         for kind, _ in sorted(after[name] - before[name], key=str)[:1]:
             yield f"'{name}' will be in a group or clone that {_STATE_PHRASES[kind]}"
+    added = sorted(after.keys() - before.keys())
+    for name in sorted(before.keys() - after.keys()):
+        for kind, _ in sorted(before[name], key=str)[:1]:
+            if free := [other for other in added if not before[name] <= after[other]]:
+                phrase = _STATE_PHRASES[kind]
+                yield f"'{name}' {phrase}, which will not hold for the new {listed(free)}"
 
 
 def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
@@ -113,8 +158,9 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
         kinds = {in_maintenance, *(kind for kind, _ in paused.get(resource.id, ()))}
         for kind in sorted(kinds & {StateKind.MAINTENANCE, StateKind.UNMANAGED}, key=str)[:1]:
             assert kind is not None
-            text = f"'{resource.id}' {_STATE_PHRASES[kind]}, so it cannot be stopped before it is removed"
-            yield FileRefusal(Obstacle.STATE, text, None, ("End that state first.",))
+            yield _blocked_by(
+                old, resource.id, kind, "so it cannot be stopped before it is removed"
+            )
     renamed = [(before, after) for before, heirs in renamed_primitives(old, new) for after in heirs]
     renamed += (
         (before, after)
@@ -129,6 +175,43 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             )
             way = "Rename it manually in maintenance mode, as its agent's manual describes."
             yield FileRefusal(Obstacle.PROMOTABLE, text, original_span(after.span), (way,))
+
+
+def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
+    """Yields each unmanaged resource whose monitor would get other parameters at once.
+
+    It would then look for something that was never started, and report the resource as stopped. Pacemaker
+    would never stop what really runs, such as a mount. In maintenance mode, no monitor runs."""
+    if state_kind("maintenance-mode", setting_text(old.property("maintenance-mode"))):
+        return
+    states = _states_by_primitive(old, ())
+    for before in old.primitives:
+        kinds, after = {kind for kind, _ in states[before.id]}, new.resources.get(before.id)
+        is_monitored = StateKind.MAINTENANCE not in kinds and _has_enabled_monitor(before)
+        is_exposed = StateKind.UNMANAGED in kinds and is_monitored
+        if is_exposed and after and _definition(before) != _definition(after):
+            why = "so its monitor would use the new parameters, and lose track of what runs"
+            refusal = _blocked_by(old, before.id, StateKind.UNMANAGED, why)
+            yield refusal._replace(at=original_span(after.span))
+
+
+def _has_enabled_monitor(primitive: Resource) -> bool:
+    return any(
+        operation.get("name") == "monitor"
+        and values.boolean(operation.get("enabled") or "") is not False
+        for operation in primitive.element.walk()
+        if operation.tag == "op"
+    ) or bool(primitive.element.get("template"))
+
+
+def _definition(primitive: Resource) -> object:
+    sets = (
+        nvset
+        for owner in primitive.self_and_ancestors
+        for nvset in owner.element.all("instance_attributes")
+    )
+    pairs = {(pair.get("name"), pair.get("value")) for nvset in sets for pair in nvset.children}
+    return primitive.agent, pairs
 
 
 def schema_refusals(old: Pacemaker, new: Pacemaker, schema: str) -> Iterator[FileRefusal]:
@@ -158,14 +241,15 @@ def _clone_id(resource: Resource) -> str:
 def _states_by_primitive(
     pacemaker: Pacemaker, ignored: Collection[StateKey]
 ) -> dict[str, set[tuple[StateKind, str]]]:
-    """Returns the states that are in effect for each primitive. A move comes with its constraint's ID."""
+    """Returns the states of each primitive and bundle. A move comes with its constraint's ID."""
     moves: dict[str, set[tuple[StateKind, str]]] = {}
     for key, _, element in state_settings(pacemaker.configuration):
         if not key.name and key not in ignored:
             moves.setdefault(element.get("rsc") or "", set()).add((StateKind.MOVE, element.id))
     names = {TARGET_ROLE, "is-managed", "maintenance"} - {key.name for key in ignored}
     states = {}
-    for primitive in pacemaker.primitives:
+    bundles = (resource for resource in pacemaker.resources.values() if resource.kind == "bundle")
+    for primitive in (*pacemaker.primitives, *bundles):
         kinds = (state_kind(name, setting_text(primitive.meta(name))) for name in names)
         states[primitive.id] = {(kind, "") for kind in kinds if kind}.union(
             *(moves.get(owner.id, ()) for owner in primitive.self_and_ancestors)

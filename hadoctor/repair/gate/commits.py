@@ -7,10 +7,12 @@ from collections.abc import Collection, Iterable, Iterator
 
 from hadoctor.collect.probe.tasks.cib_secrets import STAND_IN
 from hadoctor.command import instruction, sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.removal import removed_resources
 from hadoctor.model.versions.wanted import as_model
+from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.health import LossKind, ResourceHealth
@@ -32,7 +34,7 @@ from hadoctor.scheduler.transition import ClusterAction
 _FIND_CAUSE = (
     instruction("Resolve that first", or_from_a_workstation(sh("hadoctor diagnose --all"))),
 )
-_END_STATE = ("End that state first, or wait until whoever has set it ends it.",)
+_END_STATE = (END_STATE,)
 
 
 def commit_preconditions(commit: Commit, live: LiveCib, status: ClusterStatus) -> Iterator[Unmet]:
@@ -138,17 +140,15 @@ def lasting_effects(
         if not (resource.id in places and places[resource.id].nodes)
         if not (resource.is_left_inactive or resource.id in waiting)
     ]
-    lines = (
-        (f"the new resource {listed(idle)} will not be able to start on any node",) if idle else ()
-    )
+    if idle:
+        text = f"the new resource {listed(idle)} will not be able to start on any node"
+        risks.append(Risk(text, needs_person=True, subjects=tuple(idle)))
 
     def with_action(*tasks: str) -> set[str]:
         actions = (action for action in prediction.reactions if action.task in tasks)
         return places.keys() & {without_instance_number(action.resource) for action in actions}
 
     return Prediction(
-        lines=lines,
-        other_effects=lines,
         started=frozenset(
             name for name in with_action("start", "restart", "move") if places[name].nodes
         ),
@@ -190,12 +190,16 @@ def modes_lost_with_connections(live: LiveCib, affected: Collection[str]) -> Ite
 
 
 def modes_lost_with_restarts(
-    actions: Iterable[Action], status: ClusterStatus, cib: bytes
+    actions: Iterable[Action], status: ClusterStatus, cib: bytes | Unknown
 ) -> Iterator[Unmet]:
     """A node loses its transient attributes when its Pacemaker stops."""
     stops = (action for action in flatten(actions) if isinstance(action, WhileStopped))
     nodes = {node for stop in stops if PACEMAKER in stop.units for node in stop.nodes}
-    return _lost_modes(cib, sorted(map(status.uname, nodes)))
+    if isinstance(cib, bytes):
+        yield from _lost_modes(cib, sorted(map(status.uname, nodes)))
+    elif nodes:
+        why = f"a restart ends a temporary standby, and the CIB cannot be read: {cib.why}"
+        yield Unmet(why, _FIND_CAUSE)
 
 
 def _lost_modes(cib: bytes, nodes: Iterable[str]) -> Iterator[Unmet]:

@@ -361,7 +361,7 @@ class Gate:
         """Objects to a rollout whose restarts would end a standby or maintenance that somebody has set."""
         checklist, answer = self._checklist(), self.status.pacemaker()
         cib = live_cib(self._access.world(answer[0])) if answer else None
-        if isinstance(cib, bytes):
+        if cib is not None:
             checklist.add(modes_lost_with_restarts(rollout.actions, self.status, cib))
         return checklist.added_to(Prediction())
 

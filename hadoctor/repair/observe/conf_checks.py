@@ -13,6 +13,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.options import logging, timers
+from hadoctor.model.reload import find_changes
 from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.step import Argv
 from hadoctor.source import Source
@@ -61,3 +62,12 @@ def conf_test(path: str, corosync: Target) -> Argv:
     if corosync.since("3.0"):
         return "corosync", "-t", "-c", path
     return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
+
+
+def needs_replacing(present: Corosync | Unknown, wanted: Corosync, release: Target) -> bool:
+    """Returns whether a node's corosync.conf differs from the wanted one in its meaning."""
+    if isinstance(present, Unknown) or find_changes(present, wanted):
+        return True
+    # Corosync stores nothing for an invalid line, so the keys alone would not show it.
+    texts = {present.source.data, wanted.source.data}
+    return len(texts) > 1 and any(why_rejected(text, release) for text in texts)

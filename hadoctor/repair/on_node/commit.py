@@ -17,7 +17,7 @@ from hadoctor.facts import Unknown
 from hadoctor.repair.on_node.journal import EntryState, Journal
 from hadoctor.repair.on_node.records import CommitRecord
 from hadoctor.repair.on_node.waiting import is_controller_idle
-from hadoctor.repair.work.cib_fingerprint import fingerprint
+from hadoctor.repair.work.cib_fingerprint import fingerprint, temporary_stops
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import STOP_LIMIT, Commit
 from hadoctor.util.formats import TEMPORARY_STOP
@@ -81,11 +81,16 @@ class Committer:
 
     def take_back_stop(self, record: CommitRecord) -> None:
         """Removes the temporary stop of a change that was not committed."""
+        if not record.stopped:
+            return
+        stops = list(temporary_stops(ET.fromstring(self._query())))
         for name in record.stopped:
-            stop = ET.Element("meta_attributes", id=TEMPORARY_STOP + name)
-            result = self._run("cibadmin", "--delete", "--xml-text", ET.tostring(stop, "unicode"))
-            if not result.ok:
-                raise RefusedError(f"{name} is still stopped: {self._error(result)}")
+            for stop in stops:
+                if stop.get("id") in (TEMPORARY_STOP + name, f"{TEMPORARY_STOP}{name}-role"):
+                    text = ET.tostring(ET.Element(stop.tag, id=stop.attrib["id"]), "unicode")
+                    result = self._run("cibadmin", "--delete", "--xml-text", text)
+                    if not result.ok:
+                        raise RefusedError(f"{name} is still stopped: {self._error(result)}")
 
     def _commit(self, step: Commit, patch: str, inactive: tuple[str, ...]) -> None:
         for _ in range(ATTEMPTS):

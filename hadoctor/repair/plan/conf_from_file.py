@@ -6,13 +6,12 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.facts.node.processes import Stack
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.reload import find_changes
 from hadoctor.model.versions.wanted_conf import conf_refusals, left_to_a_person, with_cluster_key
 from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle
 from hadoctor.phrase import listed
 from hadoctor.repair.choose.wanted import Wanted
 from hadoctor.repair.observe.cluster_context import ClusterContext
-from hadoctor.repair.observe.conf_checks import reads_conf, why_rejected
+from hadoctor.repair.observe.conf_checks import needs_replacing, reads_conf, why_rejected
 from hadoctor.repair.observe.hosts import LiveHost, are_one_cluster, observe
 from hadoctor.repair.plan.activation import converge, installs, needs_of
 from hadoctor.repair.plan.script import rollout_procedure
@@ -32,13 +31,7 @@ def _differs(file: Source, host: LiveHost) -> bool:
     if not isinstance(host.conf, Corosync):
         return True
     wanted = with_cluster_key(file, host.conf)
-    if host.conf.source.data != file.data and any(
-        # Corosync stores nothing for an invalid line, so the keys alone would not show it.
-        why_rejected(side.source.data, host.release)
-        for side in (host.conf, wanted)
-    ):
-        return True
-    return bool(find_changes(host.conf, wanted) or host.required_action(wanted))
+    return needs_replacing(host.conf, wanted, host.release) or bool(host.required_action(wanted))
 
 
 def conf_procedure(

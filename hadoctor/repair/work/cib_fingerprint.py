@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from fnmatch import translate
 from hashlib import sha256
 
-from hadoctor.util.formats import TEMPORARY_STOP
+from hadoctor.util.formats import TEMPORARY_ROLE, TEMPORARY_STOP
 
 _MODES = ("standby", "maintenance")
 
@@ -36,17 +36,21 @@ def _configuration(root: ET.Element, records: Sequence[str], patch: str) -> Iter
     }
     is_record = re.compile("|".join(map(translate, records)) or "(?!)").match
     for configuration in root.findall("configuration"):
-        ignored = {
-            element
-            for element in configuration.iter("meta_attributes")
-            if element.get("id", "").startswith(TEMPORARY_STOP)
-        }
+        ignored = set(temporary_stops(configuration))
         for prefix, nvset in _sets_with_records(configuration):
             if nvset not in deleted:
                 pairs = {pair for pair in nvset if is_record(prefix + pair.get("name", ""))}
                 # An agent creates the set with its first record.
                 ignored.update(pairs if len(pairs) < len(nvset) else [nvset])
         yield from _content(configuration, ignored)
+
+
+def temporary_stops(root: ET.Element) -> Iterator[ET.Element]:
+    """Yields the set of each temporary stop, or only its pair if an operator's command has added others."""
+    for nvset in root.iter("meta_attributes"):
+        if nvset.get("id", "").startswith(TEMPORARY_STOP):
+            pairs = [pair for pair in nvset if pair.get("value") == TEMPORARY_ROLE]
+            yield from pairs if len(pairs) < len(nvset) else [nvset]
 
 
 def _sets_with_records(configuration: ET.Element) -> Iterator[tuple[str, ET.Element]]:
