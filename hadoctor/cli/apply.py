@@ -56,7 +56,7 @@ def apply(
         bool,
         typer.Option(
             "--yes",
-            help="Apply the change without asking, if it has no risk and its predicted disruption is"
+            help="Apply the change without asking, if it needs no person and its predicted disruption is"
             " within --allow.",
         ),
     ] = False,

@@ -22,7 +22,7 @@ from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle, uncer
 from hadoctor.repair.gate.commit_job import commit_job
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job, repair_plan
-from hadoctor.repair.gate.later_harm import failover_risks, new_error_risks
+from hadoctor.repair.gate.later_harm import failover_risks, new_finding_risks
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.observe.live_cib import LiveCib
@@ -137,7 +137,7 @@ class JobBuilder(NamedTuple):
         assert old is not None
         new = with_cluster_key(file, old)
         targets = self.access.targets[self.hosts[0].name]
-        yield from new_error_risks(
+        yield from new_finding_risks(
             compare_corosync_findings(old.source, new.source, self.check, targets)[0]
         )
         if live and old.votes != new.votes:
@@ -160,7 +160,7 @@ class JobBuilder(NamedTuple):
         added, _ = compare_pacemaker_findings(
             old, new, self.files.suppressions, self.check, targets
         )
-        yield from new_error_risks(added)
+        yield from new_finding_risks(added)
         before, after = (self._for_failover(live, side, conf) for side in (live.pacemaker, wanted))
         yield from failover_risks(before, after, self.access.routes[live.node])
         for text in uncertain_states(live.pacemaker, wanted):

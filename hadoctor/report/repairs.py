@@ -115,7 +115,8 @@ def _step_rows(step: Step) -> list[str]:
         new = "/dev/null" if step.after is None else name
         return difference(step.before or b"", step.after or b"", old, new, is_own_edit=True)
     if isinstance(step, Commit):
-        stop = [f"first stop {listed(step.removed, len(step.removed))}"] if step.stop_patch else []
+        action = "stop, and then delete" if step.stop_patch else "delete"
+        stop = [f"{action} {listed(step.removed, len(step.removed))}"] if step.removed else []
         return list(map(printable, (*step.differences, *stop)))
     if isinstance(step, SetAccess):
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]

@@ -1,8 +1,8 @@
-"""Finds what a new configuration makes worse without any effect now: new errors, and broken failovers."""
+"""Finds what a new configuration makes worse without any effect now: new findings, and broken failovers."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache, partial
 from typing import TYPE_CHECKING
 
@@ -19,16 +19,21 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
 
 
-def new_error_risks(added: Iterable[Reported]) -> Iterator[Risk]:
+def new_finding_risks(added: Sequence[Reported]) -> Iterator[Risk]:
+    """Yields each error, which needs a person, and one warning of each rule, which is only shown."""
     errors = [reported for reported in added if reported.severity is Severity.ERROR]
-    withheld = withheld_values(places_of(errors))
-    for reported in errors:
-        at = reported.finding.at
-        text = (
-            f"new error {reported.code} in {at.source.name}:{at.line}: {reported.finding.message}"
-        )
+    warnings = {item.code: item for item in reversed(added) if item.severity is Severity.WARNING}
+    shown = [*errors, *reversed(warnings.values())]
+    withheld = withheld_values(places_of(shown))
+    for reported in shown:
+        at, is_error = reported.finding.at, reported.severity is Severity.ERROR
+        place = f"{reported.code} in {at.source.name}:{at.line}"
+        text = f"new {'error' if is_error else 'warning'} {place}: {reported.finding.message}"
         yield Risk(
-            withheld.mask(text), needs_person=True, subjects=(reported.code,), excuses=reported.code
+            withheld.mask(text),
+            needs_person=is_error,
+            subjects=(reported.code,),
+            excuses=reported.code if is_error else "",
         )
 
 

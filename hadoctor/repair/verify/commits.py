@@ -51,13 +51,17 @@ def why_not_settled(
         clusters = (node.cluster for node in status.nodes.values() if node.cluster)
         return any(failure not in known for cluster in clusters for failure in cluster.failures)
 
+    def is_hopeless() -> bool:
+        is_disconnected = job.node not in status.nodes
+        return is_disconnected or (has_new_failure() and not status.in_transition)
+
     return wait(
         obstacle,
         IDLE_PATIENCE,
         notify,
         times=2,
         progressing=lambda: status.in_transition and not has_new_failure(),
-        is_hopeless=lambda: has_new_failure() and not status.in_transition,
+        is_hopeless=is_hopeless,
         longest_pause=1.0,
     )
 

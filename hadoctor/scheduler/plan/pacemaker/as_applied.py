@@ -59,10 +59,10 @@ def as_applied(
 ) -> AppliedFile:
     """`conf` is the corosync.conf beside the file, `schema` the CIB's validate-with, and `mode` the value of
     --load."""
-    mode = mode or _load_mode(text, cluster)
+    file = with_listed_nodes(text.pacemaker, cluster, conf)
+    mode = mode or _load_mode(text, cluster) or _mode_if_irrelevant(file, cluster, schema)
     if refusal := _why_not_applied(text, mode):
         return AppliedFile(mode, None, (refusal,))
-    file = with_listed_nodes(text.pacemaker, cluster, conf)
     wanted = wanted_from_file(cluster, file, schema, is_whole=mode is LoadMode.REPLACE)
     return AppliedFile(mode, wanted, wanted.refusals)
 
@@ -80,6 +80,19 @@ def _load_mode(text: ConfigurationText, cluster: Pacemaker) -> LoadMode | None:
     if file.undefined_names or not may_be_whole:
         return LoadMode.UPDATE
     return LoadMode.REPLACE if new.is_complete and len(cluster.primitives) <= 2 * repeated else None
+
+
+def _mode_if_irrelevant(file: Pacemaker, cluster: Pacemaker, schema: str) -> LoadMode | None:
+    """Returns a mode if both lead to the same configuration, because the file lacks nothing."""
+    if not file.is_fully_parsed:
+        return None
+    whole, part = (
+        with_edits(wanted.lasting, wanted.separate)
+        for wanted in (
+            wanted_from_file(cluster, file, schema, is_whole=is_whole) for is_whole in (True, False)
+        )
+    )
+    return None if compare_cib(whole, part, is_unmasked=True).differences else LoadMode.REPLACE
 
 
 def _why_not_applied(text: ConfigurationText, mode: LoadMode | None) -> FileRefusal | None:
