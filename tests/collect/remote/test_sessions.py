@@ -3,9 +3,11 @@
 import json
 import os
 import shlex
+import shutil
 
 import pytest
 
+from hadoctor.collect.probe.programs import find_program
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
@@ -24,9 +26,13 @@ from hadoctor.repair.work.step import (
     Run,
     WriteFile,
 )
+from hadoctor.repair.work.step_events import work_events
 from hadoctor.thing import file
 from tests import old_python
+from tests.model.versions.building import assert_means
 from tests.repair.conftest import files, steps
+from tests.repair.from_files.site import OTHER_EDIT, RECORD, SECRET, Site, text_with
+from tests.scheduler.plan.test_drift import model
 
 __all__ = ["files"]
 pytestmark = pytest.mark.real
@@ -68,6 +74,32 @@ def test_kept_and_undone_by_the_next_run(journal, files):
         ]
         assert node.undo(kept.entry)[:2] == (Status.UNDONE, "")
     assert state(files) == before
+
+
+@pytest.mark.parametrize(
+    ("meanwhile", "is_committed"),
+    [(RECORD, True), (OTHER_EDIT, False)],
+    ids=["a record", "an edit"],
+)
+def test_a_commit_with_the_real_cibadmin(ssh, journal, tmp_path, meanwhile, is_committed):
+    """The node's cibadmin works on a file. The patch writes the device again, with its masked password."""
+    edit, site, cib = "group g power", Site(None), tmp_path / "cib.xml"
+    repair, _ = site.repair_for(edit, f'{SECRET} => "******"')
+    assert SECRET not in repr(repair)
+    site.load(meanwhile)
+    cib.write_text(site.nodes["n1"].cib())
+    real = shutil.copy(find_program("cibadmin"), tmp_path / "real-cibadmin")
+    ssh.node(1, {}, folders="/var/lib /usr/sbin")
+    (ssh.folder / "n1/usr/sbin").mkdir(parents=True)
+    ssh.program(
+        "n1/usr/sbin/cibadmin", f'#!/bin/sh\nCIB_file=${{CIB_file:-{cib}}} exec {real} "$@"\n'
+    )
+    with NodeSession(N1) as node:
+        result = node.begin(repair, Prediction(checked_events=work_events(repair)))
+        assert result.status is (Status.WAITING if is_committed else Status.UNDONE), result.why
+        if is_committed:
+            assert node.decide("it has not helped").status is Status.KEPT
+    assert_means(model(cib.read_text(), "cib"), text_with(edit if is_committed else meanwhile))
 
 
 def test_an_interrupted_repair_is_rolled_back_and_a_damaged_one_is_named(journal, files):

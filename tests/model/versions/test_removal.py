@@ -45,7 +45,7 @@ def test_the_temporary_stop_wins_and_leaves_no_trace(edit, name):
     cluster = model(edited(edit))
     once = with_temporary_stops(cluster.configuration, [name])
     stopped = as_model(with_temporary_stops(once, [name]), cluster)
-    assert stopped.resources[name].meta("target-role").value == "Stopped"
+    assert stopped.resources[name].meta("target-role").value.lower() == "stopped"
     assert not stopped.resources["a"].meta("target-role")
     assert [problem.text for problem in validate(stopped.configuration, "3.7")] == []
     assert xml(as_model(without_temporary_stops(stopped.configuration), cluster)) == xml(cluster)

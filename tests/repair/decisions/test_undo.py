@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+
 import pytest
 
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -462,3 +464,17 @@ def test_the_undo_of_a_rollout_with_an_outage_needs_its_id():
     with pytest.raises(RefusedError, match="specify the repair"):
         undo(cluster)
     assert undo(cluster, run.identity).succeeded
+
+
+@table(
+    "state, is_refused",
+    {
+        "a finished rollout": (RunState.DONE, True),
+        "one that is half done": (RunState.RUNNING, False),
+    },
+)
+def test_the_restarts_of_an_undo_end_no_standby(state, is_refused):
+    cluster = FakeCluster(runs=(stored_run(state, MIDDLE),), lost_modes=OBJECTION)
+    with pytest.raises(RefusedError) if is_refused else nullcontext():
+        undo(cluster, MIDDLE)
+    assert cluster.orders == ([] if is_refused else [f"undo {MIDDLE}"])

@@ -1,0 +1,126 @@
+"""What the gate refuses about a commit, and what it leaves to a person. The scheduler is scripted."""
+
+import pytest
+
+from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
+from hadoctor.repair.work.step import Disruption
+from hadoctor.util.formats import TEMPORARY_STOP
+from tests.repair.fake_cluster import Resource
+from tests.repair.gate.answers import assert_answer
+from tests.repair.gate.scripted_scheduler import after_maintenance, containing, react
+from tests.repair.tables import table
+
+from .site import EDIT, MAINTENANCE, WITHOUT_WEB
+
+APP, WEB = (
+    Resource("app", agent="ocf:pacemaker:Dummy"),
+    Resource("web", agent="ocf:heartbeat:Delay"),
+)
+EDITED = containing("45s")
+SPARE = 'primitive spare stonith:fence_dummy params pcmk_host_list="n1 n2"'
+
+
+def predict(site, *edits):
+    return site.gate.commit(*site.repair_for(*edits))
+
+
+@table(
+    "event, refuses_edit, refuses_removal",
+    {
+        "all is well": (lambda _: None, False, False),
+        "no coordinator": (lambda site: site.having(has_dc=False), True, True),
+        "no quorum": (
+            lambda site: site.on("2", daemons="").on("1", waits_for_all=True),
+            True,
+            True,
+        ),
+        "a split": (lambda site: site.on("2", side="other"), True, True),
+        "a node is off": (lambda site: site.on("2", daemons=""), False, False),
+        "the resource is blocked": (lambda site: site.flag("web", blocked="true"), False, True),
+        "it is unmanaged": (lambda site: site.flag("web", managed="false"), False, True),
+        "it has failed": (lambda site: site.flag("web", failed="true"), False, False),
+        "its node is unclean": (lambda site: site.on("1", flags="unclean"), None, True),
+    },
+)
+def test_the_preconditions(make_site, event, refuses_edit, refuses_removal):
+    site = make_site()
+    event(site)
+    assert bool(predict(site, WITHOUT_WEB).objections) is refuses_removal
+    assert refuses_edit in (None, bool(predict(site, EDIT).objections))
+
+
+@table(
+    "reaction, expected",
+    {
+        "nothing happens": (react(EDITED), ["no refused", "no risk", "no loss"]),
+        "a restart": (
+            react(EDITED, "restart app n1"),
+            ["loss: INTERRUPTION app", "no refused", "no risk"],
+        ),
+        "a move": (
+            react(EDITED, APP._replace(on="2")),
+            ["loss: MOVE app", "no refused", "no risk"],
+        ),
+        "it can run nowhere": (react(EDITED, APP._replace(on="")), ["risk of OUTAGE"]),
+        "a fencing": (react(EDITED, "fence n2"), ["refused"]),
+        "it never ends": (react(EDITED, settles=False), ["refused"]),
+    },
+)
+def test_the_reaction(make_site, reaction, expected):
+    assert_answer(predict(make_site(script=[reaction]), EDIT), expected)
+
+
+def test_the_stop_before_a_removal_is_predicted_with_what_depends_on_it(make_site):
+    stop = react(containing(TEMPORARY_STOP), WEB._replace(on=""), "restart app n1")
+    assert {"app", "web"} <= predict(make_site(script=[stop]), WITHOUT_WEB).affected
+
+
+@table(
+    "cluster, file, needs_person",
+    {
+        "a further device": ([], [SPARE], False),
+        "a device is renamed": ([], ["primitive power => primitive ipmi"], False),
+        "a device fewer": ([SPARE], [], True),
+        "a level fewer": (
+            [SPARE, "fencing_topology n1: power spare"],
+            [SPARE, "fencing_topology n1: power"],
+            True,
+        ),
+        "a level more": (
+            [SPARE, "fencing_topology n1: power"],
+            [SPARE, "fencing_topology n1: power spare"],
+            False,
+        ),
+        "a node is left out": ([], ['"n1 n2" => n1'], True),
+        "fencing is disabled": ([], ["enabled=true => enabled=false"], True),
+    },
+)
+def test_less_fencing_needs_a_person(make_site, cluster, file, needs_person):
+    prediction = predict(make_site(*cluster), *file)
+    risks = [risk for risk in prediction.risks if not {"spare", "ipmi"} & {*risk.subjects}]
+    assert (prediction.objections, any(risk.needs_person for risk in risks)) == ((), needs_person)
+
+
+@table("effects", {"a restart": ["restart app n1"], "no effect": []})
+def test_an_effect_that_waits_for_the_end_of_maintenance_needs_a_person(make_site, effects):
+    site = make_site(
+        MAINTENANCE, script=[react(lambda cib: EDITED(cib) and after_maintenance(cib), *effects)]
+    )
+    prediction = predict(site, EDIT)
+    assert [f"{task} {name} {node}" for task, name, node, _ in prediction.postponed] == effects
+    assert (prediction.needs_person, prediction.reactions) == (bool(effects), ())
+
+
+@pytest.mark.parametrize("mode", ["standby", "maintenance"])
+@table(
+    "action, is_refused",
+    {
+        "its restart": (WhileStopped(("n2",), (COROSYNC, PACEMAKER)), True),
+        "that of another node": (WhileStopped(("n1",), (COROSYNC, PACEMAKER)), False),
+        "a reload": (Reload("n2"), False),
+    },
+)
+def test_no_restart_ends_the_temporary_mode_of_a_node(make_site, mode, action, is_refused):
+    site = make_site().on("2", attributes={mode: "on"})
+    rollout = Rollout(("n1", "n2"), (action,), Disruption.RESTART)
+    assert bool(site.gate.modes_lost_with(rollout).objections) is is_refused
