@@ -1,8 +1,10 @@
 """A value that consists of the mask means "keep the cluster's value"."""
 
+from hadoctor.model.versions.wanted import wanted_from_file
 from tests.repair.tables import table
+from tests.scheduler.plan.test_drift import FIXTURES, model
 
-from .building import BASE, EDIT, assert_means, build, edited, obstacles, value_of, xml
+from .building import BASE, EDIT, SCHEMA, assert_means, build, edited, obstacles, value_of, xml
 
 MASKED = 'Plugh7x => "******"'
 
@@ -58,4 +60,16 @@ def test_values_are_never_exchanged_between_nodes():
     sets = "params rule #uname eq n1 passwd={0}", "params rule #uname eq n2 passwd={1}"
     cluster = edited(f"primitive d Dummy {sets[0]} {sets[1]}".format("first", "second"))
     wanted = build(cluster, edited(f"primitive d Dummy {sets[1]}".format("", '"******"')))
-    assert obstacles(wanted) == ["mask"] or value_of(wanted.lasting, "passwd") == "second"
+    assert (obstacles(wanted), value_of(wanted.lasting, "passwd")) == ([], "second")
+
+
+def test_an_export_by_crm_has_no_edits():
+    """crm prints stars for each parameter whose name begins with "passw"."""
+    cluster = model((FIXTURES / "drift/password-script.xml").read_text(), "cib")
+    export = model(
+        "node 1: n1\nnode 2: n2\nprimitive ipmi stonith:fence_ipmilan"
+        ' params ip=192.0.2.201 password_script="******" pcmk_host_list="n1 n2"\n'
+    )
+    wanted = wanted_from_file(cluster, export, SCHEMA, is_whole=True)
+    assert (xml(wanted.lasting), obstacles(wanted)) == (xml(cluster), [])
+    assert wanted.masked == ("password_script of 'ipmi'",)
