@@ -13,7 +13,9 @@ from hadoctor.syntax.element import Element, Value
 from hadoctor.syntax.xml_output import VALUE_ESCAPES, render
 
 _LASTING_ATTRIBUTES = ("validate-with", "remote-tls-port", "remote-clear-port")
-"""Without `crm_feature_set`, an older Pacemaker on a workstation can edit the file too."""
+_FEATURE_SET = "3.0.9"
+"""The oldest with the format of patches that pcs uses. A Pacemaker on a workstation rejects a feature set
+that is newer than its own, as the cluster's could be."""
 _VERSION_ATTRIBUTES = ("admin_epoch", "epoch", "num_updates")
 """The schema requires these. They are 0, so that they do not change with every export."""
 
@@ -22,6 +24,7 @@ def xml_text(cib: Element, configuration: Element) -> bytes:
     root = Element("cib", cib.source, 0, 0)
     root.attributes = {
         **{name: cib.attributes[name] for name in _LASTING_ATTRIBUTES if name in cib.attributes},
+        "crm_feature_set": Value(_FEATURE_SET),
         **dict.fromkeys(_VERSION_ATTRIBUTES, Value("0")),
     }
     root.children = [configuration, Element("status", cib.source, 0, 0)]

@@ -42,6 +42,9 @@ def test_pcs_edits_the_xml(site: Site) -> None:
     require(None if shutil.which("pcs") else "needs pcs")
     site.export("cluster.xml")
     run(site, "pcs", "-f", "out/cluster.xml", "resource", "update", "vip", "ip=10.0.0.8")
+    # Unlike the others, these commands send the file a patch.
+    run(site, "pcs", "-f", "out/cluster.xml", "resource", "disable", "vip")
+    run(site, "pcs", "-f", "out/cluster.xml", "resource", "enable", "vip")
     run(site, "pcs", "-f", "out/cluster.xml", "constraint", "location", "spare", "prefers", "n2")
     assert "10.0.0.8" in site.files()["cluster.xml"]
     assert site.export().returncode == 2
