@@ -27,7 +27,7 @@ from .inside import ENVIRONMENT
 from .lab import Lab
 from .node import Node
 from .plan import FLOATING
-from .terminal import check_dialogue
+from .terminal import UNDO_ROW, check_dialogue
 from .test_remote import wait_for_sshd
 
 __all__ = ["lab"]
@@ -121,6 +121,9 @@ def type_in(cluster: Cluster, node: Node, command: Command) -> None:
         if repairs or undoes:
             for one in cluster.nodes:
                 one.run("cp", "-p", "/root/key", KEY, check=True)
+    if arguments[:1] == ["apply"] and "dry_run" not in given:
+        undo = shlex.split(UNDO_ROW.findall(screen)[-1])
+        assert node.hadoctor(*undo, "--yes", "--allow=failover", timeout=LIMIT).code == 0
     if command.shown:
         assert shows(re.sub(r"\d[\d.]*", "…", command.shown), screen), f"it prints:\n{screen}"
 

@@ -1,0 +1,93 @@
+"""`hadoctor apply` is killed, or loses its connection, while it removes a resource. The next run finishes
+the work, and no temporary stop is left."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Iterator
+
+import pytest
+
+from . import executed
+from .administrator import in_a_script, sh
+from .cluster import CHECKOUT, Cluster
+from .fixtures import lab
+from .inside import ENVIRONMENT
+from .lab import Lab
+from .layout import LIMIT, Layout, built
+from .node import Node
+from .polling import until
+
+__all__ = ["lab"]
+pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
+FILE, ON = "/root/files/cluster.crm", "--on=n1,n2"
+APPLY = ("apply", FILE, ON, "--yes", "--allow=failover")
+SLOW = (
+    "slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=4"
+    " op stop interval=0s timeout=30s"
+)
+STOP = "hadoctor-stop-slow"
+MOMENTS = {
+    "during the stop": lambda cib: STOP in cib,
+    "after the commit": lambda cib: '<primitive id="slow"' not in cib,
+}
+_AGENTS = "pgrep -f -- '-[I]SB -c'"
+"""Lists hadoctor's agents on a node."""
+_SSH = "INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset"
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Lab) -> Iterator[Cluster]:
+    with built(lab, Layout()) as site:
+        assert site.desk.hadoctor("show", "files", "cluster.crm", ON, "-o", "/root/files").code == 0
+        yield site
+
+
+def configuration(node: Node) -> str:
+    return node.run("cibadmin", "--query", "--scope", "configuration", check=True).out
+
+
+def interrupt(cluster: Cluster, process: subprocess.Popen, how: str) -> None:
+    if how == "connection":
+        for node in cluster.nodes:
+            sh(node, f"iptables -I {_SSH}")
+        process.wait(LIMIT)
+        for node in cluster.nodes:
+            sh(node, f"iptables -D {_SSH}")
+    elif how == "agents":
+        killed = [node.sh(f"kill -9 $({_AGENTS})").code == 0 for node in cluster.nodes]
+        assert any(killed)
+    else:
+        sh(cluster.desk, "kill -9 $(cat /root/hadoctor.pid)")
+
+
+@pytest.mark.parametrize(
+    ("killed", "moment"),
+    [
+        ("agents", "during the stop"),
+        ("client", "during the stop"),
+        ("client", "after the commit"),
+        ("connection", "during the stop"),
+        ("agents", "after the commit"),
+    ],
+)
+def test_the_next_run_finishes_the_removal(cluster: Cluster, killed: str, moment: str) -> None:
+    first, desk = cluster.nodes[0], cluster.desk
+    sh(first, f"crm --force configure primitive {SLOW}", "crm_resource --wait")
+    logs = executed.logs(cluster)
+    start = ["sh", "-c", 'echo $$ > /root/hadoctor.pid; exec "$@"', "sh", desk.python, "-Bm"]
+    with subprocess.Popen(
+        [*desk.enter(), *start, "hadoctor", *APPLY],
+        env=ENVIRONMENT | {"PYTHONPATH": str(CHECKOUT)},
+        stdin=subprocess.DEVNULL,
+    ) as process:
+        assert MOMENTS[moment](until(lambda: configuration(first), MOMENTS[moment], LIMIT))
+        interrupt(cluster, process, killed)
+        assert process.wait(LIMIT) != 0
+
+    assert in_a_script(desk, *APPLY).code == 0
+    assert "slow" not in configuration(first)
+    assert first.sh("crm_mon -1 -r | grep slow").out == ""
+    actions = executed.actions_between(logs, executed.logs(cluster))
+    assert {action.subject for action in actions} == {"slow"}
+    assert cluster.sound() == []
