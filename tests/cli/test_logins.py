@@ -129,7 +129,9 @@ def test_each_command_that_uses_ssh_says_so(cli, monkeypatch, line):
         raise ScopeEnteredError
 
     monkeypatch.setattr(logins.LOGINS, "during_command", enter)
-    operand = {"show": "facts", "why": "web", "plan": "new.crm"}.get(line.split()[0], "")
+    operand = {"show": "facts", "why": "web", "plan": "new.crm", "apply": "new.crm"}.get(
+        line.split()[0], ""
+    )
     with pytest.raises(ScopeEnteredError):
         cli(f"{line} {operand}")
 

@@ -187,7 +187,8 @@ def test_no_other_module_sends_work_to_the_agent():
         if call.func.attr in ("begin", "execute", "undo", "ask", "ask_all")
         if "session" in ast.unparse(call.func.value)
     }
-    modules = "drill job_run precautions refresh run steps undo"
+    # The last two change nothing: one waits for the cluster, and the other reads the CIBs of a change.
+    modules = "drill job_run precautions refresh run steps undo commits undo_commit"
     assert senders == {f"{name}.py" for name in modules.split()}
 
 
