@@ -10,8 +10,8 @@ __all__ = ["cli", "write"]
 CIB = """\
 <cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="7" num_updates="0" {}><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="true"/>
-</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources/><constraints/>
-</configuration><status/></cib>
+</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>
+<resources/><constraints/></configuration><status/></cib>
 """
 
 
