@@ -22,11 +22,9 @@ from hadoctor.cli.options import (
     Options,
     format_option,
 )
-from hadoctor.report import JSON_SUMMARY, SAVED_PLAN
+from hadoctor.report import APPLY_DOCUMENTS, JSON_SUMMARY
 
 FORMATS = ("human", "json", JSON_SUMMARY)
-DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
-"""The formats of --output."""
 
 
 @opens_logins_with("all_", "on")
@@ -84,7 +82,7 @@ def apply(
         typer.Option(
             "--output",
             metavar="FORMAT=FILE",
-            autocompletion=complete_from([f"{name}=" for name in DOCUMENTS]),
+            autocompletion=complete_from([f"{name}=" for name in APPLY_DOCUMENTS]),
             help="Also write a report or the saved plan to a file; repeatable.",
         ),
     ] = None,

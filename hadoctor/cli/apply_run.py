@@ -9,7 +9,6 @@ from collections.abc import Callable, Sequence
 from typing import Any, NoReturn
 
 from hadoctor.cli.all_nodes import NoNodeAnswers
-from hadoctor.cli.apply import DOCUMENTS
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.exit import Exit, fail, say
@@ -45,7 +44,7 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import PlanRequest
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.report import SAVED_PLAN
+from hadoctor.report import APPLY_DOCUMENTS, SAVED_PLAN
 from hadoctor.report.applied import ApplyResult, apply_fields, ending_of, refusal_line
 from hadoctor.report.ending import ending_lines
 from hadoctor.report.forecast.corosync import lines as corosync_lines
@@ -81,11 +80,11 @@ def run_apply(
     approve: str | None,
 ) -> NoReturn:
     """`on` has the values of --on. It is empty for --all, and None for this node alone."""
-    destinations = parse_outputs(options, ("human", *DOCUMENTS))
+    destinations = parse_outputs(options, ("human", *APPLY_DOCUMENTS))
     if options.format == SAVED_PLAN:
         fail("--output plan=FILE saves a plan", Exit.USAGE)
     if any(item.format == "human" for item in destinations):
-        fail(f"--output takes {', '.join(DOCUMENTS)}", Exit.USAGE)
+        fail(f"--output takes {', '.join(APPLY_DOCUMENTS)}", Exit.USAGE)
     consent = with_saved_plans(consent, options, destinations, approve)
     scope = Scope.NODE if on is None else Scope.CLUSTER
     approved = consent.approved

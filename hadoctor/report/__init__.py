@@ -50,3 +50,5 @@ def renderer(name: str) -> Renderer:
     module = import_module(f"hadoctor.report.{module_name}")
     render: Renderer = getattr(module, f"render_{module_name}", None) or module.render
     return render
+APPLY_DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
+"""The formats that `apply` can write to a file."""
