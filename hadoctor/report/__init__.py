@@ -39,6 +39,8 @@ FORMATS = {
 }
 JSON_SUMMARY, SAVED_PLAN = "json-summary", "plan"
 DIAGNOSIS_FORMATS = (*FORMATS, JSON_SUMMARY)
+APPLY_DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
+"""The formats that `apply` can write to a file."""
 Renderer = Callable[["Report", TextIO], None]
 
 
@@ -50,5 +52,3 @@ def renderer(name: str) -> Renderer:
     module = import_module(f"hadoctor.report.{module_name}")
     render: Renderer = getattr(module, f"render_{module_name}", None) or module.render
     return render
-APPLY_DOCUMENTS = ("json", JSON_SUMMARY, SAVED_PLAN)
-"""The formats that `apply` can write to a file."""

@@ -97,3 +97,16 @@ def test_the_status(cluster, counts):
 def test_the_quorum(quorum, counts):
     cibs = (f'<cib have-quorum="{value}"/>'.encode() for value in ("1", quorum))
     assert (len({fingerprint(cib, (), NO_PATCH) for cib in cibs}) == 2) is counts
+
+
+@table(
+    "old, new",
+    {
+        "the same stop": ('"STOPPED"', '"Stopped"'),
+        "another setting": ('"STOPPED"/>', '"STOPPED"/><nvpair name="is-managed" value="false"/>'),
+    },
+)
+def test_what_an_operator_writes_into_a_temporary_stop_counts(old, new):
+    text = f"<cib>{render(with_temporary_stops(model(CLUSTER).configuration, ['c']), 0)}</cib>"
+    assert old in text
+    assert fingerprint(text.replace(old, new).encode(), RECORDS, NO_PATCH) != of_edit("")

@@ -28,6 +28,7 @@ from hadoctor.model.versions.parts import (
 from hadoctor.model.versions.records import copy_cluster_records
 from hadoctor.model.versions.removal import without_temporary_stops
 from hadoctor.model.versions.separate_edits import (
+    EditKind,
     SeparateEdit,
     keep_states,
     keep_unknown_attributes,
@@ -94,14 +95,27 @@ def build_wanted(
     differences = compare_cib(actual, as_model(wanted, stated), is_unmasked=True).differences
     changed = {item.part.key for item in differences} | {key.owner for key in own}
     lasting = as_model(in_place_of(actual.configuration, wanted, changed), cluster)
-    refusals = (
+    refusals = [
         *lost_states(actual, lasting, own),
         *unsafe_removals(actual, lasting),
         *edits_of_unmanaged(actual, lasting),
         *(schema_refusals(actual, lasting, schema) if changed else ()),
-    )
+    ]
+    refusals = refusals or list(_blocked_by_own_states(actual, lasting, edits))
     separate = tuple(sorted(edits, key=lambda edit: edit.kind))
     return WantedCib(lasting, separate, tuple(kept), (), tuple(dict.fromkeys(refusals)))
+
+
+def _blocked_by_own_states(
+    actual: Pacemaker, lasting: Pacemaker, edits: Iterable[SeparateEdit]
+) -> Iterator[FileRefusal]:
+    """The file's states are set first, so they must not get the rest refused halfway."""
+    if states := [edit for edit in edits if edit.kind is EditKind.STATE]:
+        paused = with_edits(actual, states)
+        way = ("The file sets that state itself. Apply the other edits first, and then the state.",)
+        for refusal in (*unsafe_removals(paused, lasting), *edits_of_unmanaged(paused, lasting)):
+            if refusal.obstacle is Obstacle.STATE:
+                yield refusal._replace(way_forward=way, state=None)
 
 
 def with_listed_nodes(file: Pacemaker, cluster: Pacemaker, conf: Corosync | None) -> Pacemaker:

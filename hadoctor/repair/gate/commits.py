@@ -10,6 +10,8 @@ from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.versions.removal import removed_resources
 from hadoctor.model.versions.wanted import as_model
 from hadoctor.model.versions.wanted_refusals import END_STATE
@@ -123,11 +125,17 @@ def lasting_effects(
     """Returns what only a person may accept, and what must be running afterwards."""
     old, new = before.pacemaker, after.pacemaker
     places = active_nodes(after.cluster, new)
-    risks = list(_less_fencing(old, new, prediction))
+    risks = [*_less_fencing(old, new, prediction), *_second_instances(old, new)]
     if later := tuple(action for action in postponed if action not in prediction.reactions):
         names = tuple(dict.fromkeys(action.resource or action.node for action in later))
         text = f"these actions will wait for the end of maintenance: {'; '.join(map(str, later))}"
         risks.append(Risk(text, needs_person=True, harm=Harm.PLANNED_WORK, subjects=names))
+        if restarted := tuple(sorted({item.resource for item in later if item.task == "restart"})):
+            text = (
+                f"do not refresh or clean up {listed(restarted)} until then, or Pacemaker will forget"
+                " the old parameters, and leave the old instance running beside the new one"
+            )
+            risks.append(Risk(text, needs_person=True, harm=Harm.PLANNED_WORK, subjects=restarted))
     for loss in prediction.lasting_losses:
         resource = new.resources.get(loss.subject)
         if loss.kind is LossKind.OUTAGE and resource and not resource.is_left_inactive:
@@ -155,6 +163,29 @@ def lasting_effects(
         promoted=frozenset(name for name in with_action("promote") if places[name].promoted),
         postponed=later,
     ).with_risks(risks)
+
+
+def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
+    """Yields a risk for each service that may get a second primary or a second instance for the first time.
+    Few services can bear that, and the scheduler does not know which."""
+    for before in old.primitives:
+        after = new.resources.get(before.id)
+        if after is None or after.is_fencing:
+            continue
+        name = before.id
+        if _allows_several_primaries(after) and not _allows_several_primaries(before):
+            text = f"{name} will be promoted on several nodes at once, which may each accept writes"
+            yield Risk(text, needs_person=True, harm=Harm.WRITES, subjects=(name,))
+        elif after.clone and not before.clone:
+            text = f"{name} becomes a clone, so it will run on several nodes at once"
+            yield Risk(text, needs_person=True, harm=Harm.SECOND_INSTANCE, subjects=(name,))
+
+
+def _allows_several_primaries(resource: Resource) -> bool:
+    if not (resource.promotable and resource.clone):
+        return False
+    settings = map(resource.clone.meta, ("promoted-max", "master-max"))
+    return next(filter(None, map(setting_text, settings)), "1").strip() not in ("0", "1")
 
 
 def _less_fencing(old: Pacemaker, new: Pacemaker, prediction: Prediction) -> Iterator[Risk]:

@@ -73,9 +73,9 @@ def _missing(prediction: Prediction, cluster: ClusterState) -> str:
     }
     promoted = {without_instance_number(state.id) for state in working if is_promoted(state.role)}
     if stopped := sorted(prediction.started - running):
-        return f"{listed(stopped)} should be running, but is not"
+        return f"Pacemaker has not started {listed(stopped)}"
     if demoted := sorted(prediction.promoted - promoted):
-        return f"{listed(demoted)} should be promoted, but is not"
+        return f"Pacemaker has not promoted {listed(demoted)}"
     return ""
 
 

@@ -17,6 +17,7 @@ from .building import (
     edited,
     meta,
     obstacles,
+    value_of,
 )
 
 UNPROMOTED = meta("db-clone", "target-role=Unpromoted")
@@ -177,3 +178,14 @@ def test_what_may_be_an_agents_is_a_guess(cluster, file, is_guess):
 def test_a_state_comes_first_and_a_start_last():
     wanted = build(edited(STOPPED, f"{SITE}a"), edited(STARTED, MOVED))
     assert separate(wanted) == ["STATE", "GUESS", "START"]
+
+
+def test_a_new_clone_comes_with_its_own_stop():
+    result = build(BASE, edited("clone c-clone c meta target-role=Stopped"))
+    assert (value_of(result.lasting, "target-role"), result.separate) == ("Stopped", ())
+
+
+def test_an_inherited_state_that_the_file_would_override_is_kept():
+    cluster = edited(meta("g", "is-managed=false"))
+    result = build(cluster, edited(meta("b", "is-managed=true"), text=cluster))
+    assert [(item.key.owner.name, item.kind.value) for item in result.kept] == [("b", "unmanaged")]

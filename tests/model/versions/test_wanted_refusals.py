@@ -137,3 +137,68 @@ def test_a_new_member_inherits_the_state_of_its_group(state, count):
     old = edited(state)
     new = edited("group g a b += c", text=old)
     assert len([*uncertain_states(model(old), model(new))]) == count
+
+
+WITH_PARAMETER = "primitive c ocf:heartbeat:Dummy += params state=/run/c"
+UNMONITORED = "interval=10s += enabled=false"
+
+
+@table(
+    "cluster, edit, expected",
+    {
+        "it is managed": ([], WITH_PARAMETER, []),
+        "it is unmanaged": ([UNMANAGED], WITH_PARAMETER, ["state"]),
+        "another agent": ([UNMANAGED], "c ocf:heartbeat:Dummy => c ocf:pacemaker:Dummy", ["state"]),
+        "only a timeout": ([UNMANAGED], "interval=10s += timeout=45s", []),
+        "no monitor runs": ([UNMANAGED, UNMONITORED], WITH_PARAMETER, []),
+        "nor in maintenance": ([UNMANAGED, MAINTENANCE], WITH_PARAMETER, []),
+    },
+)
+def test_the_monitor_of_an_unmanaged_resource_keeps_its_parameters(cluster, edit, expected):
+    assert obstacles(build(edited(*cluster), edited(*cluster, edit))) == expected
+
+
+@table(
+    "file, expected",
+    {
+        "unmanaged, with a parameter": ([UNMANAGED, WITH_PARAMETER], ["state"]),
+        "maintenance, with a removal": ([MAINTENANCE, WITHOUT_C], ["state"]),
+        "maintenance, with a parameter": ([MAINTENANCE, EDIT], []),
+        "a standby, with a removal": ([STANDBY, WITHOUT_C], []),
+    },
+)
+def test_a_state_of_the_file_does_not_stop_the_change_halfway(file, expected):
+    assert obstacles(build(BASE, edited(*file))) == expected
+
+
+def test_a_refusal_names_the_state_once():
+    (refusal,) = build(edited(STOPPED_GROUP), edited(*RENAMED_GROUP)).refusals
+    kind, key = refusal.state
+    assert (kind.value, key.owner.name, key.name) == ("stopped", "g", "target-role")
+
+
+BUNDLE = "bundle box docker image=web"
+
+
+@table(
+    "state, expected",
+    {"it runs": ("", []), "it is stopped": (" meta target-role=Stopped", ["state"])},
+)
+def test_a_renamed_bundle_must_not_lose_its_state(state, expected):
+    assert (
+        obstacles(build(edited(BUNDLE + state), edited(BUNDLE.replace("box", "crate")))) == expected
+    )
+
+
+@table("state, count", {"it runs": ("", 0), "it is stopped": (STOPPED, 1)})
+def test_a_resource_with_another_agent_may_be_the_successor(state, count):
+    new = edited(WITHOUT_C, "primitive d ocf:heartbeat:anything")
+    assert len([*uncertain_states(model(edited(state)), model(new))]) == count
+
+
+@table(
+    "cluster, expected", {"a new value": ("one", ["unsupported"]), "crm has loaded it": ("é", [])}
+)
+def test_crm_text_cannot_bring_a_letter_outside_ascii(cluster, expected):
+    old, new = (edited(f"fake=one => fake={value}") for value in (cluster, "é"))
+    assert obstacles(build(old, new)) == expected

@@ -85,3 +85,13 @@ def test_later_harm_needs_a_person(make_site, edit, needs_person):
     write_files(edit)
     assert (apply(site, ALL_OPTIONS).code, site.has(edit)) == (int(needs_person), not needs_person)
     assert (apply(site, answers=["y"] * needs_person).code, site.has(edit)) == (0, True)
+
+
+def test_a_used_plan_does_not_end_a_later_stop(make_site):
+    site = make_site(STOPPED)
+    write_files(STARTED, EDIT)
+    apply(site, "--all --dry-run --output plan=saved.json")
+    assert apply(site, "--all --approve saved.json").code == 0
+    site.load(STOPPED, EDIT)
+    commits = len(site.commits)
+    assert (apply(site, "--all --approve saved.json").code, len(site.commits)) == (0, commits)

@@ -3,7 +3,7 @@
 import pytest
 
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
-from hadoctor.repair.work.step import Disruption
+from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.util.formats import TEMPORARY_STOP
 from tests.repair.fake_cluster import Resource
 from tests.repair.gate.answers import assert_answer
@@ -124,3 +124,19 @@ def test_no_restart_ends_the_temporary_mode_of_a_node(make_site, mode, action, i
     site = make_site().on("2", attributes={mode: "on"})
     rollout = Rollout(("n1", "n2"), (action,), Disruption.RESTART)
     assert bool(site.gate.modes_lost_with(rollout).objections) is is_refused
+
+
+PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta promotable=true"]
+
+
+@table(
+    "cluster, edit, harms",
+    {
+        "a second primary": (PROMOTABLE, "promotable=true += promoted-max=2", {Harm.WRITES}),
+        "still one": (PROMOTABLE, "promotable=true += promoted-max=1", set()),
+        "a new clone": ([], "clone web-clone web", {Harm.SECOND_INSTANCE}),
+    },
+)
+def test_a_second_instance_needs_a_person(make_site, cluster, edit, harms):
+    prediction = predict(make_site(*cluster), *cluster, edit)
+    assert prediction.harms & {Harm.WRITES, Harm.SECOND_INSTANCE} == harms
