@@ -22,6 +22,7 @@ LONGEST = """
     lab/test_drbd lab/test_everyday_faults lab/test_tutorial lab/test_plan_stop lab/test_from_outside
     lab/test_no_harm lab/test_fix_without_ssh lab/test_no_hidden_stops lab/test_services
     lab/test_both_ways lab/test_procedure lab/test_account lab/test_cluster_causes lab/test_guards
+    lab/test_apply_ lab/test_git_recipe
     lab/test_rollouts lab/test_chaos lab/test_silent_failures lab/test_faults.py lab/test_drill
     lab/test_repairs lab/test_rolling_update lab/test_generate lab/test_quorum_device
     lab/test_recipes lab/test_playbook

@@ -1,7 +1,7 @@
 """Crosses random edits of a cluster's files with random states. The judge watches `hadoctor apply` and its
 undo, and the CIB says whether the edits and the states are there.
 
-    HADOCTOR_SEEDS=100-129 python -m pytest tests/lab/test_apply_seeded.py    # other seeds
+    HADOCTOR_SEEDS=7,100-129 python -m pytest tests/lab/test_apply_seeded.py    # other seeds
 """
 
 from __future__ import annotations
@@ -39,7 +39,8 @@ from .terminal import UNDO_ROW, always_yes
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm, pytest.mark.debian13(exhaustive=True)]
-FIRST, _, LAST = os.environ.get("HADOCTOR_SEEDS", "1-3").partition("-")
+RANGES = (part.split("-") for part in os.environ.get("HADOCTOR_SEEDS", "1,8").split(","))
+SEEDS = [seed for ends in RANGES for seed in range(int(ends[0]), int(ends[-1]) + 1)]
 FILES, SAVED = "/root/files", "/root/saved"
 REFUSED = 3
 WAIT = "crm_resource --wait"
@@ -158,7 +159,7 @@ def watch(cluster: Cluster, computer: Node, *arguments: str, **options: object) 
     return observed
 
 
-@pytest.mark.parametrize("seed", range(int(FIRST), int(LAST or FIRST) + 1))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_a_change_and_its_undo_do_no_harm(cluster: Cluster, seed: int) -> None:
     case, first = draw(seed), cluster.nodes[0]
     print(case)
@@ -194,8 +195,10 @@ def test_a_change_and_its_undo_do_no_harm(cluster: Cluster, seed: int) -> None:
         assert (applied.ran.code, settings(cluster)) == (REFUSED, before)
         return
 
-    assert all(cib.find(edit.present) is not None for edit in edits if edit.present)
-    assert all(cib.find(edit.absent) is None for edit in edits if edit.absent)
+    # The status of a node in standby keeps the history of a removed resource.
+    (configuration,) = cib.findall("configuration")
+    assert all(configuration.find(edit.present) is not None for edit in edits if edit.present)
+    assert all(configuration.find(edit.absent) is None for edit in edits if edit.absent)
     token = first.run("corosync-cmapctl", "-g", "runtime.config.totem.token").out
     assert ("4000" in token) == case.has_new_token
     plan = computer.hadoctor("plan", FILES, where, "--fail-on=change", "--format=json")

@@ -14,6 +14,7 @@ import pytest
 from tests.docs.pages import STEP, blocks, text_of, tokens
 
 from . import executed, production
+from .administrator import sh
 from .by_hand import install
 from .client import Client
 from .cluster import Cluster
@@ -107,11 +108,6 @@ class Recipe:
         """Whether the output has a phrase that the page quotes."""
         assert phrase in text_of(self.page)
         return phrase in " ".join(printed.split())
-
-
-def commands_below(title: str, report: str) -> list[str]:
-    """Returns the commands of the paragraph with this title in a plan."""
-    return re.findall(r"(?m)^  (\S.*)", report[report.index(title) :].split("\n\n")[0])
 
 
 def install_package(node: Node) -> None:
@@ -249,21 +245,43 @@ def add(cluster: Cluster, shell: str) -> None:
     cluster.desk.write("/root/new.conf", conf)
     report = by_hand.type(1)
     assert by_hand.shows("A reload will apply the change.", report)
-    copies = commands_below("To apply the change", report)
-    assert [type_in(cluster, command).code for command in copies] == [0] * 6
-    first.run("corosync-cfgtool", "-R", timeout=LIMIT, check=True)
+    by_hand.type(2)
     assert "n3" in first.run("corosync-cmapctl", "nodelist.node.2.name").out
-    by_hand.type(2, 3)
+    by_hand.type(3, 4)
     wait_for("Online: [ n1 n2 n3 ]", first)
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))
     recipe.type(4, 5, 6)
+
+
+def export_to_git(cluster: Cluster, shell: str) -> None:
+    name = "cluster.crm" if shell == "crm" else "cluster.xml"
+    sh(
+        cluster.desk,
+        "git config --global user.name admin; git config --global user.email a@example.org",
+        f"git init /root/lb; cd /root/lb; hadoctor show files {name} --on admin@n1,admin@n2 -o .",
+        "git add .; hadoctor check --write-baseline hadoctor-baseline.json --pre-commit",
+        "git add .; git commit -m Import",
+    )
+
+
+def adopt_in_git(cluster: Cluster) -> None:
+    """The hook must pass, and no drift may be left."""
+    steps = Recipe(cluster, "git.md", "Adopt a change of the cluster").commands(1)
+    sh(
+        cluster.desk,
+        "cd /root/lb",
+        *(line for _, line in steps),
+        "hadoctor check --baseline hadoctor-baseline.json --pre-commit",
+        "grep -q fence-n3 cluster.*",
+        "hadoctor plan . --on admin@n1,admin@n2,admin@n3 --fail-on change",
+    )
 
 
 def replace(cluster: Cluster) -> None:
     first = cluster["n1"]
     recipe = Recipe(cluster, "nodes.md", "Add it to the cluster")
     recipe.type(1)
-    Recipe(cluster, "nodes.md", "Join manually").type(2, 3)
+    Recipe(cluster, "nodes.md", "Join manually").type(3, 4)
     wait_for("Online: [ n1 n2 n3 ]", first)
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(3))
     # The lab's fence agent has no address to change.
@@ -293,10 +311,12 @@ def test_add_and_replace_a_node(lab: Lab, shell: str) -> None:
         for node in cluster.nodes:
             node.sh(ONLY_ADMIN, check=True)
             admit_only_members(node)
+        export_to_git(cluster, shell)
         logs = executed.logs(cluster)
         with Client(cluster) as client:
             prepare(cluster)
             add(cluster, shell)
+            adopt_in_git(cluster)
             check_the_new_node(cluster)
             # The steps of a replacement are the same for both shells.
             if shell == "crm":
