@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from bench import (
+    apply,
     bundle,
     cluster,
     editor,
@@ -299,6 +300,21 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     ]
 
 
+def change_from_files(resources: int, _folder: Path, rounds: int) -> list[Aim]:
+    found = apply.beside_push(resources, min(rounds, 3))
+    if isinstance(found, str):
+        print(f"\na change from files: not measured ({found})")
+        return []
+    seconds, wait = found
+    table(f"a new timeout among {resources} resources", seconds, apply.PUSH, "s     ")
+    return [
+        Aim(
+            f"apply / plan and cib-push, {resources}", seconds[apply.APPLY] / seconds[apply.PUSH], 3
+        ),
+        Aim(f"a client's longest wait in s, {resources}", wait, 1),
+    ]
+
+
 def start_of_a_pair(_folder: Path, rounds: int) -> list[Aim]:
     """With hadoctor, a client waits at most 30 s longer than with the typed start."""
     found = stopped_pair.waits(min(rounds, 3))
@@ -384,6 +400,8 @@ PARTS = {
     "diagnose": diagnose,
     "all-nodes": all_nodes,
     "repair": key_repair,
+    "apply": partial(change_from_files, 10),
+    "apply-large": partial(change_from_files, 500),
     "stopped-pair": start_of_a_pair,
     "standby": standby,
     "service-checks": checks_of_services,
