@@ -123,7 +123,7 @@ def _steps(result: ApplyResult) -> Iterator[NextStep]:
     if outcome.has_left_maintenance:
         yield NextStep("next, when all nodes are back", "run the same command again")
     elif outcome.failed and result.undo_command:
-        advice = "find the cause, or take the change back with the undo command above"
+        advice = "find the cause, or revert the change with the undo command above"
         yield NextStep("next", advice, (result.diagnose_command(),))
     elif outages := [outage for item in outcome.results for outage in item.outages]:
         yield step_after_outages(outages, result.diagnose_command("--fix"))

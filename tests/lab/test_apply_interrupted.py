@@ -16,21 +16,21 @@ from .inside import ENVIRONMENT
 from .lab import Lab
 from .layout import LIMIT, Layout, built
 from .node import Node
-from .polling import until
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
 FILE, ON = "/root/files/cluster.crm", "--on=n1,n2"
 APPLY = ("apply", FILE, ON, "--yes", "--allow=failover")
 SLOW = (
-    "slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=4"
+    "slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=8"
     " op stop interval=0s timeout=30s"
 )
 STOP = "hadoctor-stop-slow"
 MOMENTS = {
-    "during the stop": lambda cib: STOP in cib,
-    "after the commit": lambda cib: '<primitive id="slow"' not in cib,
+    "during the stop": f"cibadmin --query | grep -q {STOP}",
+    "after the commit": "cibadmin --query --scope resources | grep -c 'id=.slow' | grep -qx 0",
 }
+"""The node itself watches for these, because a poll from outside can miss the stop on a busy machine."""
 _AGENTS = "pgrep -f -- '-[I]SB -c'"
 """Lists hadoctor's agents on a node."""
 _SSH = "INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset"
@@ -81,10 +81,12 @@ def test_the_next_run_finishes_the_removal(cluster: Cluster, killed: str, moment
         env=ENVIRONMENT | {"PYTHONPATH": str(CHECKOUT)},
         stdin=subprocess.DEVNULL,
     ) as process:
-        assert MOMENTS[moment](until(lambda: configuration(first), MOMENTS[moment], LIMIT))
+        first.sh(f"until {MOMENTS[moment]}; do sleep 0.2; done", timeout=LIMIT, check=True)
         interrupt(cluster, process, killed)
         assert process.wait(LIMIT) != 0
 
+    # An agent that has survived holds the node's lock until the stop has ended.
+    sh(first, "crm_resource --wait")
     assert in_a_script(desk, *APPLY).code == 0
     assert "slow" not in configuration(first)
     assert first.sh("crm_mon -1 -r | grep slow").out == ""

@@ -30,7 +30,7 @@ class Question(NamedTuple):
 
 QUESTIONS = (
     Question("--version", 0, f"hadoctor {__version__}\n"),
-    Question("--help", 0, "Undo a repair."),
+    Question("--help", 0, "Undo a repair, or a change from files."),
     Question("undo --help", 0, "--list"),
     Question("drill --help", 0, "--allow-down"),
     Question("check --format brief tutorial", 1, " TOT001 "),

@@ -66,8 +66,8 @@ def _placeholder_notes(source: Source, notation: str) -> Iterator[str]:
     words = TemplateText(source, notation, (), pasted=False).placeholder_words
     for line in dict.fromkeys(source.line_number(word.start) for word in words):
         yield (
-            f"{source.name}:{line}: a value looks like a placeholder, so 'hadoctor plan' will take the"
-            f" file for a template. Replace that value with {MASK}."
+            f"{source.name}:{line}: a value looks like a placeholder, so 'hadoctor plan' will treat the"
+            f" file as a template. Replace that value with {MASK}."
         )
 
 

@@ -26,7 +26,7 @@ from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 
-END_STATE = "End that state first, or wait until whoever has set it ends it."
+END_STATE = "End that state first, or ask the person who has set it."
 _CHARACTER_REFERENCE = re.compile(r"&#\d+;")
 _STATE_PHRASES = {
     StateKind.MAINTENANCE: "is in maintenance",

@@ -133,7 +133,7 @@ def lasting_effects(
         if restarted := tuple(sorted({item.resource for item in later if item.task == "restart"})):
             text = (
                 f"do not refresh or clean up {listed(restarted)} until then, or Pacemaker will forget"
-                " the old parameters, and leave the old instance running beside the new one"
+                " the old parameters, and leave the old instance running next to the new one"
             )
             risks.append(Risk(text, needs_person=True, harm=Harm.PLANNED_WORK, subjects=restarted))
     for loss in prediction.lasting_losses:
