@@ -162,6 +162,8 @@ class Trait(Flag):
     """Its unsafe fix names a step that no edit makes, such as a restart or the copy of a key."""
     EXPOSED_SECRET = auto()
     """A secret in a file. A baseline only hides it if it is already committed, or if Git ignores the file."""
+    SEVERITY_BY_FILE_KIND = auto()
+    """Its severity only depends on the kind of file, so a baseline accepts it at any severity."""
 
 
 class Rule(NamedTuple):

@@ -10,7 +10,9 @@ import os
 import re
 from hashlib import sha256
 
+from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Finding, Reported
+from hadoctor.rule import Trait
 from hadoctor.source import Evidence, Span
 from hadoctor.thing import ThingKind
 
@@ -48,6 +50,8 @@ def fingerprint(reported: Reported) -> str:
     real program fail, its first line and its objects."""
     finding = reported.finding
     severity = finding.severity.word if finding.severity else None
+    if severity and has_trait(reported, Trait.SEVERITY_BY_FILE_KIND):
+        severity = None
     stage = finding.blocks.value if finding.blocks else None
     return digest(
         reported.code, f"{severity} {stage}", _first_line(finding.at), *finding_objects(finding)

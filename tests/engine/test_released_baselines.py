@@ -104,6 +104,13 @@ def test_a_rule_may_gain_a_note(release, reports):
         assert after.baseline == before.baseline, name
 
 
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_finding_that_has_become_an_info_is_still_known(release):
+    report = hadoctor.check("PCM033-1", settings={"select": ["PCM033"]})
+    assert [reported.severity.word for reported in report.findings] == ["info"]
+    assert new_entries(report, entries_in(load(release), "PCM033-1"), release) == []
+
+
 SPREADS = {
     "COR015-1/corosync.conf": ("token: 3000\n", "token: 4000\n"),
     "COR030-1/corosync.conf": ("debug: on\n", "logger_subsys {\nsubsys: QUORUM\ndebug: on\n}\n"),

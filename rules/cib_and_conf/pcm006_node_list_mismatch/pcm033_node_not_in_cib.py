@@ -63,7 +63,7 @@ from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 from . import comparable_node_lists
 
@@ -76,6 +76,7 @@ _SET_BY_PACEMAKER = ("cib-last-written", "dc-uuid", "have-quorum")
     finds=Condition.NODE_NOT_IN_CIB,
     may_cause=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
     explains=Condition.NODE_UNFENCEABLE,
+    traits=Trait.SEVERITY_BY_FILE_KIND,
 )
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     node_lists = comparable_node_lists(corosync, pacemaker)
