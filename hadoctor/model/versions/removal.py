@@ -48,6 +48,8 @@ def with_temporary_stops(configuration: Element, names: Iterable[str]) -> Elemen
     objects = config_objects(copy)
     for name in names:
         owner, set_id = objects[ObjectKey("resources", name)], f"{TEMPORARY_STOP}{name}"
+        if operators_role(owner):
+            continue
         nvset = next((child for child in owner.children if child.id == set_id), None)
         if nvset is None:
             nvset = _element(owner, "meta_attributes", id=set_id, score="INFINITY")
@@ -59,6 +61,15 @@ def with_temporary_stops(configuration: Element, names: Iterable[str]) -> Elemen
         others = (child for child in nvset.children if child.get("name") != TARGET_ROLE)
         nvset.children = [pair, *others]
     return copy
+
+
+def operators_role(resource: Element) -> str:
+    """Returns the target role that an operator's command has written into an earlier temporary stop, if any.
+    It is never overwritten, because it would then be removed with the next temporary stop."""
+    sets = (item for item in resource.all("meta_attributes") if item.id.startswith(TEMPORARY_STOP))
+    pairs = (pair for nvset in sets for pair in nvset.children if pair.get("name") == TARGET_ROLE)
+    roles = (pair.get("value") or "" for pair in pairs)
+    return next((role for role in roles if role != TEMPORARY_ROLE), "")
 
 
 def without_temporary_stops(configuration: Element) -> Element:

@@ -21,10 +21,10 @@ _Place = tuple[tuple[str, ...], str]
 
 
 class _Holder(NamedTuple):
-    """An element with a value, and the rules under which that applies."""
+    """An element with a value, and the rules, scores and recipients for which that applies."""
 
     element: Element
-    rules: tuple[Hashable, ...]
+    context: tuple[Hashable, ...]
 
 
 class MaskedValue(NamedTuple):
@@ -37,7 +37,7 @@ class MaskedValue(NamedTuple):
 
 def fill_masked_values(wanted: Element, cluster: Element) -> list[MaskedValue]:
     """Gives each value that consists of the mask the cluster's value at the same place, and returns all
-    masked values. `wanted` must be a copy. A value with asterisks that the cluster has too is no mask."""
+    masked values. `wanted` must be a copy. Asterisks that the cluster has too are not a mask."""
     actual, masked = config_objects(cluster), []
     for key, owner in config_objects(wanted).items():
         for place, holders in _holders_by_place(owner).items():
@@ -69,7 +69,7 @@ def _counterpart(holder: _Holder, stated: list[_Holder], present: list[_Holder])
     if len(stated) == len(present) == 1:
         return present[0].element
     ours, theirs = (
-        [other.element for other in side if other.rules == holder.rules]
+        [other.element for other in side if other.context == holder.context]
         for side in (stated, present)
     )
     if len(ours) != len(theirs):
@@ -85,17 +85,25 @@ def _name(key: ObjectKey, element: Element, attribute: str) -> str:
     return f"{name or attribute} of '{key.name or key.section}'"
 
 
+def _distinction(element: Element) -> str | None:
+    """Returns what tells a set or a recipient from its neighbours, unless that is masked itself."""
+    text = element.get("value" if element.tag == "recipient" else "score")
+    return None if _ANY_MASK.search(text or "") else text
+
+
 def _holders_by_place(owner: Element) -> dict[_Place, list[_Holder]]:
     """Returns the attributes of an object, without those of its members."""
     holders: dict[_Place, list[_Holder]] = {}
 
-    def add(element: Element, path: tuple[str, ...], rules: tuple[Hashable, ...]) -> None:
-        rules += tuple(map(comparable_content, element.all("rule")))
+    def add(element: Element, path: tuple[str, ...], context: tuple[Hashable, ...]) -> None:
+        context += (*map(comparable_content, element.all("rule")), _distinction(element))
         for attribute in element.attributes:
-            holders.setdefault((path, attribute), []).append(_Holder(element, rules))
+            # A recipient's own address cannot identify it if that is the masked value.
+            known = context[:-1] if element.tag == "recipient" else context
+            holders.setdefault((path, attribute), []).append(_Holder(element, known))
         for child in element.children:
             if child.tag not in RESOURCES:
-                add(child, (*path, child.tag, child.get("name") or ""), rules)
+                add(child, (*path, child.tag, child.get("name") or ""), context)
 
     add(owner, (), ())
     return holders

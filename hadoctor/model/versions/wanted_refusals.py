@@ -1,4 +1,4 @@
-"""Finds the reasons why a wanted configuration must not replace that of a cluster."""
+"""Finds the reasons why a wanted configuration must not be applied to a cluster."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.versions.removal import removed_resources, renamed_primitives
+from hadoctor.model.versions.removal import operators_role, removed_resources, renamed_primitives
 from hadoctor.model.versions.states import (
     TARGET_ROLE,
     StateKey,
@@ -161,6 +161,11 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             yield _blocked_by(
                 old, resource.id, kind, "so it cannot be stopped before it is removed"
             )
+        role = operators_role(resource.element)
+        if role and state_kind(TARGET_ROLE, role) is not StateKind.STOPPED:
+            text = f"somebody has started '{resource.id}' while hadoctor was stopping it"
+            way = "If it is still to be removed, stop it manually, and run the command again."
+            yield FileRefusal(Obstacle.STATE, text, None, (way,))
     renamed = [(before, after) for before, heirs in renamed_primitives(old, new) for after in heirs]
     renamed += (
         (before, after)
@@ -184,12 +189,14 @@ def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
     would never stop what really runs, such as a mount. In maintenance mode, no monitor runs."""
     if state_kind("maintenance-mode", setting_text(old.property("maintenance-mode"))):
         return
-    states = _states_by_primitive(old, ())
+    states = [_states_by_primitive(side, ()) for side in (old, new)]
     for before in old.primitives:
-        kinds, after = {kind for kind, _ in states[before.id]}, new.resources.get(before.id)
-        is_monitored = StateKind.MAINTENANCE not in kinds and _has_enabled_monitor(before)
-        is_exposed = StateKind.UNMANAGED in kinds and is_monitored
-        if is_exposed and after and _definition(before) != _definition(after):
+        after = new.resources.get(before.id)
+        if after is None or after.kind != "primitive" or _definition(before) == _definition(after):
+            continue
+        earlier, later = ({kind for kind, _ in side[before.id]} for side in states)
+        is_monitored = StateKind.MAINTENANCE not in earlier | later and _has_enabled_monitor(after)
+        if StateKind.UNMANAGED in earlier | later and is_monitored:
             why = "so its monitor would use the new parameters, and lose track of what runs"
             refusal = _blocked_by(old, before.id, StateKind.UNMANAGED, why)
             yield refusal._replace(at=original_span(after.span))
@@ -205,11 +212,8 @@ def _has_enabled_monitor(primitive: Resource) -> bool:
 
 
 def _definition(primitive: Resource) -> object:
-    sets = (
-        nvset
-        for owner in primitive.self_and_ancestors
-        for nvset in owner.element.all("instance_attributes")
-    )
+    owners = (primitive.template, *(item.element for item in primitive.self_and_ancestors))
+    sets = (nvset for owner in owners if owner for nvset in owner.all("instance_attributes"))
     pairs = {(pair.get("name"), pair.get("value")) for nvset in sets for pair in nvset.children}
     return primitive.agent, pairs
 

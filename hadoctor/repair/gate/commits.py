@@ -12,7 +12,7 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.versions.removal import removed_resources
+from hadoctor.model.versions.removal import removed_resources, renamed_primitives
 from hadoctor.model.versions.wanted import as_model
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
@@ -168,17 +168,23 @@ def lasting_effects(
 def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
     """Yields a risk for each service that may get a second primary or a second instance for the first time.
     Few services can bear that, and the scheduler does not know which."""
-    for before in old.primitives:
-        after = new.resources.get(before.id)
-        if after is None or after.is_fencing:
+    kept = ((item, new.resources[item.id]) for item in old.primitives if item.id in new.resources)
+    renamed = ((item, heir) for item, heirs in renamed_primitives(old, new) for heir in heirs)
+    for before, after in (*kept, *renamed):
+        if after.is_fencing:
             continue
-        name = before.id
+        name = after.id
         if _allows_several_primaries(after) and not _allows_several_primaries(before):
             text = f"{name} will be promoted on several nodes at once, which may each accept writes"
             yield Risk(text, needs_person=True, harm=Harm.WRITES, subjects=(name,))
-        elif after.clone and not before.clone:
-            text = f"{name} becomes a clone, so it will run on several nodes at once"
+        elif _allows_several_instances(after) and not _allows_several_instances(before):
+            text = f"{name} will be cloned, so it will run on several nodes at once"
             yield Risk(text, needs_person=True, harm=Harm.SECOND_INSTANCE, subjects=(name,))
+
+
+def _allows_several_instances(resource: Resource) -> bool:
+    clone = resource.clone
+    return clone is not None and setting_text(clone.meta("clone-max")).strip() not in ("0", "1")
 
 
 def _allows_several_primaries(resource: Resource) -> bool:

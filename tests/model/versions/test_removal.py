@@ -6,11 +6,11 @@ from hadoctor.model.versions.removal import (
     with_temporary_stops,
     without_temporary_stops,
 )
-from hadoctor.model.versions.wanted import as_model
+from hadoctor.model.versions.wanted import as_model, wanted_from_file
 from tests.repair.tables import table
 from tests.scheduler.plan.test_drift import model
 
-from .building import BASE, EDIT, RENAMED_C, WITHOUT_C, edited, meta, xml
+from .building import BASE, EDIT, RENAMED_C, SCHEMA, WITHOUT_C, edited, meta, obstacles, xml
 
 BUNDLE = "bundle box docker image=web network control-port=3121 primitive c"
 
@@ -57,3 +57,14 @@ def test_the_resource_keeps_its_operations_and_constraints_while_it_stops():
     assert {item.id for item in cluster.configuration.walk()} < {
         item.id for item in stopped.configuration.walk()
     }
+
+
+@table("role, expected", {"a stop": ("Stopped", []), "a start": ("Started", ["state"])})
+def test_an_operators_role_in_an_earlier_stop_is_not_overwritten(role, expected):
+    base = model(BASE)
+    text = xml(as_model(with_temporary_stops(base.configuration, ["c"]), base))
+    cluster = model(text.replace("STOPPED", role), "cib")
+    again = without_temporary_stops(with_temporary_stops(cluster.configuration, ["b", "c"]))
+    assert as_model(again, cluster).resources["c"].meta("target-role").value == role
+    wanted = wanted_from_file(cluster, model(edited(WITHOUT_C)), SCHEMA, is_whole=True)
+    assert obstacles(wanted) == expected

@@ -73,3 +73,15 @@ def test_an_export_by_crm_has_no_edits():
     wanted = wanted_from_file(cluster, export, SCHEMA, is_whole=True)
     assert (xml(wanted.lasting), obstacles(wanted)) == (xml(cluster), [])
     assert wanted.masked == ("password_script of 'ipmi'",)
+
+
+def alert(*recipients):
+    parts = (f'to {{ "{name}" attributes password="{word}" }}' for name, word in recipients)
+    return edited(f'alert mail "/bin/x" {" ".join(parts)}')
+
+
+def test_a_masked_password_stays_with_its_recipient():
+    cluster = alert(("ann", "Plover1"), ("bob", "Plover2"))
+    reordered = build(cluster, alert(("bob", "******"), ("ann", "******")))
+    assert_means(reordered.lasting, cluster)
+    assert obstacles(build(cluster, alert(("bob", "******"), ("eve", "******")))) == ["mask"]

@@ -202,3 +202,21 @@ def test_a_resource_with_another_agent_may_be_the_successor(state, count):
 def test_crm_text_cannot_bring_a_letter_outside_ascii(cluster, expected):
     old, new = (edited(f"fake=one => fake={value}") for value in (cluster, "é"))
     assert obstacles(build(old, new)) == expected
+
+
+TEMPLATE = ["rsc_template t Dummy params state=/a op monitor interval=9s", "primitive d @t"]
+
+
+@table(
+    "cluster, file",
+    {
+        "in its template": ([*TEMPLATE, "@t += meta is-managed=false"], ["state=/a => state=/b"]),
+        "with a new monitor": (
+            [meta("a", "is-managed=false")],
+            ["fake=one => fake=two op monitor interval=9s"],
+        ),
+        "with an unmanaged group": ([], [WITH_PARAMETER, "group h c meta is-managed=false"]),
+    },
+)
+def test_other_ways_to_give_an_unmanaged_monitor_new_parameters(cluster, file):
+    assert obstacles(build(edited(*cluster), edited(*cluster, *file))) == ["state"]

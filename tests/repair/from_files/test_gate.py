@@ -2,6 +2,8 @@
 
 import pytest
 
+from hadoctor.facts import Unknown
+from hadoctor.repair.gate.commits import modes_lost_with_restarts
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
 from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.util.formats import TEMPORARY_STOP
@@ -134,9 +136,33 @@ PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta pro
     {
         "a second primary": (PROMOTABLE, "promotable=true += promoted-max=2", {Harm.WRITES}),
         "still one": (PROMOTABLE, "promotable=true += promoted-max=1", set()),
+        "more instances": (
+            ["clone web-clone web meta clone-max=1"],
+            "clone-max=1 => clone-max=2",
+            {Harm.SECOND_INSTANCE},
+        ),
+        "a clone with one": ([], "clone web-clone web meta clone-max=1", set()),
         "a new clone": ([], "clone web-clone web", {Harm.SECOND_INSTANCE}),
     },
 )
 def test_a_second_instance_needs_a_person(make_site, cluster, edit, harms):
     prediction = predict(make_site(*cluster), *cluster, edit)
     assert prediction.harms & {Harm.WRITES, Harm.SECOND_INSTANCE} == harms
+
+
+@table("restarts, count", {"a restart": (True, 1), "no restart": (False, 0)})
+def test_a_restart_needs_the_cib_to_rule_out_a_temporary_standby(make_site, restarts, count):
+    actions = [WhileStopped(("n1",), (PACEMAKER,), ())] if restarts else []
+    assert (
+        len([*modes_lost_with_restarts(actions, make_site().status, Unknown("no answer"))]) == count
+    )
+
+
+@table(
+    "effects, needs_person",
+    {"it starts": ([APP._replace(id="more", on="1")], False), "it cannot": ([], True)},
+)
+def test_a_new_resource_that_cannot_start_needs_a_person(make_site, effects, needs_person):
+    site = make_site(script=[react(containing('id="more"'), *effects)])
+    prediction = predict(site, "primitive more ocf:pacemaker:Dummy")
+    assert (("more",) in [risk.subjects for risk in prediction.risks]) == needs_person

@@ -126,8 +126,9 @@ def _placement(cluster: Cluster, reactions) -> dict[str, Resource]:
 
 def _steps(before: dict[str, Resource], after: dict[str, Resource]):
     for id_, new in after.items():
-        left = [f"n{digit}" for digit in before[id_].on if digit not in new.on]
-        gained = [f"n{digit}" for digit in new.on if digit not in before[id_].on]
+        earlier = before[id_].on if id_ in before else ""
+        left = [f"n{digit}" for digit in earlier if digit not in new.on]
+        gained = [f"n{digit}" for digit in new.on if digit not in earlier]
         if left and gained:
             yield ClusterAction("move", id_, gained[0], left[0])
         else:
