@@ -25,7 +25,7 @@ def check_consent_options(
 ) -> None:
     """Exits if the options do not fit together.
 
-    `has_options` stands for --yes, --allow and --stop-cluster."""
+    `has_options` says whether --yes, --allow or --stop-cluster was given."""
     if approve and (dry_run or has_options):
         fail(
             "--approve cannot be combined with --dry-run, --yes, --allow or --stop-cluster",

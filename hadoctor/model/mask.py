@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.source import Span
 
 MASK = "******"
-"""As a whole value in a file, this stands for the value that the cluster has."""
+"""As a whole value in a file, this means that the cluster keeps its value."""
 _INSTALLED_CONFS = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf")
 
 

@@ -86,7 +86,7 @@ def add_database_and_fencing(cluster: Cluster) -> None:
     first, names = cluster.nodes[0], node_names(cluster)
     for node in cluster.nodes:
         hosts = zip(cluster.nodes, names, strict=True)
-        table = "".join(f"{one.address()} {name}\n" for one, name in hosts)
+        table = "".join(f"{host.address()} {name}\n" for host, name in hosts)
         node.write("/etc/hosts", node.read("/etc/hosts") + table)
         node.write("/usr/sbin/fence_lab", AGENT.read_text(), 0o755)
         node.sh(f"firewall-cmd --add-port={REDIS.port}/tcp", timeout=LIMIT)

@@ -60,7 +60,7 @@ def _property(configuration: Element, name: str) -> tuple[Element, Element] | No
     """Returns the set and the pair of a cluster property."""
     sets = (nvset for section in configuration.all("crm_config") for nvset in section.children)
     pairs = ((nvset, pair) for nvset in sets for pair in nvset.all("nvpair"))
-    return next((found for found in pairs if found[1].get("name") == name), None)
+    return next(((nvset, pair) for nvset, pair in pairs if pair.get("name") == name), None)
 
 
 def _remove_records(configuration: Element, cluster: Pacemaker) -> None:

@@ -1,4 +1,4 @@
-"""Reads the nodes, and chooses the corosync.conf and the CIB that stand for the whole cluster."""
+"""Reads the nodes, and chooses the corosync.conf and the CIB to export."""
 
 from __future__ import annotations
 

@@ -68,7 +68,7 @@ def pacemaker_text(
 
 
 def _is_usable(text: ParsedCib, cluster: ParsedCib) -> bool:
-    """A cluster may have what hadoctor takes for an error, such as a newer schema. XML then has it too."""
+    """A cluster may have what hadoctor considers an error, such as a newer schema. XML then has it too."""
     is_excused = text.file.notation == "cib" and not cluster.file.accepted
     return text.model.is_fully_parsed and (text.file.accepted or is_excused)
 

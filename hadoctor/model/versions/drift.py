@@ -174,7 +174,7 @@ def add_missing_digests(saved: Objects, live: Objects) -> None:
 
 
 def cib_with_saved_values(cluster: Pacemaker, wanted: Pacemaker) -> bytes:
-    """Returns the CIB of saved facts, with each withheld value that is no drift taken from the file."""
+    """Returns the CIB of saved facts, with the file's value for each withheld one that matches it."""
     if cluster.notation != "cib" or b"***" not in cluster.source.data:
         return cluster.source.data
     old, new = (config_objects(model.configuration) for model in (cluster, wanted))

@@ -46,7 +46,7 @@ _UTILIZATION_SWITCHES = {
     "NodeUtilization": [(name, f"utilization_{name}", "true") for name in _CAPACITIES],
 }
 """For each agent: the utilization that it can write, the parameter that makes it do so, and its default.
-NodeUtilization writes that of the nodes, and the others that of their own resource."""
+NodeUtilization writes the nodes' utilization, and the other agents write their own resource's."""
 _TRUE_FOR_AGENTS = frozenset("yes true 1 YES TRUE True ja on ON".split())
 """The words that `ocf_is_true` accepts."""
 _EVERY_NODE = ObjectKey("nodes")

@@ -88,7 +88,7 @@ def _overlap(first: ObjectPart, second: ObjectPart) -> bool:
     """Returns whether one part is, or contains, the other."""
     pairs = ((first.tag, second.tag), (first.name, second.name))
     return first.key == second.key and all(
-        one == other or not (one and other) for one, other in pairs
+        left == right or not (left and right) for left, right in pairs
     )
 
 

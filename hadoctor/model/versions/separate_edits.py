@@ -24,7 +24,7 @@ from hadoctor.syntax.element import Element
 
 
 class EditKind(IntEnum):
-    """In the order in which they are made. A stop comes first, so that the rest restarts nothing in vain."""
+    """In the order in which they are made. A stop comes first, which avoids needless restarts."""
 
     STATE = 0
     """It sets a standby, maintenance, a stop or a move."""

@@ -33,6 +33,7 @@ _COMMITTED = "committed"
 """An empty file that is written once Pacemaker has accepted the patch."""
 _VERSION = ("admin_epoch", "epoch", "num_updates")
 _POLL_SECONDS = 0.3
+"""Pacemaker's tools can only wait for the whole cluster, so the stop of some resources is polled."""
 _IDLE_PATIENCE = 15.0
 """Seconds after which an idle controller is not expected to stop a resource any more."""
 

@@ -67,7 +67,7 @@ def _identity(edit: CorosyncChange | PredictionNote) -> str:
 
 
 def _sentences(drift: Drift, quote: Quote) -> Iterator[str]:
-    """Yields each difference once. It is no news that corosync runs with what its own file says."""
+    """Yields each difference once. The running corosync is left out if it matches its own file."""
     in_files = {
         (node, _identity(edit)) for layer, node, edit in drift.differences if layer is Layer.CONF
     }
