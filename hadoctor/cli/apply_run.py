@@ -23,6 +23,7 @@ from hadoctor.cli.settings import ConfigAndRules, load_config_and_rules
 from hadoctor.cli.targets import parse_targets, targets_for_files
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
+from hadoctor.collect.remote.masters import KEY_MASTERS
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine.withholding import configurations_of, withheld_values, without_values
 from hadoctor.facts.node.identity import Identity
@@ -71,6 +72,7 @@ class ApplyDialogue(RepairDialogue):
         self.say_unreached(diagnosis.snapshots.unreachable)
 
 
+@KEY_MASTERS.sharing()
 @KEPT_AGENTS.keeping()
 def run_apply(
     options: Options,

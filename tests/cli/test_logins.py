@@ -198,7 +198,7 @@ def test_a_shared_connection_hides_no_lock_out(
 def test_a_failed_login_leaves_no_route(monkeypatch, tmp_path, new_connection, kind):
     answer_ssh(monkeypatch, new_connection)
     opened = masters.Masters()
-    monkeypatch.setattr(opened, "_socket_folder", lambda: tmp_path)
+    monkeypatch.setattr(opened._sockets, "new_path", lambda: f"{tmp_path}/socket")
     monkeypatch.setattr(opened, "_start", lambda _: False)
     assert opened.log_in(ROUTES["n1"], "me").kind is kind
     assert opened.find([ROUTES["n1"]]).kind is kind
@@ -206,12 +206,39 @@ def test_a_failed_login_leaves_no_route(monkeypatch, tmp_path, new_connection, k
 
 def test_a_master_that_has_ended_is_a_lost_connection(monkeypatch, tmp_path):
     opened = masters.Masters()
-    monkeypatch.setattr(opened, "_socket_folder", lambda: tmp_path)
+    monkeypatch.setattr(opened._sockets, "new_path", lambda: f"{tmp_path}/socket")
     monkeypatch.setattr(opened, "_start", lambda route: os.mkfifo(route.socket) is None)
     assert opened.log_in(ROUTES["n1"], "me") is None
     assert opened.find([ROUTES["n2"]]) is None
     os.unlink(opened.find([ROUTES["n1"]]).socket)
     assert opened.find([ROUTES["n1"]]).kind is ConnectionFailure.LOST
+
+
+@pytest.mark.real
+def test_the_sessions_of_one_route_share_a_login_with_a_key(monkeypatch):
+    answer_ssh(monkeypatch, REFUSED)
+    shared, first = masters.KeyMasters(), ROUTES["n1"]
+    routes = (first, first._replace(password="x"), first._replace(proxmox=True), ROUTES["n2"])
+    with shared.sharing():
+        paths = [shared.options(route)[-1].removeprefix("ControlPath=") for route in routes]
+        assert Path(paths[0]).parent.stat().st_mode & 0o077 == 0
+    assert (paths[0], len(set(paths))) == (paths[1], 3)
+    assert (shared.options(first), Path(paths[0]).parent.exists()) == ((), False)
+
+
+@pytest.mark.parametrize(
+    ("route", "has_master"),
+    [
+        pytest.param(SshRoute("n1", socket="/s"), False, id="our master"),
+        pytest.param(SshRoute("n1"), True, id="the user's master"),
+        pytest.param(SshRoute(), False, id="this machine"),
+    ],
+)
+def test_no_second_master_is_started(monkeypatch, route, has_master):
+    answer_ssh(monkeypatch, REFUSED, has_master=has_master)
+    shared = masters.KeyMasters()
+    with shared.sharing():
+        assert shared.options(route) == ()
 
 
 @pytest.mark.parametrize(("user", "prefix"), [("nobody", "sudo "), ("root", ""), ("", "")])

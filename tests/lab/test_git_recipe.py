@@ -24,7 +24,6 @@ from .node import Node
 from .polling import until
 from .services import NGINX, REDIS
 from .terminal import on_a_terminal
-from .test_production import MOST_LOGINS
 from .test_recipes import LIMIT, Recipe
 from .traces import logins
 from .workstation import type_in
@@ -147,7 +146,7 @@ def import_the_cluster(user: User) -> None:
     assert "Passed" in user.follow("Import the cluster", 3)
 
 
-def keep_in_git(user: User, edit_pacemaker: Callable[[], None], most_logins: int) -> None:
+def keep_in_git(user: User, edit_pacemaker: Callable[[], None]) -> None:
     """The change removes a property and a running resource, and sets the token."""
     cluster, review = user.cluster, "Review and apply a change"
     first = cluster.nodes[0]
@@ -178,7 +177,7 @@ def keep_in_git(user: User, edit_pacemaker: Callable[[], None], most_logins: int
     start = time.time()
     report = user.follow(review, 2)
     assert MATCHES in report
-    assert len(logins(cluster, start)) <= most_logins
+    assert len(logins(cluster, start)) <= len(cluster.nodes)
     assert state() == ["", "7000", "7000"]
     assert user.has_no_drift()
 
@@ -220,7 +219,7 @@ def test_on_the_tutorials_site_with_crm(lab: Lab) -> None:
             user.edit("cluster.crm", r"primitive spare (?:.*\\\n)*.*\n", "")
 
         user = User(cluster, node, "/home/admin", "crm", run, adapt)
-        keep_in_git(user, edit, most_logins=len(cluster.nodes))
+        keep_in_git(user, edit)
 
 
 def test_on_the_production_site_with_pcs(lab: Lab) -> None:
@@ -232,8 +231,7 @@ def test_on_the_production_site_with_pcs(lab: Lab) -> None:
             user.paste("pcs -f cluster.xml property unset batch-limit")
             user.paste("pcs -f cluster.xml resource delete spare")
 
-        # A key needs no prompt, so each agent has a connection of its own, as in a repair.
-        keep_in_git(user, edit, MOST_LOGINS)
+        keep_in_git(user, edit)
 
         path, job = fence("git.md", "crontab").splitlines()
         as_cron = "env", "-i", path, "HOME=/root", "sh", "-c", f"cd; {job.split(maxsplit=5)[5]}"

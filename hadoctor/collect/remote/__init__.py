@@ -7,6 +7,6 @@
   node's crm_simulate for `scheduler`.
 * `connection` starts an agent and calls its functions, and `errors` explains why that failed.
 * `kept_agents` saves further logins, and `askpass` gets the password for sudo.
-* `masters` lets ssh ask a person, and shares that login. `lock_out` tests new logins after a change.
+* `masters` lets ssh ask a person, and shares a login. `lock_out` tests new logins after a change.
 * `route` builds the ssh command line, and `agent_source` assembles the source code that is sent.
 * `agent` is the code that runs on the node."""

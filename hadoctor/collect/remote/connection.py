@@ -31,7 +31,7 @@ from hadoctor.collect.remote.errors import (
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.masters import try_new_connection
+from hadoctor.collect.remote.masters import KEY_MASTERS, try_new_connection
 from hadoctor.collect.remote.route import LOGIN_TIMEOUT, PROMPT, READY, START_TIMEOUT, SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
@@ -83,7 +83,7 @@ class Connection:
             # In a session of its own, ssh does not get the terminal's Ctrl-C. It thus lives to tell the
             # node that our input has ended, which makes the agent clean up.
             self._process = subprocess.Popen(
-                route.command(),
+                route.command(KEY_MASTERS.options(route)),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,

@@ -1,6 +1,6 @@
-"""Logins at which ssh itself asks a person for the host key, a password or a second factor.
+"""Logins that leave a master connection of OpenSSH, which all later sessions to that node share.
 
-Each leaves a master connection of OpenSSH, which all later sessions to that node share. Under sudo, the
+At most of them, ssh itself asks a person for the host key, a password or a second factor. Under sudo, such a
 master runs as the user behind it, and so has that user's settings, keys and known hosts."""
 
 from __future__ import annotations
@@ -8,7 +8,9 @@ from __future__ import annotations
 import os
 import re
 import subprocess
-from collections.abc import Sequence
+import threading
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 
 from hadoctor.collect.remote.errors import ConnectionLostError, explain_login_failure
 from hadoctor.collect.remote.route import LOGIN_TIMEOUT, SshRoute
@@ -18,6 +20,7 @@ from hadoctor.util.sandbox import make_private_folder
 from hadoctor.util.signals import deferred_signals
 
 _MASTER_OPTIONS = ("BatchMode=no", "ControlMaster=yes", "ControlPersist=no")
+_SHARING_OPTIONS = ("ControlMaster=auto", "ControlPersist=yes")
 _NO_CREDENTIALS = ("ControlPath=none", "PreferredAuthentications=none")
 _SOCKET_PLACES = ("/tmp", "/dev/shm", "/run")
 """TMPDIR may be too long for the path of a socket, or closed to the user behind sudo."""
@@ -32,13 +35,88 @@ rm -rf -- "$1"
 ssh that is still asking. `stop` lets open sessions finish, so that their agents can clean up."""
 
 
+class _Sockets:
+    """A private folder for the sockets of masters, with a process that ends them. It belongs to the user
+    behind sudo if it is `as_user`, and then root's ssh must not put a master there."""
+
+    def __init__(self, *, as_user: bool) -> None:
+        self._as_user = as_user
+        self._cleaner: subprocess.Popen[bytes] | None = None
+        self._folder = ""
+
+    def new_path(self) -> str:
+        """Raises OSError."""
+        if self._cleaner is None:
+            with deferred_signals():
+                self._folder = make_private_folder(_SOCKET_PLACES)
+                if self._as_user and (account := sudo_account()):
+                    os.chown(self._folder, account.pw_uid, account.pw_gid)
+                self._cleaner = subprocess.Popen(
+                    ["/bin/sh", "-c", _CLEAN_UP, "sh", self._folder],
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                    start_new_session=True,
+                    **(without_sudo() if self._as_user else {}),
+                )
+        return f"{self._folder}/{os.urandom(4).hex()}"
+
+    def tell_cleaner(self, line: str) -> None:
+        if self._cleaner and self._cleaner.stdin:
+            os.write(self._cleaner.stdin.fileno(), f"{line}\n".encode())
+
+    def close(self) -> None:
+        cleaner, self._cleaner = self._cleaner, None
+        if cleaner:
+            cleaner.communicate()
+
+
+class KeyMasters:
+    """Lets the first login to a node without a prompt leave a master, so that it is the only login."""
+
+    def __init__(self) -> None:
+        self._is_sharing = False
+        self._options: dict[tuple[object, ...], tuple[str, ...]] = {}
+        self._sockets = _Sockets(as_user=False)
+        self._lock = threading.Lock()
+
+    @contextmanager
+    def sharing(self) -> Iterator[None]:
+        """This is not for a command that may lock ssh out, because only a new login would show that."""
+        self._is_sharing = True
+        try:
+            yield
+        finally:
+            self._is_sharing = False
+            self._options.clear()
+            self._sockets.close()
+
+    def options(self, route: SshRoute) -> tuple[str, ...]:
+        """Returns the options for ssh. There are none if the route has a master, which may be the user's."""
+        if not (self._is_sharing and route.destination) or route.socket:
+            return ()
+        # Each way to check the host key has its own master, so that none is skipped.
+        key = (*route.key, route.proxmox)
+        with self._lock:
+            if key not in self._options:
+                self._options[key] = ()
+                # Without a folder for the socket, each session logs in.
+                with suppress(OSError):
+                    if not is_shared(route):
+                        path = self._sockets.new_path()
+                        self._options[key] = (*_SHARING_OPTIONS, f"ControlPath={path}")
+            return self._options[key]
+
+
+KEY_MASTERS = KeyMasters()
+
+
 class Masters:
-    """The logins of one command."""
+    """The logins with a prompt of one command."""
 
     def __init__(self) -> None:
         self._outcomes: dict[tuple[str, ...], SshRoute | ConnectionLostError] = {}
-        self._cleaner: subprocess.Popen[bytes] | None = None
-        self._folder = ""
+        self._sockets = _Sockets(as_user=True)
 
     @property
     def has_failure(self) -> bool:
@@ -59,8 +137,7 @@ class Masters:
         """Lets ssh ask on the terminal. Returns why the login has failed, or None."""
         outcome: SshRoute | ConnectionLostError
         try:
-            socket = f"{self._socket_folder()}/{os.urandom(4).hex()}"
-            shared = route._replace(socket=socket, account=account)
+            shared = route._replace(socket=self._sockets.new_path(), account=account)
             outcome = shared if self._start(shared) else _why_no_master(shared)
         except OSError as error:
             why = f"cannot start a shared ssh connection: {error.strerror}"
@@ -69,10 +146,8 @@ class Masters:
         return outcome if isinstance(outcome, ConnectionLostError) else None
 
     def close(self) -> None:
-        cleaner, self._cleaner = self._cleaner, None
         self._outcomes.clear()
-        if cleaner:
-            cleaner.communicate()
+        self._sockets.close()
 
     def _start(self, route: SshRoute) -> bool:
         # With -f, ssh leaves the terminal's session after the login, so Ctrl-C does not end the master.
@@ -82,30 +157,10 @@ class Masters:
             stdout=subprocess.DEVNULL,
             **without_sudo(),
         )
-        self._tell_cleaner(str(ssh.pid))
+        self._sockets.tell_cleaner(str(ssh.pid))
         code = ssh.wait()
-        self._tell_cleaner("")
+        self._sockets.tell_cleaner("")
         return code == 0
-
-    def _tell_cleaner(self, line: str) -> None:
-        if self._cleaner and self._cleaner.stdin:
-            os.write(self._cleaner.stdin.fileno(), f"{line}\n".encode())
-
-    def _socket_folder(self) -> str:
-        if self._cleaner is None:
-            with deferred_signals():
-                self._folder = make_private_folder(_SOCKET_PLACES)
-                if account := sudo_account():
-                    os.chown(self._folder, account.pw_uid, account.pw_gid)
-                self._cleaner = subprocess.Popen(
-                    ["/bin/sh", "-c", _CLEAN_UP, "sh", self._folder],
-                    stdin=subprocess.PIPE,
-                    stdout=subprocess.DEVNULL,
-                    stderr=subprocess.DEVNULL,
-                    start_new_session=True,
-                    **without_sudo(),
-                )
-        return self._folder
 
 
 MASTERS = Masters()

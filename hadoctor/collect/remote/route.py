@@ -99,10 +99,10 @@ class SshRoute(NamedTuple):
         """Identifies the route without what only the login needs, such as the password."""
         return self.destination, self.address, self.jump
 
-    def command(self) -> list[str]:
+    def command(self, overrides: Sequence[str] = ()) -> list[str]:
         if not self.destination:
             return ["/bin/sh", "-c", self._script(f"{PYTHONS} {shlex.quote(sys.executable)}")]
-        return [*self.ssh(), f"exec /bin/sh -c '{self._script(PYTHONS)}'"]
+        return [*self.ssh(overrides=overrides), f"exec /bin/sh -c '{self._script(PYTHONS)}'"]
 
     def ssh(self, *flags: str, overrides: Sequence[str] = ()) -> list[str]:
         """Returns the ssh command up to the destination."""
