@@ -107,7 +107,7 @@ class FilePlanner(RepairPlanner):
                 jobs=tuple(job for job in self._jobs(builder) if job.key not in self._done)
             )
         if self._shown is None:
-            now = self._first_plan(now, live)
+            self._check_approval(now, live)
         elif self._shown.has_effects and exact_effects(self._shown.jobs) != exact_effects(now.jobs):
             return self._after_foreign_change("the predicted effects have changed")
         self._shown = now
@@ -161,35 +161,39 @@ class FilePlanner(RepairPlanner):
         targets = self.diagnosis.snapshots.members[0].targets
         return run(subjects, self._diagnoser.rules, targets, self._diagnoser.settings).findings
 
-    def _first_plan(self, first: _Shown, live: LiveCib | None) -> _Shown:
-        self.basis = self._basis(first, live)
-        if self._approved_basis in (None, self.basis):
-            return first
-        if not all(map(self.is_optional, first.jobs)):
-            text = (
-                "the files, the cluster or the predicted effects have changed since the saved plan"
-            )
-            raise FilesRefusedError(
-                FileRefusal(Obstacle.CHANGED, text, None, (f"Please {SAVE_AGAIN}.",))
-            )
-        # The plan has been applied, and somebody may have stopped the same resource again since.
-        self._done.update(job.key for job in first.jobs)
-        return first._replace(jobs=())
+    def _check_approval(self, first: _Shown, live: LiveCib | None) -> None:
+        """Refuses a stale saved plan, unless there is nothing to do."""
+        digests = self._digests(first, live)
+        self.basis = "-".join(digests.values())
+        if self._approved_basis in (None, self.basis) or not first.jobs:
+            return
+        saved = (self._approved_basis or "").split("-")
+        changed = [name for name, digest in digests.items() if digest not in saved]
+        text = f"the saved plan is out of date because of a change in {listed(changed or digests)}"
+        raise FilesRefusedError(
+            FileRefusal(Obstacle.CHANGED, text, None, (f"Please {SAVE_AGAIN}.",))
+        )
 
-    def _basis(self, first: _Shown, live: LiveCib | None) -> str:
-        """Secrets are masked first, as a weak password can be found from a digest."""
-        files = self.files
-        texts = [
-            files.conf.data if files.conf else b"",
-            *(text or b"" for _, text in sorted(first.confs.items())),
-        ]
-        if files.cib:
-            texts.append(render(files.cib.pacemaker.configuration).encode("utf-8", "replace"))
-        parts: list[object] = [Masks([text]).text(text) for text in texts]
+    def _digests(self, first: _Shown, live: LiveCib | None) -> dict[str, str]:
+        """Returns the parts of a plan's basis. Secrets are masked first, as a weak password can be found
+        from a digest."""
+        conf, cib = self.files.conf, self.files.cib
+        xml = render(cib.pacemaker.configuration).encode("utf-8", "replace") if cib else b""
+        live_cib = None
         if live:
-            cib = STAND_IN.sub(MASK, live.masked.decode("utf-8", "replace")).encode()
-            parts.append(fingerprint(cib, record_patterns(live.pacemaker), "<diff/>"))
-        return sha256(repr((parts, exact_effects(first.jobs))).encode()).hexdigest()
+            masked = STAND_IN.sub(MASK, live.masked.decode("utf-8", "replace")).encode()
+            live_cib = fingerprint(masked, record_patterns(live.pacemaker), "<diff/>")
+        parts = {
+            "the files": [_masked(conf.data if conf else b""), _masked(xml)],
+            "a node's corosync.conf": [
+                _masked(text or b"") for _, text in sorted(first.confs.items())
+            ],
+            "the CIB": live_cib,
+            "the predicted effects": exact_effects(first.jobs),
+        }
+        return {
+            name: sha256(repr((name, part)).encode()).hexdigest() for name, part in parts.items()
+        }
 
     def _after_foreign_change(self, why: str) -> RepairPlan:
         """Refuses the jobs that are left. If there are none, the change was complete before that."""
@@ -199,6 +203,10 @@ class FilePlanner(RepairPlanner):
                 FileRefusal(Obstacle.CHANGED, f"{why} since the plan", None, _PLAN_AGAIN)
             )
         return RepairPlan(is_from_files=True)
+
+
+def _masked(text: bytes) -> object:
+    return Masks([text]).text(text)
 
 
 def _conf_texts(hosts: Sequence[LiveHost]) -> dict[str, bytes | None]:

@@ -88,10 +88,11 @@ def test_later_harm_needs_a_person(make_site, edit, needs_person):
 
 
 def test_a_used_plan_does_not_end_a_later_stop(make_site):
+    """The cluster looks the same if the first run was killed before its start, so this is not a success."""
     site = make_site(STOPPED)
     write_files(STARTED, EDIT)
     apply(site, "--all --dry-run --output plan=saved.json")
     assert apply(site, "--all --approve saved.json").code == 0
     site.load(STOPPED, EDIT)
     commits = len(site.commits)
-    assert (apply(site, "--all --approve saved.json").code, len(site.commits)) == (0, commits)
+    assert (apply(site, "--all --approve saved.json").code, len(site.commits)) == (5, commits)

@@ -102,6 +102,16 @@ def test_approving_a_plan_again_changes_nothing(site):
     assert len(site.commits) == 1
 
 
+def test_a_stale_plan_does_not_drop_its_start_silently(make_site):
+    site, started = make_site(STOPPED), STOPPED.replace("Stopped", "Started")
+    write_files(started)
+    apply(site, SAVE)
+    write_files(started, OTHER_EDIT)
+    site.load(STOPPED, OTHER_EDIT)
+    done = apply(site, f"{APPROVE} --format json")
+    assert (done.code, done.refused, site.commits) == (5, ["changed"], [])
+
+
 def test_a_refusal_does_not_replace_a_saved_plan(site):
     apply(site, SAVE)
     saved = Path("saved.json").read_text()
