@@ -29,6 +29,7 @@ from hadoctor.repair.verify.verification import unit_losses
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
 from hadoctor.repair.work.step import ClusterEvent, Commit, Disruption, Repair, commit_of
 from hadoctor.repair.work.step_events import work_events
+from hadoctor.scheduler.transition import ClusterAction
 
 
 class PlannedUndo(NamedTuple):
@@ -97,6 +98,8 @@ class UndoOutcome(NamedTuple):
     """What ran before the undo and does not serve after it, even if that was predicted."""
     may_have_interrupted: bool = False
     """Whether a move or a restart was accepted, and so is not among the regressions."""
+    postponed: tuple[ClusterAction, ...] = ()
+    """What the undo will make Pacemaker do at the end of maintenance."""
 
     @property
     def succeeded(self) -> bool:
@@ -252,8 +255,9 @@ class UndoRun:
             baseline.losses(accepted if is_committed else Approval(affected=accepted.affected))
         )
         if is_committed:
+            worse = tuple(filter(None, (why, *regressions)))
             outcome = UndoOutcome(
-                item, UndoState.UNDONE, "", tuple(filter(None, (why, *regressions)))
+                item, UndoState.UNDONE, "", worse, postponed=job.prediction.postponed
             )
         else:
             outcome = UndoOutcome(item, UndoState.FAILED, why, tuple(regressions))

@@ -14,9 +14,10 @@ from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.observe.kept_states import KeptState
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.report.ending import Ending, with_outages
-from hadoctor.report.predicted import action_sentences
+from hadoctor.report.predicted import action_sentences, pending_lines
 from hadoctor.report.text import Piece
 from hadoctor.scheduler.plan.next_step import way_forward
+from hadoctor.scheduler.transition import ClusterAction
 
 _REPAIR_BY_MODE = {StateKind.STANDBY: "PCM005", StateKind.MAINTENANCE: "PCM004"}
 """The end of these can promote an outdated replica or start a service twice, so a repair checks it first."""
@@ -37,10 +38,10 @@ class ApplyResult(NamedTuple):
     diagnose_command: Callable[..., Command]
 
     @property
-    def pending(self) -> list[str]:
+    def postponed(self) -> list[ClusterAction]:
         """Returns what the changes will make Pacemaker do at the end of maintenance."""
         done = (result.job for result in self.outcome.results if result.succeeded)
-        return list(action_sentences(action for job in done for action in job.prediction.postponed))
+        return [action for job in done for action in job.prediction.postponed]
 
     def way_around(self, refusal: FileRefusal) -> tuple[str, ...]:
         way = (*refusal.way_forward, *(from_steps([step]) for step in way_forward(refusal)))
@@ -70,7 +71,7 @@ def ending_of(result: ApplyResult) -> Ending:
     outcome = result.outcome
     undo = in_order("undo", result.undo_command) if result.undo_command else ""
     remarks = (
-        *(f"pending until maintenance ends: {text}" for text in result.pending),
+        *pending_lines(result.postponed),
         *_kept_lines(result),
         *(f"not compared: {text}" for text in result.not_compared),
         *(f"not applied: {job.title}" for job in result.remaining if outcome.results),
@@ -142,7 +143,7 @@ def apply_fields(result: ApplyResult) -> dict[str, Any]:
             }
             for state in result.kept
         ],
-        "pending": result.pending,
+        "pending": list(action_sentences(result.postponed)),
         "not_compared": list(result.not_compared),
     }
 

@@ -79,6 +79,10 @@ def _effects(prediction: Prediction, preview: Sequence[str], retried: str) -> It
     yield from (line for line in preview if line not in told)
 
 
+def pending_lines(postponed: Iterable[ClusterAction]) -> list[str]:
+    return [f"pending until maintenance ends: {text}" for text in action_sentences(postponed)]
+
+
 def action_sentences(actions: Iterable[ClusterAction], retried: str = "") -> Iterator[str]:
     """Yields one sentence for all resources to which the same happens."""
     groups: dict[tuple[str, str, str], list[str]] = {}

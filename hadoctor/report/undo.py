@@ -11,7 +11,7 @@ from hadoctor.repair.undo_items import UndoItem
 from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.report.change import FULL_STOP, Change
 from hadoctor.report.ending import Ending, with_outages
-from hadoctor.report.predicted import with_prediction
+from hadoctor.report.predicted import pending_lines, with_prediction
 from hadoctor.report.repairs import colored_step
 from hadoctor.report.text import Piece
 
@@ -78,6 +78,7 @@ def undo_ending(
     remarks = [f"skipped: {' '.join(untried)}"] if untried else []
     if had_outage:
         remarks.append("an earlier undo caused an outage, which may not be over yet")
+    remarks += pending_lines(action for item in (*earlier, outcome) for action in item.postponed)
     ending = Ending(state=tuple(_state(outcome, earlier)), remarks=tuple(remarks))
     if outcome.outages:
         step = step_after_outages(outcome.outages, fix_command)

@@ -1,7 +1,10 @@
 """The undo of a commit is a change of its own, with a prediction and the same invariants."""
 
+from contextlib import nullcontext
+
 import pytest
 
+from hadoctor.repair.gate import later_harm
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.undo import UndoRun, UndoState
 from hadoctor.repair.work.refusal import RefusedError
@@ -9,7 +12,7 @@ from hadoctor.util.formats import TEMPORARY_STOP
 from tests.model.versions.building import value_of
 from tests.repair.decisions.fakes import OUTAGE, FakeOperator
 from tests.repair.fake_cluster import Resource
-from tests.repair.gate.scripted_scheduler import react
+from tests.repair.gate.scripted_scheduler import after_maintenance, react
 from tests.repair.tables import table
 
 from .command import apply, write_files
@@ -136,3 +139,24 @@ def test_an_undo_that_does_harm_is_reported_and_stays(changed):
     site.before("patch", lambda: site.losses.append(OUTAGE))
     outcome = undo(site)
     assert (outcome.state, outcome.succeeded, site.has()) == (UndoState.UNDONE, False, True)
+
+
+def test_an_effect_that_waits_for_the_end_of_maintenance_is_reported(changed):
+    def is_reverted(cib):
+        return b"45s" not in cib and b"50s" in cib and after_maintenance(cib)
+
+    site = changed(EDIT, script=[react(is_reverted, "restart app n1")])
+    site.load(EDIT, OTHER_EDIT, MAINTENANCE)
+    assert [action.resource for action in undo(site, True).postponed] == ["app"]
+
+
+@table("later, is_refused", {"no later change": ("", False), "a later change": (OTHER_EDIT, True)})
+def test_a_configuration_that_the_cluster_never_had_must_keep_its_failover(
+    changed, monkeypatch, later, is_refused
+):
+    site = changed(EDIT)
+    site.load(EDIT, later)
+    monkeypatch.setattr(later_harm, "broken_failovers", lambda *_: ("n1",))
+    with pytest.raises(RefusedError) if is_refused else nullcontext():
+        undo(site)
+    assert len(site.commits) == (not is_refused)
