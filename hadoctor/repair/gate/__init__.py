@@ -10,6 +10,7 @@
 * `cib_effects` has the commands for Pacemaker that it can follow, and `erased_history` what a cleanup or a
   restart does. `new_probes` says what a probe or a resumed monitor may set off.
 * `commits` judges a change of the CIB from a file, and `commit_job` makes it a job.
-  `later_harm` finds the findings and the broken failovers that a file brings.
+  `later_harm` finds the findings and the broken failovers that a file brings, and `new_parameters`
+  the starts that may fail.
 * `end_of_maintenance` searches for what somebody has done by hand meanwhile.
 * `unseen_join` predicts if the nodes that run the services cannot be asked."""

@@ -27,6 +27,7 @@ from hadoctor.repair.gate.handover import (
 )
 from hadoctor.repair.gate.joining_attributes import with_attributes_of_peers
 from hadoctor.repair.gate.named_links import named_links
+from hadoctor.repair.gate.new_parameters import starts_with_new_parameters
 from hadoctor.repair.gate.objections import waiting_nodes
 from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
@@ -242,7 +243,11 @@ class Simulation(SimulatedResources):
         assert self._latest is not None
         postponed = commits.postponed_actions(self._scheduler, first, self._latest.pacemaker)
         effects = commits.lasting_effects(first, self._latest, self.result(), postponed)
-        self._further = self._further.plus(effects)
+        actions = (*self._reactions, *effects.postponed)
+        starts = starts_with_new_parameters(
+            self._access, self._status, first.pacemaker, self._latest.pacemaker, actions
+        )
+        self._further = self._further.plus(effects).plus(starts)
 
     def _react_to(self, new: Pacemaker) -> None:
         """Lets the cluster react to a new configuration, with the same simulation as `plan`."""

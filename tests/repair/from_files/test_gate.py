@@ -166,3 +166,29 @@ def test_a_new_resource_that_cannot_start_needs_a_person(make_site, effects, nee
     site = make_site(script=[react(containing('id="more"'), *effects)])
     prediction = predict(site, "primitive more ocf:pacemaker:Dummy")
     assert (("more",) in [risk.subjects for risk in prediction.risks]) == needs_person
+
+
+@table(
+    "value, reaction, needs_person",
+    {
+        "a device that exists": ("/dev/sdc", "restart app n1", False),
+        "a mistyped device": ("/dev/sdx", "restart app n1", True),
+        "a mistyped configuration file": ("/etc/app.cfn", "restart app n1", True),
+        "a file that the service creates": ("/run/app.pid", "restart app n1", False),
+        "a program with arguments": ('"/usr/bin/app -v"', "restart app n1", False),
+        "no path": ("two", "restart app n1", False),
+        "a node that lacks the old path too": ("/opt/app", APP._replace(on="2"), False),
+    },
+)
+def test_a_start_with_new_parameters(make_site, value, reaction, needs_person):
+    site = make_site(
+        "fake=one => fake=/dev/sdb", script=[react(lambda cib: b"/dev/sdb" not in cib, reaction)]
+    )
+    site.nodes["n1"].files |= {"/dev/sdb": b"", "/dev/sdc": b""}
+    prediction = predict(site, f"fake=one => fake={value}")
+    notes = [gap for gap in prediction.unchecked if gap.subjects == ("app",) and not gap.harm]
+    assert (prediction.needs_person, len(notes)) == (needs_person, 1)
+
+
+def test_a_restart_with_the_same_parameters_leaves_nothing_unchecked(make_site):
+    assert predict(make_site(script=[react(EDITED, "restart app n1")]), EDIT).unchecked == ()
