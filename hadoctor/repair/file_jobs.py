@@ -137,9 +137,8 @@ class JobBuilder(NamedTuple):
         assert old is not None
         new = with_cluster_key(file, old)
         targets = self.access.targets[self.hosts[0].name]
-        yield from new_finding_risks(
-            compare_corosync_findings(old.source, new.source, self.check, targets)[0]
-        )
+        added, _ = compare_corosync_findings(old.source, new.source, self.check, targets)
+        yield from new_finding_risks(added, file.name)
         if live and old.votes != new.votes:
             before, after = (self._for_failover(live, live.pacemaker, conf) for conf in (old, new))
             yield from failover_risks(before, after, self.access.routes[live.node])
@@ -160,7 +159,8 @@ class JobBuilder(NamedTuple):
         added, _ = compare_pacemaker_findings(
             old, new, self.files.suppressions, self.check, targets
         )
-        yield from new_finding_risks(added)
+        assert self.files.cib is not None
+        yield from new_finding_risks(added, self.files.cib.file.source.name)
         before, after = (self._for_failover(live, side, conf) for side in (live.pacemaker, wanted))
         yield from failover_risks(before, after, self.access.routes[live.node])
         for text in uncertain_states(live.pacemaker, wanted):

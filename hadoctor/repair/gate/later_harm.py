@@ -19,15 +19,16 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
 
 
-def new_finding_risks(added: Sequence[Reported]) -> Iterator[Risk]:
-    """Yields each error, which needs a person, and one warning of each rule, which is only shown."""
+def new_finding_risks(added: Sequence[Reported], file: str) -> Iterator[Risk]:
+    """Yields each error, which needs a person, and one warning of each rule, which is only shown. A finding
+    that is not in the user's `file` is about a part of the cluster that stays as it is."""
     errors = [reported for reported in added if reported.severity is Severity.ERROR]
     warnings = {item.code: item for item in reversed(added) if item.severity is Severity.WARNING}
     shown = [*errors, *reversed(warnings.values())]
     withheld = withheld_values(places_of(shown))
     for reported in shown:
         at, is_error = reported.finding.at, reported.severity is Severity.ERROR
-        place = f"{reported.code} in {at.source.name}:{at.line}"
+        place = f"{reported.code} in {file}:{at.line}" if at.source.name == file else reported.code
         text = f"new {'error' if is_error else 'warning'} {place}: {reported.finding.message}"
         yield Risk(
             withheld.mask(text),

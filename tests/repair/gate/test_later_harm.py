@@ -28,7 +28,7 @@ def risks_of(old, new):
 def test_a_new_warning_is_shown_and_a_new_error_needs_a_person(severity):
     risks = [
         (risk.subjects, risk.needs_person)
-        for risk in new_finding_risks([finding("PCM005", severity)])
+        for risk in new_finding_risks([finding("PCM005", severity)], "cluster.crm")
     ]
     expected = {Severity.ERROR: [(("PCM005",), True)], Severity.WARNING: [(("PCM005",), False)]}
     assert risks == expected.get(severity, [])
