@@ -27,6 +27,11 @@ from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 
 END_STATE = "End that state first, or ask the person who has set it."
+_RENAME_MANUALLY = (
+    "Keep the name if you can. Otherwise plan an outage, and put all nodes but the primary's in standby.",
+    "Stop the resource, rename it with crm or pcs, and start it.",
+    "End the standbys only when that node is the primary again.",
+)
 _CHARACTER_REFERENCE = re.compile(r"&#\d+;")
 _STATE_PHRASES = {
     StateKind.MAINTENANCE: "is in maintenance",
@@ -178,8 +183,8 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
                 f"the promotable resource '{_clone_id(before)}' or its primitive would be renamed,"
                 " and its agent would forget which node has the newest data"
             )
-            way = "Rename it manually in maintenance mode, as its agent's manual describes."
-            yield FileRefusal(Obstacle.PROMOTABLE, text, original_span(after.span), (way,))
+            at = original_span(after.span)
+            yield FileRefusal(Obstacle.PROMOTABLE, text, at, _RENAME_MANUALLY)
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
