@@ -53,6 +53,8 @@ class Cluster:
         self.machines = (*self.nodes, *self.remotes)
         """These computers run resources."""
         self.switch = Switch(self.name, plan)
+        self.left_off: set[Node] = set()
+        """A test has powered these nodes off, so nobody waits for their boot."""
         self._wait, self._limit = wait, limit
         self._process: subprocess.Popen[bytes] | None = None
         self._ended = threading.Event()

@@ -80,7 +80,7 @@ class State(NamedTuple):
 def look(cluster: Cluster) -> State:
     """Asks each node once."""
     sets: dict[str, set] = {name: set() for name in State._fields[:-5]}
-    busy = [_ask(node, sets) for node in cluster.nodes]
+    busy = [_ask(node, sets) for node in cluster.nodes if node not in cluster.left_off]
     ping = cluster.switch.run("ping", "-n", "-c", "1", "-i", "0.3", "-w", "1", FLOATING)
     cibs = {node.name: peek(node.pid, f"root{CIB}") for node in cluster.nodes}
     copies = copies_on({machine.name: machine.pid for machine in cluster.machines})

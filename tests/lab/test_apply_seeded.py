@@ -70,6 +70,7 @@ def cluster(site: Cluster) -> Iterator[Cluster]:
     """Gives each case the same configuration."""
     yield site
     first, second = site.nodes
+    site.left_off.clear()
     if not second.pid:
         second.power("on")
         second.wait_booted()
@@ -114,6 +115,7 @@ def set_situation(cluster: Cluster, name: str) -> None:
     if name == NODE_OFF:
         sh(second, "systemctl stop pacemaker corosync")
         second.power("off")
+        cluster.left_off.add(second)
     elif name != DURING_THE_PROMPT and SITUATIONS[name].command:
         sh(first, SITUATIONS[name].command, WAIT)
 
