@@ -64,15 +64,7 @@ def with_cluster_levels(wanted: Pacemaker, cluster: Pacemaker) -> Pacemaker:
     configuration = with_levels_for(wanted.configuration, nodes)
     if configuration is wanted.configuration:
         return wanted
-    return Pacemaker(
-        configuration,
-        wanted.target,
-        notation=wanted.notation,
-        is_partial=wanted.is_partial,
-        is_fully_parsed=wanted.is_fully_parsed,
-        has_legacy_schema=wanted.has_legacy_schema,
-        hidden_parts=wanted.hidden_parts,
-    )
+    return wanted.with_configuration(configuration)
 
 
 def _is_implied(level: Element) -> bool:

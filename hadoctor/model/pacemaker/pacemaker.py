@@ -81,6 +81,18 @@ class Pacemaker:
         """The parts that the text does not show, if it is the output of pcs."""
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
+    def with_configuration(self, configuration: Element) -> Pacemaker:
+        """Returns the model of another configuration, with the same target, notation and gaps."""
+        return Pacemaker(
+            configuration,
+            self.target,
+            notation=self.notation,
+            is_partial=self.is_partial,
+            is_fully_parsed=self.is_fully_parsed,
+            has_legacy_schema=self.has_legacy_schema,
+            hidden_parts=self.hidden_parts,
+        )
+
     def cached(self, derive: Callable[[Pacemaker], T]) -> T:
         """Returns `derive(self)`. The result is cached, so all rules share one call."""
         if derive not in self._derived:

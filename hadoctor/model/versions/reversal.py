@@ -19,7 +19,7 @@ from hadoctor.model.versions.records import remove_cluster_records
 from hadoctor.model.versions.removal import without_temporary_stops
 from hadoctor.model.versions.separate_edits import EditKind, SeparateEdit
 from hadoctor.model.versions.states import StateKey, remove_setting, state_settings
-from hadoctor.model.versions.wanted import as_model, build_wanted, with_edits
+from hadoctor.model.versions.wanted import build_wanted, with_edits
 from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle
 
 _EDIT_FILES = ("Undo that later change first, or edit the files and apply them.",)
@@ -51,7 +51,7 @@ def reverted(before: Pacemaker, after: Pacemaker, now: Pacemaker, schema: str) -
     if conflicts:
         text = f"'{conflicts[0].name or conflicts[0].section}' has changed since"
         return Reverted(now, (FileRefusal(Obstacle.CHANGED, text, None, _EDIT_FILES),))
-    wanted = build_wanted(now, as_model(stated, now), schema, own)
+    wanted = build_wanted(now, now.with_configuration(stated), schema, own)
     guesses = tuple(edit for edit in wanted.separate if edit.kind is EditKind.GUESS)
     return Reverted(with_edits(wanted.lasting, guesses), wanted.refusals, guesses, bool(own))
 

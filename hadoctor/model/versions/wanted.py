@@ -71,7 +71,7 @@ def wanted_from_file(
         refusals += garbled_values(cluster.configuration, wanted)
     if not is_whole:
         wanted = _added_to(without_temporary_stops(cluster.configuration), wanted)
-    result = build_wanted(cluster, as_model(wanted, file), schema)
+    result = build_wanted(cluster, file.with_configuration(wanted), schema)
     return result._replace(
         masked=tuple(value.name for value in masked if value.is_filled),
         refusals=(*refusals, *result.refusals),
@@ -84,7 +84,7 @@ def build_wanted(
     """Returns what a cluster gets from a whole configuration. `own` are the states that the caller has set
     itself, and may therefore end."""
     # The temporary stop of an interrupted run is nobody's state.
-    actual = as_model(without_temporary_stops(cluster.configuration), cluster)
+    actual = cluster.with_configuration(without_temporary_stops(cluster.configuration))
     wanted = without_temporary_stops(stated.configuration)
     missing = [tag for tag in SECTIONS if wanted.first(tag) is None]
     wanted.children += [Element(tag, wanted.source, 0, 0) for tag in missing]
@@ -92,9 +92,11 @@ def build_wanted(
     copy_cluster_records(actual, wanted)
     edits, kept = keep_states(actual, wanted, own)
     edits += keep_unknown_attributes(actual, wanted)
-    differences = compare_cib(actual, as_model(wanted, stated), is_unmasked=True).differences
+    differences = compare_cib(
+        actual, stated.with_configuration(wanted), is_unmasked=True
+    ).differences
     changed = {item.part.key for item in differences} | {key.owner for key in own}
-    lasting = as_model(in_place_of(actual.configuration, wanted, changed), cluster)
+    lasting = cluster.with_configuration(in_place_of(actual.configuration, wanted, changed))
     refusals = [
         *lost_states(actual, lasting, own),
         *unsafe_removals(actual, lasting),
@@ -131,24 +133,14 @@ def with_listed_nodes(file: Pacemaker, cluster: Pacemaker, conf: Corosync | None
         return file
     configuration = deep_copy(file.configuration)
     next(configuration.all("nodes")).children += added
-    return as_model(configuration, file)
+    return file.with_configuration(configuration)
 
 
 def with_edits(pacemaker: Pacemaker, edits: Iterable[SeparateEdit]) -> Pacemaker:
     configuration = deep_copy(pacemaker.configuration)
     for edit in edits:
         edit.make_in(configuration)
-    return as_model(with_unique_ids(configuration), pacemaker)
-
-
-def as_model(configuration: Element, like: Pacemaker) -> Pacemaker:
-    return Pacemaker(
-        configuration,
-        like.target,
-        notation=like.notation,
-        is_partial=like.is_partial,
-        hidden_parts=like.hidden_parts,
-    )
+    return pacemaker.with_configuration(with_unique_ids(configuration))
 
 
 def _mask_refusals(masked: Iterable[MaskedValue]) -> Iterator[FileRefusal]:

@@ -13,7 +13,6 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.versions.removal import removed_resources, renamed_primitives
-from hadoctor.model.versions.wanted import as_model
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -107,7 +106,7 @@ def postponed_actions(
     names = [node.name for node in cluster.nodes]
     cib = cib_xml.without_attributes(before.cib, names, "maintenance".__eq__)
     old, new = (
-        as_model(without_maintenance_settings(side.configuration), side)
+        side.with_configuration(without_maintenance_settings(side.configuration))
         for side in (before.pacemaker, new)
     )
     resumed = simulate_reaction(

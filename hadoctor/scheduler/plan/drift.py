@@ -27,7 +27,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.model.reload import CorosyncChange, find_changes
 from hadoctor.model.versions.drift import CibComparison, compare_cib, may_be_equal
-from hadoctor.model.versions.wanted import as_model, with_listed_nodes
+from hadoctor.model.versions.wanted import with_listed_nodes
 from hadoctor.model.versions.wanted_conf import INLINE_KEY, with_cluster_key
 from hadoctor.model.versions.wanted_masks import fill_masked_values
 from hadoctor.phrase import listed
@@ -268,7 +268,7 @@ def _compare(cluster: Pacemaker, wanted: Pacemaker, is_unmasked: bool) -> CibCom
     masked = [
         value.name for value in fill_masked_values(filled, cluster.configuration) if value.is_filled
     ]
-    comparison = compare_cib(cluster, as_model(filled, wanted), is_unmasked=is_unmasked)
+    comparison = compare_cib(cluster, wanted.with_configuration(filled), is_unmasked=is_unmasked)
     return comparison._replace(masked=tuple(dict.fromkeys((*masked, *comparison.masked))))
 
 

@@ -6,7 +6,7 @@ from hadoctor.model.versions.removal import (
     with_temporary_stops,
     without_temporary_stops,
 )
-from hadoctor.model.versions.wanted import as_model, wanted_from_file
+from hadoctor.model.versions.wanted import wanted_from_file
 from tests.repair.tables import table
 from tests.scheduler.plan.test_drift import model
 
@@ -44,16 +44,18 @@ def test_what_is_stopped_first(cluster, file, expected):
 def test_the_temporary_stop_wins_and_leaves_no_trace(edit, name):
     cluster = model(edited(edit))
     once = with_temporary_stops(cluster.configuration, [name])
-    stopped = as_model(with_temporary_stops(once, [name]), cluster)
+    stopped = cluster.with_configuration(with_temporary_stops(once, [name]))
     assert stopped.resources[name].meta("target-role").value.lower() == "stopped"
     assert not stopped.resources["a"].meta("target-role")
     assert [problem.text for problem in validate(stopped.configuration, "3.7")] == []
-    assert xml(as_model(without_temporary_stops(stopped.configuration), cluster)) == xml(cluster)
+    assert xml(cluster.with_configuration(without_temporary_stops(stopped.configuration))) == xml(
+        cluster
+    )
 
 
 def test_the_resource_keeps_its_operations_and_constraints_while_it_stops():
     cluster = model(BASE)
-    stopped = as_model(with_temporary_stops(cluster.configuration, ["a", "c"]), cluster)
+    stopped = cluster.with_configuration(with_temporary_stops(cluster.configuration, ["a", "c"]))
     assert {item.id for item in cluster.configuration.walk()} < {
         item.id for item in stopped.configuration.walk()
     }
@@ -62,9 +64,9 @@ def test_the_resource_keeps_its_operations_and_constraints_while_it_stops():
 @table("role, expected", {"a stop": ("Stopped", []), "a start": ("Started", ["state"])})
 def test_an_operators_role_in_an_earlier_stop_is_not_overwritten(role, expected):
     base = model(BASE)
-    text = xml(as_model(with_temporary_stops(base.configuration, ["c"]), base))
+    text = xml(base.with_configuration(with_temporary_stops(base.configuration, ["c"])))
     cluster = model(text.replace("STOPPED", role), "cib")
     again = without_temporary_stops(with_temporary_stops(cluster.configuration, ["b", "c"]))
-    assert as_model(again, cluster).resources["c"].meta("target-role").value == role
+    assert cluster.with_configuration(again).resources["c"].meta("target-role").value == role
     wanted = wanted_from_file(cluster, model(edited(WITHOUT_C)), SCHEMA, is_whole=True)
     assert obstacles(wanted) == expected

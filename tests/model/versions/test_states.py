@@ -1,7 +1,6 @@
 """Which settings are an operator's states, and which are lasting."""
 
 from hadoctor.model.versions.states import state_settings, without_temporary_states
-from hadoctor.model.versions.wanted import as_model
 from tests.repair.tables import table
 from tests.scheduler.plan.test_drift import model
 
@@ -44,5 +43,5 @@ def test_the_states(edit, expected):
 def test_only_a_stop_and_an_unmanaged_resource_outlast_an_export():
     lasting = meta("c", "target-role=Stopped is-managed=false"), WEEKLY
     cluster = model(edited(*lasting, STANDBY, MAINTENANCE, MOVED, meta("g", "maintenance=true")))
-    exported = as_model(without_temporary_states(cluster.configuration), cluster)
+    exported = cluster.with_configuration(without_temporary_states(cluster.configuration))
     assert_means(exported, edited(*lasting))

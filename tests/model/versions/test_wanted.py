@@ -3,7 +3,7 @@
 import pytest
 
 from hadoctor.model.versions.removal import with_temporary_stops
-from hadoctor.model.versions.wanted import as_model, wanted_from_file, with_listed_nodes
+from hadoctor.model.versions.wanted import wanted_from_file, with_listed_nodes
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_cluster import conf
@@ -100,7 +100,7 @@ def test_a_part_removes_nothing(part, edit):
 @pytest.mark.parametrize("is_whole", [True, False])
 def test_the_temporary_stop_of_an_interrupted_run_is_nobodys_state(is_whole):
     cluster = model(BASE)
-    stopped = as_model(with_temporary_stops(cluster.configuration, ["c"]), cluster)
+    stopped = cluster.with_configuration(with_temporary_stops(cluster.configuration, ["c"]))
     wanted = wanted_from_file(stopped, cluster, SCHEMA, is_whole=is_whole)
     assert (xml(wanted.lasting), wanted.kept, wanted.separate) == (xml(cluster), (), ())
 
