@@ -214,10 +214,18 @@ class Resource:
 
     @property
     def has_single_primary(self) -> bool:
+        return self._promoted_max == "1"
+
+    @property
+    def has_several_primaries(self) -> bool:
+        return self._promoted_max not in ("0", "1")
+
+    @property
+    def _promoted_max(self) -> str:
         if not (self.promotable and self.clone):
-            return False
+            return "0"
         limit = self.clone.meta("promoted-max") or self.clone.meta("master-max")
-        return setting_text(limit) in ("", "1")
+        return setting_text(limit).strip() or "1"
 
     @cached_property
     def promotable(self) -> bool | None:

@@ -42,6 +42,14 @@ def renamed_primitives(old: Pacemaker, new: Pacemaker) -> Iterator[tuple[Resourc
             yield before, successors
 
 
+def continued_primitives(old: Pacemaker, new: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
+    """Yields each primitive with its new version, and with each that may take its place."""
+    yield from (
+        (item, new.resources[item.id]) for item in old.primitives if item.id in new.resources
+    )
+    yield from ((item, heir) for item, heirs in renamed_primitives(old, new) for heir in heirs)
+
+
 def with_temporary_stops(configuration: Element, names: Iterable[str]) -> Element:
     """Returns a copy in which these resources are stopped. The set's score lets it override the others."""
     copy = deep_copy(configuration)

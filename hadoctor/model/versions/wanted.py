@@ -43,6 +43,7 @@ from hadoctor.model.versions.wanted_refusals import (
     garbled_values,
     lost_states,
     schema_refusals,
+    second_primaries,
     unsafe_removals,
 )
 from hadoctor.syntax.element import Element
@@ -100,6 +101,7 @@ def build_wanted(
     refusals = [
         *lost_states(actual, lasting, own),
         *unsafe_removals(actual, lasting),
+        *second_primaries(actual, lasting),
         *edits_of_unmanaged(actual, lasting),
         *(schema_refusals(actual, lasting, schema) if changed else ()),
     ]

@@ -10,10 +10,17 @@ from typing import NamedTuple
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import SCHEMAS, validate
 from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.services import service_of
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.versions.removal import operators_role, removed_resources, renamed_primitives
+from hadoctor.model.versions.removal import (
+    continued_primitives,
+    operators_role,
+    removed_resources,
+    renamed_primitives,
+)
 from hadoctor.model.versions.states import (
     TARGET_ROLE,
     StateKey,
@@ -185,6 +192,20 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             )
             at = original_span(after.span)
             yield FileRefusal(Obstacle.PROMOTABLE, text, at, _RENAME_MANUALLY)
+
+
+def second_primaries(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
+    """Yields each database that would get a second primary, although its agent knows only one. No undo
+    could merge their writes, or tell the agent which of them was the first."""
+    for before, after in continued_primitives(old, new):
+        if before.has_several_primaries or not after.has_several_primaries:
+            continue
+        is_galera = is_agent(after, "ocf:heartbeat:galera")
+        if service_of(after).replication not in ("", "drbd") and not is_galera:
+            text = f"'{after.id}' would get a second primary, but its agent supports only one"
+            way = "Keep promoted-max at 1. Each primary would accept writes that the other never gets."
+            at = original_span((after.clone or after).span)
+            yield FileRefusal(Obstacle.PROMOTABLE, text, at, (way,))
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

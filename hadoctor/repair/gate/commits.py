@@ -12,7 +12,7 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.versions.removal import removed_resources, renamed_primitives
+from hadoctor.model.versions.removal import continued_primitives, removed_resources
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -167,13 +167,11 @@ def lasting_effects(
 def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
     """Yields a risk for each service that may get a second primary or a second instance for the first time.
     Few services can bear that, and the scheduler does not know which."""
-    kept = ((item, new.resources[item.id]) for item in old.primitives if item.id in new.resources)
-    renamed = ((item, heir) for item, heirs in renamed_primitives(old, new) for heir in heirs)
-    for before, after in (*kept, *renamed):
+    for before, after in continued_primitives(old, new):
         if after.is_fencing:
             continue
         name = after.id
-        if _allows_several_primaries(after) and not _allows_several_primaries(before):
+        if after.has_several_primaries and not before.has_several_primaries:
             text = f"{name} will be promoted on several nodes at once, which may each accept writes"
             yield Risk(text, needs_person=True, harm=Harm.WRITES, subjects=(name,))
         elif _allows_several_instances(after) and not _allows_several_instances(before):
@@ -184,13 +182,6 @@ def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
 def _allows_several_instances(resource: Resource) -> bool:
     clone = resource.clone
     return clone is not None and setting_text(clone.meta("clone-max")).strip() not in ("0", "1")
-
-
-def _allows_several_primaries(resource: Resource) -> bool:
-    if not (resource.promotable and resource.clone):
-        return False
-    settings = map(resource.clone.meta, ("promoted-max", "master-max"))
-    return next(filter(None, map(setting_text, settings)), "1").strip() not in ("0", "1")
 
 
 def _less_fencing(old: Pacemaker, new: Pacemaker, prediction: Prediction) -> Iterator[Risk]:

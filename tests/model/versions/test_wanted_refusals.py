@@ -220,3 +220,20 @@ TEMPLATE = ["rsc_template t Dummy params state=/a op monitor interval=9s", "prim
 )
 def test_other_ways_to_give_an_unmanaged_monitor_new_parameters(cluster, file):
     assert obstacles(build(edited(*cluster), edited(*cluster, *file))) == ["state"]
+
+
+@table(
+    "agent, limit, expected",
+    {
+        "Redis": ("ocf:heartbeat:redis", "promoted-max=2", ["promotable"]),
+        "PostgreSQL, with the old name": ("ocf:heartbeat:pgsql", "master-max=2", ["promotable"]),
+        "MySQL": ("ocf:heartbeat:mysql", "promoted-max=3", ["promotable"]),
+        "still one": ("ocf:heartbeat:redis", "promoted-max=1", []),
+        "Galera": ("ocf:heartbeat:galera", "promoted-max=2", []),
+        "DRBD": ("ocf:linbit:drbd", "promoted-max=2", []),
+    },
+)
+def test_an_agent_that_knows_one_primary_gets_no_second(agent, limit, expected):
+    database = [f"primitive store {agent}", "clone stores store meta notify=false promotable=true"]
+    file = edited(*database, f"notify=false promotable=true += {limit}")
+    assert obstacles(build(edited(*database), file)) == expected
