@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
 from hadoctor.model.crm.object_kinds import RESOURCES
@@ -21,9 +21,10 @@ _Place = tuple[tuple[str, ...], str]
 
 
 class _Holder(NamedTuple):
-    """An element with a value, and the rules, scores and recipients for which that applies."""
+    """An element with a value, its parent, and the rules and recipients for which the value applies."""
 
     element: Element
+    parent: Element
     context: tuple[Hashable, ...]
 
 
@@ -38,46 +39,74 @@ class MaskedValue(NamedTuple):
 def fill_masked_values(wanted: Element, cluster: Element) -> list[MaskedValue]:
     """Gives each value that consists of the mask the cluster's value at the same place, and returns all
     masked values. `wanted` must be a copy. Asterisks that the cluster has too are not a mask."""
-    actual, masked = config_objects(cluster), []
-    for key, owner in config_objects(wanted).items():
-        for place, holders in _holders_by_place(owner).items():
-            attribute = place[1]
-            for holder in holders:
-                element = holder.element
-                if not _ANY_MASK.search(text := element.get(attribute) or ""):
-                    continue
-                present = _holders_by_place(actual[key]).get(place, []) if key in actual else []
-                counterpart = _counterpart(holder, holders, present)
-                kept = counterpart.get(attribute) if counterpart else None
-                if text != MASK and text == kept:
-                    continue
-                at = original_span(element.place(attribute))
-                is_filled = text == MASK and kept is not None
-                name = _name(key, element, attribute)
-                masked.append(MaskedValue(name, at, text != MASK, is_filled))
-                if is_filled:
-                    value = element.attributes[attribute]
-                    element.attributes[attribute] = value.with_text(kept or "")
-    return masked
+    actual = config_objects(cluster)
+    # A recipient's address identifies its other values, so the addresses are filled in first.
+    return [
+        value
+        for key, owner in config_objects(wanted).items()
+        for addresses in ((True, False) if owner.tag == "alert" else (False,))
+        for value in _fill_object(key, owner, actual.get(key), addresses=addresses)
+    ]
+
+
+def _fill_object(
+    key: ObjectKey, owner: Element, actual: Element | None, *, addresses: bool
+) -> Iterator[MaskedValue]:
+    """Fills in either the addresses of an alert's recipients, or all other values."""
+    found = []
+    for place, holders in _holders_by_place(owner).items():
+        attribute = place[1]
+        for holder in holders:
+            is_address = (holder.element.tag, attribute) == ("recipient", "value")
+            if is_address == addresses and _ANY_MASK.search(holder.element.get(attribute) or ""):
+                present = _holders_by_place(actual).get(place, []) if actual else []
+                found.append((holder.element, attribute, _counterpart(holder, holders, present)))
+    for element, attribute, counterpart in found:
+        text, kept = element.get(attribute), counterpart.get(attribute) if counterpart else None
+        if text != MASK and text == kept:
+            continue
+        at = original_span(element.place(attribute))
+        is_filled = text == MASK and kept is not None
+        yield MaskedValue(_name(key, element, attribute), at, text != MASK, is_filled)
+        if is_filled:
+            element.attributes[attribute] = element.attributes[attribute].with_text(kept or "")
 
 
 def _counterpart(holder: _Holder, stated: list[_Holder], present: list[_Holder]) -> Element | None:
     """Returns the cluster's element for one of the file's at the same place; None if that is uncertain.
 
-    An object can repeat a name, such as a password for each node. If the file has another number of them,
-    their positions say nothing, and neither do their IDs, which crm numbers by position."""
+    An object can repeat a name, such as a password for each address. It then belongs to the other values in
+    its set. The position only decides if nothing suggests a new order, as crm numbers IDs by position."""
     if len(stated) == len(present) == 1:
         return present[0].element
     ours, theirs = (
-        [other.element for other in side if other.context == holder.context]
-        for side in (stated, present)
+        [other for other in side if other.context == holder.context] for side in (stated, present)
     )
     if len(ours) != len(theirs):
         return None
-    by_id = {element.id: element for element in theirs}
-    if by_id.keys() == {element.id for element in ours} and len(by_id) == len(ours):
-        return by_id[holder.element.id]
-    return theirs[ours.index(holder.element)]
+    if len(theirs) == 1:
+        return theirs[0].element
+    if match := _with_same_neighbours(holder, theirs):
+        return match.element
+    by_id = {other.element.id: other for other in theirs}
+    has_same_ids = by_id.keys() == {other.element.id for other in ours} and len(by_id) == len(ours)
+    match = by_id[holder.element.id] if has_same_ids else theirs[ours.index(holder)]
+    is_taken = any(_with_same_neighbours(other, theirs) is match for other in ours)
+    has_same_score = match.parent.get("score") == holder.parent.get("score")
+    return match.element if has_same_score and not is_taken else None
+
+
+def _with_same_neighbours(holder: _Holder, present: list[_Holder]) -> _Holder | None:
+    """Returns the only one whose set has the same values, apart from those that the file masks."""
+    pairs = list(holder.parent.all("nvpair"))
+    masked = {pair.get("name") for pair in pairs if _ANY_MASK.search(pair.get("value") or "")}
+
+    def neighbours(item: _Holder) -> set[tuple[str | None, str | None]]:
+        others = (pair for pair in item.parent.all("nvpair") if pair.get("name") not in masked)
+        return {(pair.get("name"), pair.get("value")) for pair in others}
+
+    matches = [other for other in present if neighbours(other) == neighbours(holder)]
+    return matches[0] if len(matches) == 1 else None
 
 
 def _name(key: ObjectKey, element: Element, attribute: str) -> str:
@@ -85,25 +114,21 @@ def _name(key: ObjectKey, element: Element, attribute: str) -> str:
     return f"{name or attribute} of '{key.name or key.section}'"
 
 
-def _distinction(element: Element) -> str | None:
-    """Returns what tells a set or a recipient from its neighbours, unless that is masked itself."""
-    text = element.get("value" if element.tag == "recipient" else "score")
-    return None if _ANY_MASK.search(text or "") else text
-
-
 def _holders_by_place(owner: Element) -> dict[_Place, list[_Holder]]:
     """Returns the attributes of an object, without those of its members."""
     holders: dict[_Place, list[_Holder]] = {}
 
-    def add(element: Element, path: tuple[str, ...], context: tuple[Hashable, ...]) -> None:
-        context += (*map(comparable_content, element.all("rule")), _distinction(element))
+    def add(
+        element: Element, parent: Element, path: tuple[str, ...], context: tuple[Hashable, ...]
+    ) -> None:
+        context += tuple(map(comparable_content, element.all("rule")))
         for attribute in element.attributes:
-            # A recipient's own address cannot identify it if that is the masked value.
-            known = context[:-1] if element.tag == "recipient" else context
-            holders.setdefault((path, attribute), []).append(_Holder(element, known))
+            holders.setdefault((path, attribute), []).append(_Holder(element, parent, context))
+        if element.tag == "recipient":
+            context += (element.get("value"),)
         for child in element.children:
             if child.tag not in RESOURCES:
-                add(child, (*path, child.tag, child.get("name") or ""), context)
+                add(child, element, (*path, child.tag, child.get("name") or ""), context)
 
-    add(owner, (), ())
+    add(owner, owner, (), ())
     return holders

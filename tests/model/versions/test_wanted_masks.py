@@ -85,3 +85,37 @@ def test_a_masked_password_stays_with_its_recipient():
     reordered = build(cluster, alert(("bob", "******"), ("ann", "******")))
     assert_means(reordered.lasting, cluster)
     assert obstacles(build(cluster, alert(("bob", "******"), ("eve", "******")))) == ["mask"]
+
+
+def test_a_recipient_whose_address_is_masked_keeps_its_password():
+    cluster = alert(("ann", "Plover1"), ("bob", "Plover2"))
+    wanted = build(cluster, alert(("******", "******"), ("bob", "******")))
+    assert (xml(wanted.lasting), obstacles(wanted)) == (xml(model(cluster)), [])
+
+
+def device(*sets):
+    parts = (f"params {score}: ip={ip} password={word}" for score, ip, word in sets)
+    return edited(f"primitive bmc stonith:fence_ipmilan {' '.join(parts)}")
+
+
+@table(
+    "sets, expected",
+    {
+        "the scores are swapped": ([(1, "a"), (2, "b")], "12"),
+        "other scores": ([(20, "a"), (10, "b")], "12"),
+        "the sets are swapped": ([(1, "b"), (2, "a")], "21"),
+        "the addresses are swapped": ([(2, "b"), (1, "a")], "21"),
+        "a new address": ([(2, "a"), (1, "c")], "12"),
+        "a new address, and a new order": ([(2, "b"), (1, "c")], None),
+        "new addresses and scores": ([(1, "c"), (2, "d")], None),
+    },
+)
+def test_a_masked_password_stays_with_the_other_values_of_its_set(sets, expected):
+    cluster = device((2, "a", "Plover1"), (1, "b", "Plover2"))
+    wanted = build(cluster, device(*((*item, "******") for item in sets)))
+    if expected is None:
+        assert set(obstacles(wanted)) == {"mask"}
+    else:
+        words = (f"Plover{number}" for number in expected)
+        filled = ((*item, word) for item, word in zip(sets, words, strict=True))
+        assert_means(wanted.lasting, device(*filled))
