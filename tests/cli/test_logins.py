@@ -10,8 +10,10 @@ import pytest
 
 from hadoctor.cli import COMMANDS, logins
 from hadoctor.collect.remote import lock_out, masters
+from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.simulator import SIMULATION_AGENT
 from hadoctor.collect.remote.survey import Survey
 from hadoctor.collect.sudo_user import as_typed, without_sudo
 from hadoctor.command import sh
@@ -224,6 +226,22 @@ def test_the_sessions_of_one_route_share_a_login_with_a_key(monkeypatch):
         assert Path(paths[0]).parent.stat().st_mode & 0o077 == 0
     assert (paths[0], len(set(paths))) == (paths[1], 3)
     assert (shared.options(first), Path(paths[0]).parent.exists()) == ((), False)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("said", "is_still_shared"),
+    [("Connection closed by UNKNOWN port 65535", False), ("sudo: a password is required", True)],
+)
+def test_a_failure_that_a_master_may_have_caused_ends_the_sharing(
+    monkeypatch, said, is_still_shared
+):
+    answer_ssh(monkeypatch, REFUSED)
+    monkeypatch.setattr(SshRoute, "command", lambda *_: ["sh", "-c", f"echo {said} >&2"])
+    with masters.KEY_MASTERS.sharing():
+        with pytest.raises(ConnectionLostError):
+            connect(ROUTES["n1"], SIMULATION_AGENT)
+        assert bool(masters.KEY_MASTERS.options(ROUTES["n1"])) is is_still_shared
 
 
 @pytest.mark.parametrize(

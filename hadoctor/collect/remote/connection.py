@@ -45,6 +45,8 @@ MAX_ANSWER_BYTES = 192 * 1024 * 1024
 """The maximum number of bytes in all answers of one use; see `Connection.renew`."""
 MAX_OTHER_OUTPUT = 256 * 1024
 """The maximum number of bytes in greetings, error messages and heartbeats."""
+_FAILURES_OF_A_MASTER = (ConnectionFailure.LOST, ConnectionFailure.HANGS, ConnectionFailure.OTHER)
+"""The failures that a shared login may cause."""
 
 
 def connect(route: SshRoute, program: str) -> Connection:
@@ -218,9 +220,12 @@ class Connection:
                     self._ready.set()
                 else:
                     self._record_output(line + b"\n")
-            self.end(self._exit_error())
+            failure = self._exit_error()
         except ConnectionLostError as error:
-            self.end(error)
+            failure = error
+        if self.lost is None and failure.kind in _FAILURES_OF_A_MASTER:
+            KEY_MASTERS.stop_sharing(self.route)
+        self.end(failure)
         for stream in filter(None, (self._process.stdout, self._process.stderr)):
             stream.close()
         self._process.wait()

@@ -95,8 +95,7 @@ class KeyMasters:
         """Returns the options for ssh. There are none if the route has a master, which may be the user's."""
         if not (self._is_sharing and route.destination) or route.socket:
             return ()
-        # Each way to check the host key has its own master, so that none is skipped.
-        key = (*route.key, route.proxmox)
+        key = _master_key(route)
         with self._lock:
             if key not in self._options:
                 self._options[key] = ()
@@ -106,6 +105,18 @@ class KeyMasters:
                         path = self._sockets.new_path()
                         self._options[key] = (*_SHARING_OPTIONS, f"ControlPath={path}")
             return self._options[key]
+
+    def stop_sharing(self, route: SshRoute) -> None:
+        """Gives each later session its own login. A dead master would keep them waiting for a minute, and
+        an ssh that may become a master hides the errors of a jump host."""
+        with self._lock:
+            if self._is_sharing:
+                self._options[_master_key(route)] = ()
+
+
+def _master_key(route: SshRoute) -> tuple[object, ...]:
+    """Each way to check the host key has its own master, so that no check is skipped."""
+    return *route.key, route.proxmox
 
 
 KEY_MASTERS = KeyMasters()
