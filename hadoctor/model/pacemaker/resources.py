@@ -225,7 +225,13 @@ class Resource:
         if not (self.promotable and self.clone):
             return "0"
         limit = self.clone.meta("promoted-max") or self.clone.meta("master-max")
-        return setting_text(limit).strip() or "1"
+        in_bundle = self.clone.container_attribute("promoted-max", "masters")
+        return (in_bundle or setting_text(limit)).strip() or "1"
+
+    def container_attribute(self, *names: str) -> str | None:
+        """Returns the first of these attributes that a bundle's container has."""
+        containers = self.element.all("docker", "podman", "rkt")
+        return next(filter(None, (item.get(name) for item in containers for name in names)), None)
 
     @cached_property
     def promotable(self) -> bool | None:
@@ -236,10 +242,7 @@ class Resource:
             return False
         if clone.kind == "master":
             return True
-        if clone.kind == "bundle" and any(
-            _is_positive(container.get("promoted-max") or container.get("masters"))
-            for container in clone.element.all("docker", "podman", "rkt")
-        ):
+        if _is_positive(clone.container_attribute("promoted-max", "masters")):
             return True
         if clone.meta_depends_on_rule("promotable"):
             return None

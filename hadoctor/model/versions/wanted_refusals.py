@@ -197,8 +197,10 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
 def second_primaries(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
     """Yields each database that would get a second primary, although its agent knows only one. No undo
     could merge their writes, or tell the agent which of them was the first."""
-    for before, after in continued_primitives(old, new):
-        if before.has_several_primaries or not after.has_several_primaries:
+    pairs = continued_primitives(old, new)
+    accepted = {after.id for before, after in pairs if before.has_several_primaries}
+    for after in new.primitives:
+        if after.id in accepted or not after.has_several_primaries:
             continue
         is_galera = is_agent(after, "ocf:heartbeat:galera")
         if service_of(after).replication not in ("", "drbd") and not is_galera:

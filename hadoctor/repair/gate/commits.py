@@ -181,7 +181,12 @@ def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
 
 def _allows_several_instances(resource: Resource) -> bool:
     clone = resource.clone
-    return clone is not None and setting_text(clone.meta("clone-max")).strip() not in ("0", "1")
+    if clone is None:
+        return False
+    limit = setting_text(clone.meta("clone-max"))
+    if clone.kind == "bundle":
+        limit = clone.container_attribute("replicas", "promoted-max", "masters") or "1"
+    return limit.strip() not in ("0", "1")
 
 
 def _less_fencing(old: Pacemaker, new: Pacemaker, prediction: Prediction) -> Iterator[Risk]:

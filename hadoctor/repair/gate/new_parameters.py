@@ -3,14 +3,16 @@ succeeds."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.versions.removal import removed_resources
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -26,10 +28,13 @@ def starts_with_new_parameters(
     status: ClusterStatus,
     old: Pacemaker,
     new: Pacemaker,
-    actions: Iterable[ClusterAction],
+    actions: Sequence[ClusterAction],
 ) -> Prediction:
     """Returns a risk for each new path that its node lacks, and says that the rest was not checked."""
     machines = {status.uname(name): name for name in status.nodes}
+    # A new resource, such as a volume group, may provide the path.
+    added = {resource.id for resource in removed_resources(new, old)}
+    with_added = {item.node for item in actions if without_instance_number(item.resource) in added}
     risks: list[Risk] = []
     untried: dict[str, None] = {}
     for action in actions:
@@ -39,7 +44,11 @@ def starts_with_new_parameters(
             continue
         for parameter, old_value, new_value in _changed_values(before, after):
             untried[name] = None
-            if action.node not in machines or not new_value.startswith(_PROVIDED_FOLDERS):
+            is_mount_point = parameter == "directory" and is_agent(
+                after, "ocf:heartbeat:Filesystem"
+            )
+            must_exist = new_value.startswith(_PROVIDED_FOLDERS) and not is_mount_point
+            if not must_exist or action.node in with_added or action.node not in machines:
                 continue
             world = access.world(machines[action.node])
             # On another node, the path may only appear with a volume that moves there too.

@@ -237,3 +237,22 @@ def test_an_agent_that_knows_one_primary_gets_no_second(agent, limit, expected):
     database = [f"primitive store {agent}", "clone stores store meta notify=false promotable=true"]
     file = edited(*database, f"notify=false promotable=true += {limit}")
     assert obstacles(build(edited(*database), file)) == expected
+
+
+REDIS = "primitive store ocf:heartbeat:redis"
+TWO_PRIMARIES = [REDIS, "clone stores store meta promotable=true promoted-max=2"]
+IN_BUNDLE = (
+    "bundle box docker image=x replicas=3 promoted-max=1 network control-port=3121 primitive store"
+)
+
+
+@table(
+    "cluster, file, expected",
+    {
+        "a new clone": ([], TWO_PRIMARIES, ["promotable"]),
+        "a bundle": ([REDIS, IN_BUNDLE], [REDIS, IN_BUNDLE, "-max=1 => -max=2"], ["promotable"]),
+        "the cluster has two already": (TWO_PRIMARIES, [*TWO_PRIMARIES, EDIT], []),
+    },
+)
+def test_other_ways_to_a_second_primary(cluster, file, expected):
+    assert obstacles(build(edited(*cluster), edited(*file))) == expected

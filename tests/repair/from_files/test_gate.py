@@ -3,6 +3,7 @@
 import pytest
 
 from hadoctor.facts import Unknown
+from hadoctor.repair.gate import commits
 from hadoctor.repair.gate.commits import modes_lost_with_restarts
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
 from hadoctor.repair.work.step import Disruption, Harm
@@ -143,9 +144,15 @@ PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta pro
         ),
         "a clone with one": ([], "clone web-clone web meta clone-max=1", set()),
         "a new clone": ([], "clone web-clone web", {Harm.SECOND_INSTANCE}),
+        "more replicas of a bundle": (
+            ["bundle box docker image=x replicas=1 network control-port=3121 primitive web"],
+            "replicas=1 => replicas=2",
+            {Harm.SECOND_INSTANCE},
+        ),
     },
 )
-def test_a_second_instance_needs_a_person(make_site, cluster, edit, harms):
+def test_a_second_instance_needs_a_person(make_site, monkeypatch, cluster, edit, harms):
+    monkeypatch.setattr(commits, "running_orphans", lambda *_: ())
     prediction = predict(make_site(*cluster), *cluster, edit)
     assert prediction.harms & {Harm.WRITES, Harm.SECOND_INSTANCE} == harms
 
@@ -192,3 +199,21 @@ def test_a_start_with_new_parameters(make_site, value, reaction, needs_person):
 
 def test_a_restart_with_the_same_parameters_leaves_nothing_unchecked(make_site):
     assert predict(make_site(script=[react(EDITED, "restart app n1")]), EDIT).unchecked == ()
+
+
+@table(
+    "edits, started",
+    {
+        "a mount point": (["/srv => /opt/data"], []),
+        "a new resource may bring it": (
+            ["/dev/sdb => /dev/vg/data", "primitive vg ocf:heartbeat:LVM"],
+            [APP._replace(id="vg", on="1")],
+        ),
+    },
+)
+def test_a_path_that_the_change_itself_may_create(make_site, edits, started):
+    disk = "primitive disk ocf:heartbeat:Filesystem params device=/dev/sdb directory=/srv"
+    restart = react(lambda cib: b"/data" in cib, "restart disk n1", *started)
+    prediction = predict(make_site(disk, script=[restart]), disk, *edits)
+    assert "disk" in prediction.affected
+    assert "disk" not in prediction.subjects_of(Harm.OUTAGE)
