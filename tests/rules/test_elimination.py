@@ -137,8 +137,8 @@ def of_three(*peers, members=(1,)):
 @pytest.mark.parametrize(
     ("peers", "members", "guess"),
     [
-        ((peer(2, "FAILED"), peer(3, "FAILED")), (1,), "this node is cut off"),
-        ((peer(2, silent=True), peer(3, "FAILED")), (1,), "this node is cut off"),
+        ((peer(2, "FAILED"), peer(3, "FAILED")), (1,), "either n2 and n3 are off, or"),
+        ((peer(2, silent=True), peer(3, "FAILED")), (1,), "either n2 and n3 are off, or"),
         ((peer(2), peer(3, "FAILED")), (1, 2), "n3 is off"),
         ((peer(2, silent=True), peer(3, silent=True)), (1,), "the network filters UDP to this"),
         ((peer(2, answered=True), peer(3, answered=True)), (1,), "this node's connection is cong"),

@@ -14,6 +14,9 @@ SUPPORTED_WEIGHT = 50
 """The weight from which a cause counts as supported by evidence."""
 HINTED_WEIGHT = 40
 """The weight from which weaker evidence makes it worth checking a cause first."""
+_CHECK_OWN_CABLE = (
+    "check this node's cable and switch port (VLAN, port security, isolation), and its address"
+)
 
 
 class MissingNodeCause(NamedTuple):
@@ -41,6 +44,8 @@ class MissingNodeCause(NamedTuple):
 
 def _power_weight(signs: PeerEvidence) -> int:
     """Returns the weight of the cause that the peer is off or unplugged."""
+    if signs.all_fail_alike and not signs.alive:
+        return 0  # `_alone_weight` covers this.
     if signs.all_fail_alike or signs.connected_outsiders:
         return 13
     if signs.host_unreachable or (signs.silent and signs.ignores_probes):
@@ -50,10 +55,16 @@ def _power_weight(signs: PeerEvidence) -> int:
 
 def _cut_off_weight(signs: PeerEvidence) -> int:
     """Returns the weight of the cause that this node itself has lost its network connection."""
+    reaches_others = signs.members or signs.connected_outsiders
+    return 10 if signs.host_unreachable and not (reaches_others or signs.all_fail_alike) else 0
+
+
+def _alone_weight(signs: PeerEvidence) -> int:
+    """Returns the weight of the cause that all other nodes are off, or this node is cut off.
+
+    Both look the same from this node, so the evidence supports neither by itself."""
     if not signs.all_fail_alike:
-        return (
-            10 if signs.host_unreachable and not (signs.members or signs.connected_outsiders) else 0
-        )
+        return 0
     return 76 if signs.host_unreachable or signs.ignores_probes else 48 if signs.silent else 18
 
 
@@ -145,9 +156,17 @@ CAUSES = (
     MissingNodeCause(
         "",
         "this node is cut off by its cable, switch port, VLAN or the network",
-        "check this node's cable and switch port (VLAN, port security, isolation), and its address",
+        _CHECK_OWN_CABLE,
         lambda signs: signs.alive,
         _cut_off_weight,
+        measurable=True,
+    ),
+    MissingNodeCause(
+        "",
+        "either {node} {are} off, or this node is cut off from the network",
+        in_order(_CHECK_OWN_CABLE, "check the power of {node}"),
+        lambda signs: signs.alive,
+        _alone_weight,
         measurable=True,
     ),
     MissingNodeCause(
