@@ -46,7 +46,7 @@ from hadoctor.facts.hosts_file import Hosts, HostsMapping
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.explanations import fill_steps
-from hadoctor.facts.node.capacity import Storage
+from hadoctor.facts.node.capacity import Storage, largest_directories
 from hadoctor.facts.node.files import ClusterFiles, Pmxcfs
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.proxmox_ve import DATABASE, MEMBERS, SET_DATABASE_ASIDE
@@ -176,7 +176,11 @@ def _full_disk(storage: Storage | Unknown) -> _Obstacle | None:
     if room and room.read_only:
         return _Obstacle(f"{room.mount} is read-only", f"repair the file system of {room.mount}")
     if room and (room.free < _LEAST_FREE_BYTES or (room.inodes and not room.inodes_free)):
-        steps = f"free space on {room.mount}, but delete nothing in /var/lib/pve-cluster"
+        steps = in_order(
+            f"see what fills {room.mount}",
+            largest_directories(room.mount, by_inodes=room.free >= _LEAST_FREE_BYTES),
+            f"free space on {room.mount}, but keep /var/lib/pve-cluster and the guests' disks",
+        )
         return _Obstacle(f"{room.mount} is full", steps)
     return None
 
@@ -186,20 +190,21 @@ def _damaged_database(state: Pmxcfs) -> _Obstacle | None:
     if not _has_logged(state, "pmxcfs-database"):
         return None
     text = "move the database aside, so that pmxcfs gets a copy from the other nodes"
-    keep = instruction(
-        "keep the database", condition="if the disk was full, or you have restored it since"
-    )
-    steps = one_of(keep, instruction(text, SET_DATABASE_ASIDE))
+    ways = [instruction(text, SET_DATABASE_ASIDE)]
     if not state.has_peer_in_group:
         restore = sh("install -m 600 BACKUP {}", DATABASE)
-        steps = one_of(
-            keep,
+        ways = [
             instruction(
                 text, SET_DATABASE_ASIDE, condition="only if /etc/pve works on another node"
             ),
             instruction("restore the database from a backup", SET_DATABASE_ASIDE, restore),
-        )
-    return _Obstacle(f"it cannot open {DATABASE}", steps)
+        ]
+    if state.is_database_damaged:
+        return _Obstacle(f"{DATABASE} is damaged", one_of(*ways))
+    keep = instruction(
+        "keep the database", condition="if the disk was full, or you have restored it since"
+    )
+    return _Obstacle(f"it cannot open {DATABASE}", one_of(keep, *ways))
 
 
 def _stray_files(state: Pmxcfs) -> _Obstacle | None:

@@ -7,6 +7,7 @@ import re
 
 import pytest
 
+from hadoctor.command import Choice, commands_in
 from hadoctor.diagnosis.health import HealthStatus, Operation, judge_health, judge_operation
 from hadoctor.diagnosis.proxmox.joins import rejoin
 from hadoctor.diagnosis.proxmox.membership import add_anew, while_alive
@@ -648,6 +649,11 @@ def full_disk(node):
         room["free"] = 0 if room["mount"] == "/" else room["free"]
 
 
+def no_inodes(node):
+    for room in node["facts"]["Storage"]["rooms"]:
+        room.update(inodes=9, inodes_free=int(room["mount"] != "/"))
+
+
 def second_network(node):
     """Gives the host 10.20.0.2 on a further interface."""
     text = node["texts"]["ip-addr.json"]
@@ -672,7 +678,15 @@ LEFT, DAMAGED = pmxcfs(has_left_group=True), fails_with("memdb_open failed", has
 
 @table("name, change, parts, absent", {
     "it has left the group": ("sound", LEFT, [RESTART], "free space"),
-    "and the disk is still full": ("sound", both(LEFT, full_disk), ["free space on /", RESTART], "mv "),
+    "and the disk is still full":
+        ("sound", both(LEFT, full_disk), ["du -xh --max-depth=3 / |", "free space on /", RESTART], "mv "),
+    "or has no inodes": ("sound", both(LEFT, no_inodes), ["du -xh --inodes", RESTART], "mv "),
+    "the log blames the database":
+        ("sound", both(DAMAGED, pmxcfs(is_database_damaged=True)), [ASIDE, START], "EITHER"),
+    "and no other node is known to have one": (
+        "sound", fails_with("memdb_open failed", is_database_damaged=True),
+        ["EITHER only if /etc/pve works on another node", ASIDE, "BACKUP", START], "keep",
+    ),
     "a damaged database": ("sound", DAMAGED, ["keep the database", "OR move", ASIDE, START], "BACKUP"),
     "no other node is known to have one": ("sound", fails_with("memdb_open failed"), [
         "EITHER", "keep the database", "OR only if /etc/pve works on another node", ASIDE, "OR restore",
@@ -731,11 +745,89 @@ def test_the_later_run_offers_the_guests_and_the_removal(tmp_path):
     assert_in_order(text, [
         "EITHER power on n2", "OR only if somebody has checked", "shared storage",
         "mv /etc/pve/nodes/n2/lxc/101.conf /etc/pve/nodes/n1/lxc/101.conf",
-        "permanently gone", "never start again", "Could not kill node", "pvecm delnode n2",
-        "HA groups or rules",
+        "OR only if n2 is off", "permanently gone", "never start again", "--keep", "pvecm delnode n2",
+        "Could not kill node", "HA groups or rules",
     ])  # fmt: skip
     # HA recovers vm:100.
     assert not [word for word in ("100", "QDevice", "pvecm expected") if word in text]
+
+
+def programs_of_ways(cause):
+    """Returns the first two words of each command, for each way of a cause's choice."""
+    (choice,) = (step for step in cause.steps[1].steps if isinstance(step, Choice))
+    return [[" ".join(line.split()[:2]) for line in commands_in(way)] for way in choice.ways]
+
+
+@table("guests, moves", {"with guests": (["n2/lxc/101.conf"], 1), "without": ([], 0)})
+def test_each_way_to_do_without_a_node_has_one_purpose(guests, moves, tmp_path):
+    lowered = fact("QuorumState", total=1, expected=1, quorum=1)
+    change = both(with_quorum(True), lowered, pmxcfs(offline_guests=guests))
+    cause = diagnosed(tmp_path, "one-of-two-off", n1=change).report.causes[0]
+    move = ["mv /etc/pve/nodes/n2/lxc/101.conf"]
+    assert programs_of_ways(cause) == [["hadoctor diagnose"], *[move] * moves, ["pvecm delnode"]]
+
+
+VM = "n3/qemu-server/103.conf"
+STOP, START_UNIT = "systemctl stop", "systemctl start"
+REJOIN = [
+    "cp -r",
+    STOP,
+    "mv --backup=numbered",
+    "scp -p",
+    f"scp root@10.10.0.1:{LOCAL}",
+    START_UNIT,
+]
+
+
+def without_cluster(guests):
+    """Returns the change to a node that was separated, or installed anew."""
+
+    def change(node):
+        del node["texts"]["corosync.conf"]
+        state = {} if guests is None else {"own_guests": guests}
+        node["facts"]["ClusterFiles"].update(files=[], absent=[SHARED, LOCAL], pmxcfs=state)
+
+    return change
+
+
+def beside_a_separated_node(folder, guests, *changes):
+    member = both(pmxcfs(offline_guests=[VM]), *changes)
+    separated = without_cluster(guests)
+    return diagnosed(folder, "old-version", n1=member, n2=member, n3=separated).report.causes[0]
+
+
+@table("guests, first", {
+    "it has its guest": ([VM], [*REJOIN, "pvecm updatecerts"]),
+    "its guests are not known": (None, [*REJOIN, "pvecm updatecerts"]),
+    "it only has the files of other nodes": (["n1/lxc/101.conf"], [*REJOIN, "pvecm updatecerts"]),
+    "it has no guest": ([], ["cp -r", "pvecm delnode", "pvecm add"]),
+})  # fmt: skip
+def test_a_separated_node_rejoins_or_is_removed(guests, first, tmp_path):
+    cause = beside_a_separated_node(tmp_path, guests)
+    assert programs_of_ways(cause) == [first, ["pvecm delnode"]]
+
+
+def test_a_separated_node_rejoins_a_cluster_without_quorum(tmp_path):
+    rejoin, removal = programs_of_ways(beside_a_separated_node(tmp_path, [VM], with_quorum(False)))
+    assert rejoin[:-1] == REJOIN
+    assert removal == ["hadoctor diagnose"]
+
+
+@table("guests, is_named", {
+    "the same": ([VM], False),
+    "a further one": ([VM, "n3/lxc/104.conf"], True),
+})  # fmt: skip
+def test_a_guest_that_only_the_separated_node_has(guests, is_named, tmp_path):
+    (choice,) = beside_a_separated_node(tmp_path, guests).steps[1].steps[1:]
+    assert ("ct:104" in choice.ways[0]) is ("shut down" in choice.ways[0]) is is_named
+
+
+@table("guests, is_emptied", {"with a guest": ([VM], True), "without": ([], False)})
+def test_a_new_node_keeps_its_guests(guests, is_emptied, tmp_path):
+    cause = beside_a_separated_node(tmp_path, guests, conf("name: n3", "name: n4"))
+    programs = [" ".join(line.split()[:2]) for line in commands_in(cause.steps[1])]
+    emptying = [STOP, "mv --backup=numbered", START_UNIT] if is_emptied else []
+    assert programs == ["cp -r", *emptying, "pvecm add"]
 
 
 def test_a_guest_that_ha_ignores_is_moved_too(tmp_path):
@@ -763,7 +855,7 @@ def test_a_join_has_all_links_and_asks_the_address_of_the_host_name(name, comman
         for number in (1, 2, 3)
     ]
     facts = diagnosed(tmp_path, "sound", n1=both(*rings)).snapshots.members[0].facts
-    assert printed(add_anew(name, PveNode("n1", facts))).endswith(command)
+    assert printed(add_anew(name, PveNode("n1", facts), ())).endswith(command)
 
 
 @table("flags, address", {

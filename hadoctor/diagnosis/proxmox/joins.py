@@ -222,7 +222,7 @@ def _copies(outsider: PveNode, member: PveNode) -> Steps:
 
 
 def _copy_of_key(outsider: PveNode, member: PveNode) -> Steps:
-    if outsider.has_other_key(member):
+    if outsider.has_other_key(member) or outsider.conf is None:
         yield sh("scp -p {} {}", _remote(member.address_from(outsider), AUTHKEY), AUTHKEY)
 
 

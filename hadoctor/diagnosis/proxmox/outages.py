@@ -201,8 +201,8 @@ def _separate_node(outage: _Outage) -> _Way | None:
         return None
     member = reference_node(outage.nodes)
     if node.conf is None and not node.pmxcfs.version:
-        way = _Way(f"add {node.name} to the cluster", membership.add_anew(node.name, member))
-        return way if _is_about_membership(outage.root) else None
+        is_due = _is_about_membership(outage.root)
+        return _node_without_cluster(node, member, outage.nodes) if is_due else None
     if _PMXCFS not in outage.root.finding.about:
         return None
     if member and member.has_removed(node):
@@ -214,6 +214,15 @@ def _separate_node(outage: _Outage) -> _Way | None:
     lines = joins.with_own_database_saved(node, member, "it is separate", outage.nodes)
     title = f"save the /etc/pve of {node.name}, and only then let it join"
     return _Way(title, steps.with_ha_paused(lines, [node], outage.nodes))
+
+
+def _node_without_cluster(node: PveNode, member: PveNode | None, nodes: Sequence[PveNode]) -> _Way:
+    """Returns the ways on for a node that was separated from the cluster, or is a new installation."""
+    if member and node.name in member.nodelist:
+        title = f"let {node.name} rejoin, or finish its removal"
+        return _Way(title, membership.after_separation(node, member, nodes))
+    lines = membership.add_anew(node.name, member, node.pmxcfs.own_guests)
+    return _Way(f"add {node.name} to the cluster", lines)
 
 
 def _removed_node(node: PveNode, member: PveNode, outage: _Outage) -> _Way:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.command import Command, sh
 from hadoctor.facts.compared import (
     NOT_COMPARED,
     Field,
@@ -43,6 +44,12 @@ class Storage(NamedTuple):
 
     file_systems: tuple[Room, ...]
     """The capacity of each file system."""
+
+
+def largest_directories(mount: str, *, by_inodes: bool = False) -> Command:
+    """Returns the command that shows what fills a file system."""
+    options = ["--inodes"] if by_inodes else []
+    return sh("du -xh {} --max-depth=3 -- {} | sort -h | tail -n 20", options, mount)
 
 
 def _format_memory_size(size: int) -> str:

@@ -72,6 +72,8 @@ class PmxcfsDatabase(NamedTuple):
     has_left_group=NOT_COMPARED,
     has_peer_in_group=NOT_COMPARED,
     offline_guests=NOT_COMPARED,
+    own_guests=NOT_COMPARED,
+    is_database_damaged=NOT_COMPARED,
 )
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
@@ -107,6 +109,11 @@ class Pmxcfs(NamedTuple):
     """Whether the corosync.conf in /etc/pve differs from the local one, and cannot be parsed."""
     offline_guests: tuple[str, ...] | None = None
     """The guests of the offline nodes, such as n2/lxc/101.conf; None if they were not listed."""
+    own_guests: tuple[str, ...] | None = None
+    """On a host without a cluster: all guests in its /etc/pve, in the same form. A former member may still
+    have the files of the other nodes' guests."""
+    is_database_damaged: bool = False
+    """While it is down: whether its log blames the content of the database, and not the disk."""
 
 
 @compared(

@@ -107,11 +107,30 @@ WITH_GUESTS = {
     "only corosync has the file": (node(ALONE, files=[LOCAL_CONF]), Pmxcfs(is_separate=True)),
     "a member whose shared file is deleted": (node(members(), files=[LOCAL_CONF]), Pmxcfs()),
     "no cluster": (node(ALONE, files=[]), Pmxcfs()),
+    "it has left its cluster": (
+        node(ALONE, files=[], folders={"/etc/pve/nodes": ("n1", "n2"), **WITH_GUESTS}),
+        Pmxcfs(own_guests=("n1/lxc/102.conf", *GUESTS)),
+    ),
     "it cannot start": (down(UNRESOLVED), Pmxcfs(down=True, last_error=UNRESOLVED)),
     "it was stopped later": (down(UNRESOLVED, "[main] notice: teardown filesystem"), Pmxcfs(down=True)),
 })  # fmt: skip
 def test_the_state(machine, expected):
     assert pmxcfs(machine) == expected
+
+
+LOAD_FAILED, STARTING = "[database] crit: DB load failed", "Starting pve-cluster.service..."
+
+
+@table("lines, is_damaged", {
+    "its content is wrong": ([LOAD_FAILED], True),
+    "it is no database": (["[database] crit: unable to set WAL mode: file is not a database"], True),
+    "the disk is full": (["[database] crit: init database failed: database or disk is full"], False),
+    "the disk fails": (["[database] crit: select returned error: disk I/O error", LOAD_FAILED], False),
+    "an earlier start has said so": ([LOAD_FAILED, STARTING], False),
+})  # fmt: skip
+def test_the_log_shows_a_damaged_database(lines, is_damaged):
+    machine = down(STARTING, *lines, "[main] crit: memdb_open failed")
+    assert pmxcfs(machine).is_database_damaged is is_damaged
 
 
 @table("shared, is_broken", {

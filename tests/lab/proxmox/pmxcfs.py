@@ -254,6 +254,7 @@ def load(*, is_local: bool) -> Database:
         try:
             return Database(*json.loads(DATABASE.read_text()))
         except ValueError:
+            log("database", "crit", "unable to set WAL mode: file is not a database")
             refuse_start(f"memdb_open failed - unable to open database '{DATABASE}'")
     conf = None if is_local else read(LOCAL)
     return Database(0, 0.0, {SHARED: conf} if conf else {})

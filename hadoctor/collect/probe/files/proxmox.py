@@ -4,6 +4,7 @@ manager for its status."""
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Sequence
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import parse_corosync_conf
@@ -35,6 +36,8 @@ _ADDRESS = re.compile(r'"(\w[\w.-]{0,63})": \{ [^{}\n]{1,60}"ip": "([\da-f.:]{1,
 _DATABASE_GROUP = re.compile(r"(?m)^pve_dcdb_v1\b.*((?:\n\t.*)*)")
 """The rows of that group in the output of corosync-cpgtool. Each has a process ID and a node ID."""
 _GUEST_FILE = re.compile(r"\d{1,10}\.conf")
+_DAMAGE = re.compile(r"(?m)^\[database\] crit: .*(?:DB load failed|not a database|is malformed)")
+_DISK_ERROR = re.compile(r"disk is full|disk I/O error")
 _MOST_STRAY_FILES = 20
 _ROW = re.compile(r"(\d{1,20})\|(\d{1,20})")
 _READ_TIMEOUT = 4.0
@@ -67,7 +70,11 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         if visible and not members and world.processes(("pmxcfs",)) == ():
             return _while_down(world)
         is_alone = bool(members) and '"cluster"' not in members
-        return Pmxcfs(is_separate=is_alone and has_local and shared.kind is Missing.NO_FILE)
+        if not (is_alone and shared.kind is Missing.NO_FILE):
+            return Pmxcfs()
+        if has_local:
+            return Pmxcfs(is_separate=True)
+        return Pmxcfs(own_guests=_all_guests(ignoring_failures(world)))
     state = (
         Pmxcfs(differs=not has_local, version=config_version(shared))
         if isinstance(local, Unknown)
@@ -88,9 +95,12 @@ def pmxcfs(world: World) -> Pmxcfs | None:
 
 def _while_down(world: World) -> Pmxcfs:
     names = ignoring_failures(world).names("/etc/pve")
+    result = ignoring_failures(world).run(*JOURNAL.split())
+    journal = "" if isinstance(result, Unknown) else result.out
     return Pmxcfs(
         down=True,
-        last_error=_last_error(world),
+        last_error=_last_error(journal.splitlines()),
+        is_database_damaged=_shows_damage(journal),
         has_peer_in_group=bool(_database_group(world)),
         stray_files=() if isinstance(names, Unknown) else names[:_MOST_STRAY_FILES],
     )
@@ -128,7 +138,8 @@ def _with_members(state: Pmxcfs, members: str, world: World) -> Pmxcfs:
             break
         world.pause(1)
         members = _read_members(world) or members
-    return state._replace(offline_guests=_offline_guests(members, ignoring_failures(world)))
+    offline = (name for name, _, online in _NODE.findall(members) if online == "0")
+    return state._replace(offline_guests=_guests_of(offline, ignoring_failures(world)))
 
 
 def _compared_with_corosync(state: Pmxcfs, members: str, world: World) -> Pmxcfs:
@@ -161,10 +172,14 @@ def _database_group(world: World) -> set[int] | None:
     return {int(nodeid) for nodeid in re.findall(r"\n\t\t *\d{1,10}\t *(\d{1,10})", rows)}
 
 
-def _offline_guests(members: str, world: World) -> tuple[str, ...] | None:
-    offline = [name for name, _, online in _NODE.findall(members) if online == "0"]
+def _all_guests(world: World) -> tuple[str, ...] | None:
+    nodes = world.names(NODES)
+    return None if isinstance(nodes, Unknown) else _guests_of(nodes, world)
+
+
+def _guests_of(nodes: Iterable[str], world: World) -> tuple[str, ...] | None:
     guests: list[str] = []
-    for directory in (f"{node}/{kind}" for node in offline for kind in ("qemu-server", "lxc")):
+    for directory in (f"{node}/{kind}" for node in nodes for kind in ("qemu-server", "lxc")):
         names = world.names(f"{NODES}/{directory}")
         if not isinstance(names, Unknown):
             guests += (f"{directory}/{name}" for name in names if _GUEST_FILE.fullmatch(name))
@@ -173,10 +188,16 @@ def _offline_guests(members: str, world: World) -> tuple[str, ...] | None:
     return tuple(guests)
 
 
-def _last_error(world: World) -> str:
+def _shows_damage(journal: str) -> bool:
+    """Returns whether the last start has failed because of the database's content.
+
+    SQLite's errors about a full or failing disk can precede the same lines."""
+    last_start = journal.rpartition("\nStarting ")[2]
+    return bool(_DAMAGE.search(last_start)) and not _DISK_ERROR.search(last_start)
+
+
+def _last_error(lines: Sequence[str]) -> str:
     """Returns the line with which the last start of pmxcfs has failed, if it has."""
-    result = ignoring_failures(world).run(*JOURNAL.split())
-    lines = [] if isinstance(result, Unknown) else result.out.splitlines()
     own = [line for line in lines if line.startswith("[main] ") and "exit proxmox" not in line]
     return own[-1][:300] if own and own[-1].startswith("[main] crit: ") else ""
 

@@ -9,7 +9,7 @@ from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.files.permissions import AGENT_STATE_FOLDER, SHARED_MEMORY
 from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.capacity import Storage
+from hadoctor.facts.node.capacity import Storage, largest_directories
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log_storage import LogStorage
@@ -131,7 +131,7 @@ def free_disk_space(context: Context, storage: Storage) -> Repairs:
                 f"free disk space on {mount}",
                 "hadoctor cannot know which files can be deleted",
                 sh("df -h -- {0}; df -i -- {0}", mount),
-                sh("du -xh --max-depth=3 -- {} | sort -h | tail -n 20", mount),
+                largest_directories(mount),
                 *(_FREE_SHARED_MEMORY_LINES if mount == "/dev/shm" else _FREE_LOGS_LINES),
                 cures=cures,
             )
