@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.probe.conf_test import quiet_check_command
+from hadoctor.command import commands_in
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
@@ -13,6 +14,7 @@ from hadoctor.repair.plan.planners import start_overrides
 from hadoctor.repair.work.step import Disruption, WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
+from tests.repair.tables import table
 
 from .planned import commands, only, planned
 
@@ -102,6 +104,50 @@ def test_not_where(why: str, text: str, stack: Stack, known: Services) -> None:
     assert found.repairs == ()
     (protocol,) = (one for one in found.procedures if one.cures[0].code in DOWN)
     assert why in protocol.why
+
+
+PACEMAKERD = Stack((Process("pacemakerd", 9),))
+AGAIN, START = "hadoctor diagnose --fix", "systemctl start corosync pacemaker"
+NO_LIBRARY = world({}, {TEST: "", "pacemakerd --version": (127, "", "libcib.so.27")})
+BAD_UNIT = services().services[0]._replace(has_bad_setting=True)
+STILL_FAILS = services().services[0]._replace(retest=Retest(True, "'beta' does not resolve"))
+
+
+def with_corosync(unit: Service) -> Services:
+    return Services((unit, services().services[1]))
+
+
+def printed_commands(where, stack: Stack, known: Services, conf: str = QUORATE) -> list[str]:
+    found = planned(where, stack, known, conf=conf)
+    (procedure,) = (one for one in found.procedures if one.cures[0].code in DOWN)
+    return [command for step in procedure.steps for command in commands_in(step)]
+
+
+@table("where, stack, known, first", {
+    "pacemakerd has survived corosync": (FINE, PACEMAKERD, services(), ["systemctl stop pacemaker"]),
+    "behind a mask": (FINE, PACEMAKERD, MASKED, ["systemctl stop pacemaker"]),
+    "a library is missing": (NO_LIBRARY, Stack(), services(), []),
+    "the last error persists": (FINE, Stack(), with_corosync(STILL_FAILS), []),
+    "systemd is starting it":
+        (FINE, Stack(), services(corosync="activating"), ["systemctl status corosync"]),
+    "systemd rejects the unit": (
+        FINE, Stack(), with_corosync(BAD_UNIT),
+        ["systemd-analyze verify corosync.service", "systemctl daemon-reload"],
+    ),
+    "corosync rejects its file, and SBD is enabled":
+        (world({}, {TEST: (1, "", "parse error")}), Stack(), services(sbd=SBD), ["corosync -t"]),
+})  # fmt: skip
+def test_a_start_that_cannot_work_is_not_printed(where, stack, known, first) -> None:
+    assert printed_commands(where, stack, known) == [*first, AGAIN]
+
+
+@table("known, conf", {
+    "its steps remove the mask": (MASKED, QUORATE),
+    "a person accepts the watchdog": (services(sbd=SBD), QUORATE),
+    "a person looks at the other nodes": (services(), ALONE),
+})  # fmt: skip
+def test_a_start_that_only_needs_a_decision_is_printed(known, conf) -> None:
+    assert START in printed_commands(FINE, Stack(), known, conf)
 
 
 def test_not_before_its_cause_is_gone() -> None:

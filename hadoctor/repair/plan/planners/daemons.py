@@ -1,17 +1,19 @@
 """Starts, resumes and restarts the daemons of the cluster.
 
 A start is not offered while the reason of the last failure still holds. A drop-in stays if another node
-runs with it.
+runs with it. The steps for a person only have the start if it can work. Otherwise they say what must come
+first.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.collect.probe.conf_test import check_conf_quietly
 from hadoctor.collect.probe.systemd.unit_failures import LOADER_EXIT_CODE, VERSION_COMMANDS
 from hadoctor.collect.probe.world import World
-from hadoctor.command import Command, instruction, sh
+from hadoctor.command import Command, in_order, instruction, prefixed, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack, lacks_certificates
@@ -20,7 +22,7 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.distributions import settings_files
-from hadoctor.phrase import INTENTIONAL, listed, masked_reason
+from hadoctor.phrase import FIX_COMMAND, INTENTIONAL, listed, masked_reason
 from hadoctor.repair.observe.cib_choice import listed_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
@@ -80,6 +82,20 @@ _DOWN_CODES = (*_STARTABLE_CODES, "RUN020", "RUN022")
 _NO_UNIT = "hadoctor cannot know how it is started here"
 _STARTS_SBD = "this also starts SBD, which arms the watchdog"
 _NOT_BY_SYSTEMD = "corosync was not started by systemd, which would start another one"
+_CORRECT = "Correct that first."
+_STOP_PACEMAKER = (
+    "First stop Pacemaker. Without corosync, it no longer manages the services on this node:",
+    sh("systemctl stop pacemaker"),
+)
+
+
+class _Objection(NamedTuple):
+    """A reason why hadoctor does not simply start the daemons."""
+
+    why: str
+    remedy: tuple[str, ...] = ()
+    """The steps that must precede any start. Empty if the start's own steps and condition cover it."""
+    only_needs_consent: bool = False
 
 
 @repairs("RUN001", *_BLOCKING_CODES, *_ISOLATING_CODES, *_PEER_CODES)
@@ -108,14 +124,24 @@ def start_daemons(
     started = [name for name in UNITS if name in (*names, *device)]
     start = _start_repair(context, [*filter(None, map(services.get, started))], cures)
     if len(units) < len(names) or why:
+        startable = services.systemd and len(units) == len(names)
+        if startable and _can_start_without(overrides, context, stack, services, units):
+            yield _start_without(overrides, start)
+        objections = _objections(context, stack, services, units) if startable else ()
+        if obstacle := next((item for item in objections if item.remedy), None):
+            yield context.procedure(
+                f"prepare the start of {' and '.join(names)} on this node",
+                obstacle.why,
+                *obstacle.remedy,
+                in_order("Then let hadoctor check the start again", FIX_COMMAND),
+                cures=cures,
+            )
+            return
         actions = (
             tuple(_start_actions(cluster, started, units)) if why not in ("", _NO_UNIT) else ()
         )
         commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
-        startable = services.systemd and len(units) == len(names)
-        if startable and _can_start_without(overrides, context, stack, services, units):
-            yield _start_without(overrides, start)
         safe = startable and not overrides and _is_safe_with_peers(context, stack, services, units)
         yield _with_rollout(procedure, names, actions, cluster) if safe else procedure
         return
@@ -204,9 +230,7 @@ def _is_safe_with_peers(
         unit._replace(unit_file_state="disabled") if unit.unit_file_state == "masked" else unit
         for unit in units
     ]
-    return _objection(relaxed, stack, services, usable) in ("", _STARTS_SBD) and not _blocker(
-        relaxed, stack
-    )
+    return all(item.only_needs_consent for item in _objections(relaxed, stack, services, usable))
 
 
 def _start_actions(
@@ -253,14 +277,23 @@ def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
 
 
 def _objection(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
-    if masked := [unit.name for unit in units if is_masked(unit)]:
-        return masked_reason(masked[0])
-    if why := _state_objection(stack, services, units) or _missing_library(context.world, units):
-        return why
+    return next((item.why for item in _objections(context, stack, services, units)), "")
+
+
+def _objections(
+    context: Context, stack: Stack, services: Services, units: list[Service]
+) -> Iterator[_Objection]:
+    yield from (_Objection(masked_reason(unit.name)) for unit in units if is_masked(unit))
+    yield from _state_objections(stack, services, units)
+    yield from _missing_libraries(context.world, units)
     sbd = services.get("sbd")
-    if stack.sbd is not None or (sbd is not None and sbd.enabled):
-        return _STARTS_SBD
-    return _blocker(context, stack) or _repeated_failure(units)
+    starts_sbd = stack.sbd is not None or (sbd is not None and sbd.enabled)
+    if starts_sbd:
+        yield _Objection(_STARTS_SBD, only_needs_consent=True)
+    yield from _blockers(context, stack)
+    # A failed sbd blocks the other units, although it only starts together with them.
+    if not starts_sbd:
+        yield from _repeated_failures(units)
 
 
 def is_masked(unit: Service) -> bool:
@@ -269,65 +302,75 @@ def is_masked(unit: Service) -> bool:
 
 def can_start(stack: Stack, services: Services, units: list[Service]) -> bool:
     """Returns whether nothing that systemd shows, except a mask, keeps these stopped units from starting."""
-    return not (_state_objection(stack, services, units) or _repeated_failure(units))
+    return not (any(_state_objections(stack, services, units)) or any(_repeated_failures(units)))
 
 
-def _state_objection(stack: Stack, services: Services, units: list[Service]) -> str:
+def _state_objections(
+    stack: Stack, services: Services, units: list[Service]
+) -> Iterator[_Objection]:
     for unit in units:
         if unit.has_bad_setting:
-            return f"systemd cannot load {unit.name}.service"
+            remedy = prefixed("First ", unit.repair_advice)
+            yield _Objection(f"systemd cannot load {unit.name}.service", (remedy,))
         if unit.active_state not in ("inactive", "failed"):
-            return f"systemd reports {unit.name} as {unit.active_state}"
+            why = f"systemd reports {unit.name} as {unit.active_state}"
+            status = sh("systemctl status -- {}", unit.name)
+            yield _Objection(why, (in_order("First see why, and correct that", status),))
     orphans = [process.name for process in stack.processes if process.name in PACEMAKER_DAEMONS]
     if stack.pacemaker is None and orphans:
-        return f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}"
+        # A new pacemakerd adopts them.
+        yield _Objection(f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}")
     if stack.corosync is None and stack.pacemaker is not None:
-        return "pacemakerd still runs: it would give up when corosync starts without it"
+        why = "pacemakerd still runs: it would give up when corosync starts without it"
+        yield _Objection(why, _STOP_PACEMAKER)
     corosync = services.get("corosync")
     if stack.corosync is not None and corosync is not None and corosync.active_state != "active":
-        return _NOT_BY_SYSTEMD
-    return ""
+        yield _Objection(_NOT_BY_SYSTEMD)
 
 
-def _missing_library(world: World, units: list[Service]) -> str:
-    """Returns why the program of a unit cannot be loaded now, whether or not its start was tried."""
+def _missing_libraries(world: World, units: list[Service]) -> Iterator[_Objection]:
+    """Yields why the program of a unit cannot be loaded now, whether or not its start was tried."""
     for command in filter(None, (VERSION_COMMANDS.get(unit.name) for unit in units)):
         result = world.run(*command)
         if not isinstance(result, Unknown) and result.code == LOADER_EXIT_CODE:
-            return result.err.strip().partition("\n")[0] or f"{command[0]} cannot be loaded"
-    return ""
+            why = result.err.strip().partition("\n")[0] or f"{command[0]} cannot be loaded"
+            yield _Objection(why, ("First reinstall the package of that library.",))
 
 
-def _repeated_failure(units: list[Service]) -> str:
+def _repeated_failures(units: list[Service]) -> Iterator[_Objection]:
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
         if unit.is_blocked(started):  # its start would hang or fail
-            return f"{unit.name} {unit.blocker_phrase}"
+            blocker = unit.blockers[-1].unit if unit.blockers else unit.name
+            remedy = (f"First correct that, and make sure that {blocker} has started.",)
+            yield _Objection(f"{unit.name} {unit.blocker_phrase}", remedy)
         if unit.lasting_failure:
-            return f"{unit.name} would fail again: {unit.lasting_failure}"
+            yield _Objection(f"{unit.name} would fail again: {unit.lasting_failure}", (_CORRECT,))
         if unit.exited_fatally:
-            return "Pacemaker stays down on purpose after a fatal error"
-    return ""
+            # Only another start ends this state.
+            yield _Objection("Pacemaker stays down on purpose after a fatal error")
 
 
-def _blocker(context: Context, stack: Stack) -> str:
+def _blockers(context: Context, stack: Stack) -> Iterator[_Objection]:
     for reported in context.related:
-        blocks = reported.severity is Severity.ERROR and reported.within(_BLOCKING_CODES)
-        blocks = blocks or reported.finding.blocks is not None or reported.code in _ISOLATING_CODES
-        if stack.corosync is not None:
-            hangs = reported.within(("RUN001",)) and reported.severity is Severity.ERROR
-            blocks = blocks or hangs or reported.within(_PEER_CODES)
-        if blocks and reported.code not in (*_IGNORED_CODES, *_DOWN_CODES):
-            return str(reported)
+        if reported.code in (*_IGNORED_CODES, *_DOWN_CODES):
+            continue
+        is_error, has_corosync = reported.severity is Severity.ERROR, stack.corosync is not None
+        hangs = has_corosync and is_error and reported.within(("RUN001",))
+        breaks = is_error and reported.within(_BLOCKING_CODES)
+        if reported.code in _ISOLATING_CODES or (has_corosync and reported.within(_PEER_CODES)):
+            yield _Objection(str(reported))
+        elif hangs or breaks or reported.finding.blocks is not None:
+            yield _Objection(str(reported), (_CORRECT,))
     if stack.corosync is None:
         result = check_conf_quietly(context.world, context.targets.corosync)
         if isinstance(result, Unknown) and result.kind is Missing.NOT_EXECUTABLE:
-            return result.why
-        if isinstance(result, Unknown):
-            return f"cannot check {CONF}: {result.why}"
-        if not result.ok:
-            return f"corosync rejects {CONF}"
-    return ""
+            yield _Objection(result.why)  # The steps restore its mode.
+        elif isinstance(result, Unknown):
+            yield _Objection(f"cannot check {CONF}: {result.why}")
+        elif not result.ok:
+            remedy = in_order("First see what is wrong, and correct that", sh("corosync -t"))
+            yield _Objection(f"corosync rejects {CONF}", (remedy,))
 
 
 def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[Command]:
