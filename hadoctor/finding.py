@@ -108,6 +108,8 @@ class Fix(NamedTuple):
     """What speaks for the edits of a guided fix, if they leave no value to fill in."""
     cleanup: str = ""
     """The last command of `title`, if that is the cleanup of a resource."""
+    is_repair: bool = False
+    """Whether `title` only refers to `diagnose --fix`, with nothing for a person to correct before it."""
 
     @property
     def alternatives(self) -> tuple[str, ...]:
@@ -132,6 +134,11 @@ def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
 def cure_and_cleanup(cure: str, cleanup: Command) -> Fix:
     """Returns the fix of a failed resource. `diagnose --fix` offers the command `cleanup` by itself."""
     return guided(cure, "then", cleanup)._replace(cleanup=cleanup)
+
+
+def by_repair(title: str, *more: str) -> Fix:
+    """Returns a fix that leaves the whole change to `diagnose --fix`, so that command never ends with it."""
+    return guided(title, *more)._replace(is_repair=True)
 
 
 def guided_choice(*alternatives: str) -> Fix:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from itertools import takewhile
 from typing import NamedTuple
 
-from hadoctor.command import Instruction, commands_in, from_steps, in_order, sh
+from hadoctor.command import Choice, Instruction, commands_in, from_steps, in_order, one_of, sh
 from hadoctor.defect import DestructiveFix
 from hadoctor.diagnosis.graph import causal_role, compares_nodes, prevents_fencing
 from hadoctor.diagnosis.run import Diagnosis
@@ -76,6 +77,24 @@ def without_repair(cure: Cure) -> Cure | None:
             first = first._replace(condition="") if isinstance(first, Instruction) else first
             return cure._replace(advice=from_steps([first, *others]))
     return None
+
+
+def before_repair(reported: Reported) -> Reported:
+    """Returns a finding for the output of `diagnose --fix`, with the steps of its fix that precede that
+    command. Whether another run will help is left to the last line."""
+    fix = reported.finding.fix
+    if fix is None or FIX_COMMAND not in commands_in(fix.title):
+        return reported
+    ways = (takewhile(_is_manual, in_order(way).steps) for way in fix.alternatives)
+    kept = [way for way in (from_steps(list(steps)) for steps in ways) if way]
+    fix = fix._replace(title=one_of(*kept)) if kept else None
+    return reported._replace(finding=reported.finding._replace(fix=fix))
+
+
+def _is_manual(step: Instruction | Choice) -> bool:
+    """A repair on a named node is not the run that is printing this step."""
+    is_elsewhere = isinstance(step, Instruction) and bool(step.node)
+    return is_elsewhere or FIX_COMMAND not in commands_in(from_steps([step]))
 
 
 def cure_with_steps(cause: Cause) -> Cure | None:

@@ -36,6 +36,7 @@ from hadoctor.diagnosis.next_command import (
     NextCommand,
     needs_sudo,
     next_command,
+    page_of,
     repair_without_sudo,
     search_for_cause,
     step_for_a_person,
@@ -157,6 +158,14 @@ class _End(NamedTuple):
         failed = (result.job for result in self.outcome.results if not result.verified)
         codes = {cure.code for job in failed if not job.cleanups for cure in job.cures}
         return bool(self.cause and self.cause.finding.code in codes)
+
+    @property
+    def lacks_promised_repair(self) -> bool:
+        """Returns whether the fix of the cause is this command, which has planned no job for it."""
+        fix = self.cause.finding.finding.fix if self.cause else None
+        jobs = (*self.outcome.last_plan.jobs, *self.outcome.jobs(*Reason))
+        has_job = self.has_failed_to_cure or any(_may_cure(job.cures, self.cause) for job in jobs)
+        return bool(fix and fix.is_repair) and not has_job
 
     @property
     def open_jobs(self) -> list[Job]:
@@ -618,6 +627,8 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
     elif outcome.silent_nodes or outcome.failed:
         # Nothing can be run on a node that is off.
         step = cure_of(cause.finding, diagnosis) or step
+    if isinstance(step, Cure) and end.lacks_promised_repair:
+        step = _instead_of_repair(cause, remaining, outcome) or page_of(cause.finding.code)
     if isinstance(step, Cure):
         yield NextStep(
             step.label, in_order(step.advice, "then run this again") if step.then else step.advice
@@ -630,13 +641,20 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         yield _new_diagnosis(end)
 
 
+def _instead_of_repair(
+    cause: Cause, diagnosis: Diagnosis, outcome: RepairOutcome
+) -> NextCommand | Cure | None:
+    """Returns what a fix advises after its `diagnose --fix`, or a command that shows more."""
+    cure = cure_of(cause.finding, diagnosis)
+    rest = without_repair(cure) if cure else None
+    return rest or search_for_cause(diagnosis, has_ssh=not outcome.ssh_failed)
+
+
 def _after_failed_fix(
     cause: Cause, diagnosis: Diagnosis, outcome: RepairOutcome
 ) -> NextCommand | Cure:
     """Returns what is left to try when the repair of a cause has failed."""
-    cure = cure_of(cause.finding, diagnosis)
-    rest = without_repair(cure) if cure else None
-    if step := rest or search_for_cause(diagnosis, has_ssh=not outcome.ssh_failed):
+    if step := _instead_of_repair(cause, diagnosis, outcome):
         return step
     why = next(result.why for result in reversed(outcome.results) if not result.verified)
     return Cure(f"find out why the repair has failed ({why}), and correct that", then=FIX_COMMAND)

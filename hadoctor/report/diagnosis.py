@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import commands_in
 from hadoctor.diagnosis.advice import without_confirmation
-from hadoctor.diagnosis.cures import Cure, is_corrected, with_predicted_cleanups
+from hadoctor.diagnosis.cures import Cure, before_repair, is_corrected, with_predicted_cleanups
 from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.next_command import NextCommand, needs_sudo
 from hadoctor.diagnosis.services import service_overview
@@ -62,7 +62,7 @@ def render_diagnosis(
     )
     short = short_report(diagnosis, verbose=verbose)
     if repairing:
-        short = short._replace(last_line=None)
+        short = short._replace(causes=list(map(_before_repair, short.causes)), last_line=None)
     elif isinstance(step := short.last_line, NextCommand) and needs_sudo(step, diagnosis):
         short = short._replace(last_line=step._replace(command=as_typed(step.command)))
     short = _with_procedure_once(short)
@@ -84,6 +84,13 @@ def render_diagnosis(
 
         lines = document(diagnosis, short, columns, verbose=verbose)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
+
+
+def _before_repair(cause: FoldedCause) -> FoldedCause:
+    return cause._replace(
+        shown=cause.shown._replace(reported=before_repair(cause.shown.reported)),
+        consequences=tuple(map(before_repair, cause.consequences)),
+    )
 
 
 def _with_procedure_once(short: ShortReport) -> ShortReport:
@@ -118,7 +125,8 @@ class ShortCause(NamedTuple):
         return (_detail_line("likewise", other.finding.message) for other in self.elsewhere)
 
     def fix_lines(self, *, with_cleanup: bool = True) -> Lines:
-        fix = self.reported.finding.fix
+        """Yields the fix, for the output of a repair."""
+        fix = before_repair(self.reported).finding.fix
         alternatives = labelled_alternatives(fix) if fix else []
         if is_corrected(self.reported) and not with_cleanup:
             alternatives = []

@@ -37,7 +37,7 @@ Never.
 from hadoctor.command import in_order
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, by_repair, guided
 from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -81,7 +81,7 @@ def port_differs(peers: Peers) -> Findings:
                 f"corosync uses different ports on link {link}: {format_groups(groups)}",
                 *group_locations(groups, spans.__getitem__),
                 why="each node sends to its own port number, where the other side does not listen",
-                fix=guided(restart) if files_agree else FIX,
+                fix=by_repair(restart) if files_agree else FIX,
                 about=(*minority_nodes(groups), *links(link), option(key)),
             )
 

@@ -55,7 +55,7 @@ from hadoctor.command import in_order
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, by_repair, guided
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
@@ -93,7 +93,7 @@ def running_key_differs(peers: Peers) -> Findings:
                 _rejection(outdated[0], peers),
                 why="the packets arrive but are rejected. Copying a key does not affect a running"
                 " corosync",
-                fix=guided(f"restart the cluster services on {names} with", FIX_COMMAND),
+                fix=by_repair(f"restart the cluster services on {names} with", FIX_COMMAND),
                 about=node_things(outdated),
                 data=paths,
             )

@@ -47,7 +47,7 @@ from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, by_repair
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
@@ -107,7 +107,7 @@ def runs_with_dead_address(
             f" {current.literal}"
             if current
             else "the other nodes cannot reach this node",
-            fix=guided("restart corosync, on this node only, with", FIX_COMMAND)
+            fix=by_repair("restart corosync, on this node only, with", FIX_COMMAND)
             if current
             else None,
             about=links(link),

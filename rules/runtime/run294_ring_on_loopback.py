@@ -38,7 +38,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import RingAddresses
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, by_repair
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import FIX_COMMAND
@@ -69,7 +69,7 @@ def ring_on_loopback(
             "corosync is still using the package's sample file, not the current corosync.conf",
             at=evidence("corosync-cmapctl", running.line("nodelist.node.0.ring0_addr")),
             why="it was started before the file was written, so this node is a cluster of its own",
-            fix=guided("on each such node, restart the cluster with", FIX_COMMAND),
+            fix=by_repair("on each such node, restart the cluster with", FIX_COMMAND),
             layer="corosync",
         )
         return

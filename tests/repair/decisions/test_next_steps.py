@@ -6,7 +6,7 @@ from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.finding import Severity, cure_and_cleanup, guided
+from hadoctor.finding import Severity, by_repair, cure_and_cleanup, guided
 from hadoctor.phrase import FIX_COMMAND, LIVE_CIB
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
@@ -95,6 +95,7 @@ def last_lines(outcome, causes, consent=None):
 
 PORT = cause("RUN432", guided("accept tcp/80"), on=("n1",))
 PORT_ON_N2 = cause("RUN432", guided("accept tcp/80"), on=("n2",))
+BY_REPAIR = cause("RUN432", by_repair("restart it", FIX_COMMAND))
 OPEN = repair(code="RUN432")
 RETRY = repair(code="RUN044")
 RETRY = RETRY._replace(
@@ -142,6 +143,11 @@ def with_risk(job, **fields):
         (cause("RUN432", guided("restart it with", FIX_COMMAND, "or else open the port")),),
         "next, manually: or else open the port",
     ),
+    "its fix is this command, which has no repair for it":
+        (ended(), (BY_REPAIR,), "next: $ hadoctor rule RUN432"),
+    "which a terminal would offer": (ended(needs_review=(OPEN,)), (BY_REPAIR,), "diagnose --fix"),
+    "this command follows a correction":
+        (ended(), (cause("RUN432", guided("correct it, and reload with", FIX_COMMAND)),), FIX_COMMAND),
     "another fix has":
         (ended(results=(FAILED_FIX,), failed=True), (MASKED,), "unmask it; then run this again"),
     "the way forward needs ssh": (ended(procedures=(NEEDS_SSH,)), (PORT,), "--all --fix Compare them."),
