@@ -11,7 +11,6 @@ from typing import NamedTuple
 from hadoctor.command import Command, sh
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import why_not_rejoining
-from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.drill.drill_permission import DrillPlan
 from hadoctor.repair.observe.failures import instances_in
 from hadoctor.repair.work.cleanups import cleanup_commands
@@ -88,12 +87,7 @@ def restart_commands(plan: DrillPlan, failures: Collection[OwnFailure]) -> list[
     )
     shell = plan.examination.cluster.shell
     commands = [shell.ban(resource, node) for resource, node in banned]
-    for failure in failures:
-        is_whole = failure.cleanup[-1] == f"--node={failure.node}"
-        if shell is Shell.PCS and is_whole:
-            commands.append(shell.cleanup(failure.resource, failure.node))
-        else:
-            commands.append(sh("{}", failure.cleanup))
+    commands += [sh("{}", failure.cleanup) for failure in failures]
     commands.append(sh("crm_resource --wait"))
     commands += [shell.end_ban(resource, node) for resource, node in banned]
     return commands
