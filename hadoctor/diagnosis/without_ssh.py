@@ -102,7 +102,7 @@ def _key_command(facts: Facts) -> PcsCommand | None:
         return None
     return PcsCommand(
         sh("pcs cluster authkey corosync {}", key.file.path),
-        "this node has the right key, that all nodes have the same corosync.conf, that no service"
-        f" runs twice, and that {_SAME_CIB}",
+        "pcs is version 0.10.8 or later, that this node has the right key, that all nodes have the"
+        f" same corosync.conf, that no service runs twice, and that {_SAME_CIB}",
         "that reloads only one partition; if a node stays away, repeat this repair there",
     )

@@ -1,5 +1,8 @@
 """Pacemaker commands for the installed shell: crm, pcs or Pacemaker's own tools. Rules and
-procedures take all such commands from here."""
+procedures take all such commands from here.
+
+A shell is only used where all its versions accept one syntax, and none has deprecated it. Otherwise the
+command is one of Pacemaker's own tools."""
 
 from __future__ import annotations
 
@@ -149,11 +152,11 @@ class Shell(Enum):
         )
 
     def cleanup(self, resource: str, node: str) -> Command:
+        """Clears failures. pcs is not used, as the way to give it the node depends on its version."""
         return self._command(
             resource,
             node,
             crm="crm resource cleanup {} {}",
-            pcs="pcs resource cleanup {} node={}",
             tools="crm_resource --cleanup --resource {} --node {}",
         )
 
@@ -169,14 +172,16 @@ class Shell(Enum):
 
     def locate(self, resource: str, node: str, score: str, *, promoted: bool = False) -> Command:
         """Adds a location constraint. One for the promoted role uses cibadmin, as the shells' names for
-        that role depend on their release."""
+        that role depend on their release. So does the syntax of the score in
+        `pcs constraint location add`."""
         role = "promoted-" if promoted else ""
         id_ = re.sub(r"[^\w.-]", "_", f"{resource}-{role}on-{node}-{score}")
-        if self is not Shell.NONE and not promoted and is_plain(resource) and is_plain(node):
+        is_usual = is_plain(resource) and is_plain(node) and "=" not in node
+        if self is not Shell.NONE and not promoted and is_usual:
             return self._command(
                 *(id_, resource, node, score),
                 crm="crm configure location {0} {1} {3}: {2}",
-                pcs="pcs constraint location add {} {} {} {}",
+                pcs="pcs constraint location {1} prefers {2}={3}",
                 tools="",
             )
         attributes = {"id": id_, "rsc": resource, "node": node, "score": score}
@@ -227,10 +232,10 @@ class Shell(Enum):
         return self._command(pcs="pcs cluster start", tools="systemctl start pacemaker")
 
     def end_node_maintenance(self, node: str) -> Command:
-        """Ends the maintenance of a node."""
+        """Ends the maintenance of a node. crmsh has deprecated `crm node ready`, and its older versions lack
+        the replacement."""
         return self._command(
             node,
-            crm="crm node ready {}",
             pcs="pcs node unmaintenance {}",
             tools="crm_attribute --node {} --name maintenance --delete",
         )
@@ -259,17 +264,19 @@ class Shell(Enum):
 
     def end_transient(self, node: str, state: str) -> Command:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`
-        and `crm node ready` succeed without ending it. `crm node online` ends only a standby of crmsh for
-        good, as pacemaker-attrd still has any other, and can write it again."""
-        tools = "crm_attribute --node {0} --name {1} --lifetime reboot --delete"
-        crm = tools + "; crm node online {0}" if state == "standby" else ""
-        return self._command(node, state, crm=crm, tools=tools)
+        and `crm node ready` succeed without ending it. crmsh writes its standby directly into the CIB, where
+        pacemaker-attrd does not know it, so `crm_attribute` alone does not end that one."""
+        command = sh("crm_attribute --node {} --name {} --lifetime reboot --delete", node, state)
+        if self is not Shell.CRM or state != "standby" or not is_plain(node):
+            return command
+        xpath = f'//node_state[@uname="{node}"]//nvpair[@name="standby"]'
+        return joined("; ", (command, sh("cibadmin --delete --xpath {}", xpath)))
 
     def forget_node(self, node: str) -> Command:
-        """Removes a node that corosync no longer has from Pacemaker."""
+        """Removes a node that corosync no longer has from Pacemaker. In newer versions of crmsh,
+        `crm node delete` is deprecated, and runs `crm cluster remove` instead."""
         return self._command(
             node,
-            crm="crm node delete {}",
             pcs="pcs cluster node clear {}",
             tools="crm_node --force --remove {}",
         )

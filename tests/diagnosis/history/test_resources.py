@@ -110,7 +110,7 @@ def test_an_unrelated_command_is_not_blamed_for_a_failure(told):
     (found,) = told(sudo(0, "pcs resource update db x=1"), *fails(2, "db", "a"), *restarts(3))
     assert found.trigger.value == "failure"
     assert "bob" not in found.cause
-    assert found.advice[-1].endswith("pcs resource cleanup db node=a")
+    assert found.advice[-1].endswith("crm_resource --cleanup --resource=db --node=a")
 
 
 def test_standby(told):

@@ -198,8 +198,6 @@ class Adviser:
             yield _ADVICE_BY_CHANGE_KIND[change.kind]
 
     def _cleanup_command(self, resource: str, node: str) -> Command:
-        if self.shell == "pcs":
-            return sh("pcs resource cleanup {} node={}", resource, node)
         if self.shell == "crm":
             return sh("crm resource cleanup {} {}", resource, node)
         return sh("crm_resource --cleanup --resource={} --node={}", resource, node)
