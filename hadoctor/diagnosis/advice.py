@@ -11,7 +11,8 @@ from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.complaints import FencedNode
 from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
-from hadoctor.facts.node.fencing import blocked_recovery, confirmation_warning, confirmations
+from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
+from hadoctor.facts.node.fencing import blocked_recovery
 from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
@@ -338,11 +339,11 @@ def with_fencing_way_out(cause: Cause) -> Cause:
     if not (lost := nodes_to_confirm(cause)):
         return cause
     fix = cause.finding.finding.fix
-    way_out = in_order(confirmation_warning(lost), "only then", confirmations(lost))
     if fix is None:
-        fix = guided(way_out)
+        fix = guided(confirmation(lost))
     elif not fix.edits:
-        fix = guided_choice(*fix.alternatives, prefixed("if fencing cannot work, ", way_out))
+        way_out = confirmation(lost, condition=IF_FENCING_CANNOT_WORK)
+        fix = guided_choice(*fix.alternatives, way_out)
     finding = cause.finding.finding._replace(why=blocked_recovery(lost), fix=fix)
     return cause._replace(finding=cause.finding._replace(finding=finding))
 
@@ -350,7 +351,9 @@ def with_fencing_way_out(cause: Cause) -> Cause:
 def without_confirmation(cause: Cause) -> Cause:
     """Returns the cause without the dangerous alternative that `with_fencing_way_out` has added."""
     fix, lost = cause.finding.finding.fix, nodes_to_confirm(cause)
-    if not (fix and lost and confirmations(lost) in commands_in(fix.alternatives[-1])):
+    if not (
+        fix and lost and {*commands_in(confirmation(lost))} <= {*commands_in(fix.alternatives[-1])}
+    ):
         return cause
     safe_ways = fix.alternatives[:-1]
     finding = cause.finding.finding._replace(fix=guided_choice(*safe_ways) if safe_ways else None)

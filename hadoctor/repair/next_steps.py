@@ -47,7 +47,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.facts.node.fencing import confirmation_warning, confirmations
+from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.apply.properties import property_command
@@ -251,12 +251,7 @@ def _make_fencing_work(end: _End) -> NextSteps | None:
     plans = end.outcome.last_plan.by_node
     edits = (work for work in manual_work(plans) if work.procedure.edit_commands)
     work = next((work for work in edits if _may_cure(work.procedure.cures, cause)), None)
-    second_choice = NextStep(
-        "if fencing cannot work",
-        f"{confirmation_warning(lost)}; only then",
-        (confirmations(lost),),
-        has_condition=True,
-    )
+    second_choice = NextStep(IF_FENCING_CANNOT_WORK, confirmation(lost))
     fix = NextStep(
         BY_HAND,
         in_order(cure.advice, warning),
@@ -272,14 +267,12 @@ def _confirm_lost_nodes(end: _End) -> NextSteps | None:
     lost = end.remainder.to_confirm
     if not lost:
         return None
-    command = NextStep("only then", "", (confirmations(lost),), has_condition=True)
     blocked = next(filter(nodes_to_confirm, end.diagnosis.report.causes), None)
     fix = without_confirmation(blocked).finding.finding.fix if blocked else None
     if blocked is None or fix is None:
-        return NextSteps((NextStep(BY_HAND, confirmation_warning(lost)), command))
+        return NextSteps((NextStep(BY_HAND, confirmation(lost)),))
     repair = NextStep(BY_HAND, in_order(fix.title, fencing_after_fix(blocked)))
-    fallback = NextStep("if fencing cannot work", confirmation_warning(lost))
-    return NextSteps((repair, fallback, command))
+    return NextSteps((repair, NextStep(IF_FENCING_CANNOT_WORK, confirmation(lost))))
 
 
 def _use_saved_plan(end: _End) -> NextSteps | None:

@@ -142,6 +142,8 @@ class MessageKind(NamedTuple):
     step_if_promoted: str = ""
     """Replaces `next_step` if another node is known to be promoted, as the next field does if none is."""
     step_if_alone: str = ""
+    unfenced: str = ""
+    """The name of the value with a node for whose fencing the cluster waits."""
 
     @property
     def pattern(self) -> str:

@@ -16,6 +16,7 @@ from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.remedies import SYSTEM_ERRORS, system_error_in
+from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
 from hadoctor.phrase import listed
 
 _PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
@@ -84,6 +85,9 @@ def explain_kind(
     sentence = _fill_template(kind.explanation, values, nodes or {}, quote=False)
     steps = kind.next_step, kind.step_if_promoted, kind.step_if_alone
     next_step, promoted, alone = (fill_steps(step, values) for step in steps)
+    if kind.unfenced:
+        node = values.get(kind.unfenced) or kind.unfenced.upper()
+        next_step = in_order(next_step, confirmation([node], condition=IF_FENCING_CANNOT_WORK))
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
     return MessageExplanation(
         kind.name, sentence, next_step, caused, shown, kind.has_own_rule, promoted, alone

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.command import Command, joined, sh
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.cluster import ClusterState
@@ -104,20 +104,3 @@ def blocked_recovery(nodes: Sequence[str]) -> str:
     are = "are" if nodes[1:] else "is"
     until = f"until {listed(nodes)} {are} known to be off"
     return f"this blocks everything: no resource will be started or moved {until}"
-
-
-def confirmation_warning(nodes: Sequence[str]) -> str:
-    """Returns what a person has to do before `confirmation`."""
-    return (
-        f"power off {listed(nodes)} manually and verify the power state, because confirming a node"
-        " that is still running can destroy shared data and lose the last writes of a primary"
-    )
-
-
-def confirmation(node: str) -> Command:
-    """Returns the command that tells the cluster that a node is off."""
-    return sh("stonith_admin --confirm {}", node)
-
-
-def confirmations(nodes: Sequence[str]) -> Command:
-    return joined(" && ", map(confirmation, nodes))

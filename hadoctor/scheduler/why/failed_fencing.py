@@ -6,7 +6,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.command import Instruction
-from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.facts.node.dangerous_steps import confirmation
+from hadoctor.facts.node.fencing import blocked_recovery
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.phrase import listed
 from hadoctor.scheduler.why.answer import (
@@ -40,7 +41,8 @@ def with_failed_fencing(
     factor = Factor(
         FactorKind.FENCING_FAILED, text, node=nodes[0], details=(*stopped, blocked_recovery(nodes))
     )
-    step = Instruction(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
+    (step,) = confirmation(nodes).steps
+    assert isinstance(step, Instruction)
     if explanation.is_reached:
         after = simulator.outcome((), settled=True).after
         resource = simulator.cluster.pacemaker.resources[goal.resource]
@@ -48,6 +50,9 @@ def with_failed_fencing(
         remedies = [Remedy((step,), f"'{resource.id}' {placement}")]
     else:
         remedies = [remedy._replace(steps=(step, *remedy.steps)) for remedy in explanation.remedies]
+    # A report marks the commands of a remedy without conditions as safe to paste.
+    is_off = f"{listed(nodes)} {'are' if nodes[1:] else 'is'} powered off"
+    remedies = [remedy._replace(conditions=(is_off, *remedy.conditions)) for remedy in remedies]
     return explanation._replace(
         is_reached=False,
         reasons=(FactorChain(text, (factor,)), *explanation.reasons),

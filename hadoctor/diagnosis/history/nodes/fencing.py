@@ -19,6 +19,7 @@ from hadoctor.diagnosis.history.nodes.event_index import INF, EventIndex
 from hadoctor.diagnosis.history.nodes.splits import FENCING_WINDOW
 from hadoctor.diagnosis.history.phrases import format_duration
 from hadoctor.facts.logs.incidents import Step
+from hadoctor.facts.node.dangerous_steps import confirmation
 
 CONTROLLER_CLIENTS = ("pacemaker-controld", "crmd", "")
 """The clients of the fencer that act for the scheduler. The empty name is for messages that name no
@@ -208,12 +209,7 @@ def failure_advice(record: FencingRecord, *, is_lost: bool) -> Iterator[str]:
     elif record.failures:
         yield "check the fence device, and add a second fencing level"
     if is_lost and record.failures and not record.success:
-        confirm = sh("stonith_admin --confirm {}", record.target)
-        yield instruction(
-            f"power off {record.target}, and only then run",
-            confirm,
-            condition="if recovery is still blocked",
-        )
+        yield confirmation([record.target], condition="if recovery is still blocked")
 
 
 def _device_clause(event: NodeEvent) -> str:

@@ -7,6 +7,7 @@ import os
 from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.dangerous_steps import confirmation
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.fencing_setup import fencing_setup
 from hadoctor.facts.node.power_button import PowerKey
@@ -44,12 +45,7 @@ def fence_by_hand(context: Context, state: ClusterState, history: FenceHistory) 
             *(sh("stonith_admin --reboot {}", name) for name in lost),
             condition="When the device works again (Pacemaker gives up after ten attempts)",
         ),
-        "If you can't repair it now, power the machine off. The last writes of a primary there can be lost.",
-        instruction(
-            "",
-            *(sh("stonith_admin --confirm {}", name) for name in lost),
-            condition="Only when it is off",
-        ),
+        confirmation(lost, condition="If you cannot repair the device now"),
     )
 
 

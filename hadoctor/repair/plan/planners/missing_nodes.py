@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from hadoctor.command import Command, in_order, instruction, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.dangerous_steps import confirmation
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.routing import Route, Routes
@@ -198,9 +199,9 @@ def _go_without(
             f"Remove it from {CONF} on all remaining nodes. Then, on one", sh("corosync-cfgtool -R")
         )
     if cluster.pacemaker:
-        yield from (
-            instruction("", sh("stonith_admin --confirm {}", name))
-            for name in map(cluster.uname, dead)
+        unames = [cluster.uname(name) for name in dead]
+        yield confirmation(
+            unames, condition="If the cluster then waits for a fencing that cannot work"
         )
 
 
