@@ -165,7 +165,7 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
         ),
         (
             {"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("shop", "new"))},
-            "Before corosync stops, stop pve-ha-lrm",
+            "systemctl stop pve-ha-lrm",
         ),
         *(
             ({"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("shop", "new"))}, command)

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from hadoctor.collect.sudo_user import as_typed
+from hadoctor.command import prefixed
 from hadoctor.repair.choose.copies import ManualTransfer, Proposal
 from hadoctor.repair.choose.transfer import Transfer, transfer_commands
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
@@ -50,7 +51,7 @@ def manual_lines(manual: ManualTransfer) -> Lines:
 def remaining_steps(title: str, steps: Iterable[ManualStep]) -> Lines:
     yield indented_line("code", title, 0)
     for step in steps:
-        yield indented_line("plain", f"{step.node}: {step.text}")
+        yield indented_line("plain", prefixed(f"{step.node}: ", step.text))
         if step.command:
             yield _command(step.command)
     yield []

@@ -29,11 +29,23 @@ def test_a_new_address(name, changes, is_paused, cli, tmp_path):
     out = cli(f"plan {NEW_ADDRESS} --against {saved(tmp_path, name, **changes)}").out
     parts = ["/etc/pve/corosync.conf.new", "Stop corosync on n1, n2 and n3", "Start corosync"]
     if is_paused:
-        parts = ["Stop pve-ha-lrm on all nodes, and then pve-ha-crm", *parts, "start pve-ha-crm"]
+        parts = [
+            "stop pve-ha-lrm",
+            "stop pve-ha-crm",
+            "disarm-ha",
+            *parts,
+            "start pve-ha-crm",
+            " arm-ha",
+        ]
     assert_in_order(out, parts)
     assert ("watchdog" in out) is is_paused
     assert "Pacemaker" not in out
     assert "To apply the change" not in out, "a copy to each node would bypass /etc/pve"
+
+
+def test_markdown_marks_the_commands_of_a_step(cli):
+    out = cli(f"plan {NEW_ADDRESS} --against {WITH_HA} --format markdown").out
+    assert "`systemctl stop pve-ha-lrm`" in out
 
 
 def test_a_file_alone_may_belong_to_a_cluster_with_ha(cli):
@@ -59,7 +71,7 @@ def test_without_quorum_the_local_file_comes_first(cli):
 def test_an_outsider_stops_all_nodes_and_pauses_their_ha(cli, tmp_path):
     facts = saved(tmp_path, "new-address", n1=None, n2=None, n3=fact("HaStatus", **GUEST))
     out = cli(f"plan {NEW_ADDRESS} --against {facts}").out
-    assert_in_order(out, ["If other nodes have quorum", "Stop corosync on n1, n2 and n3"])
+    assert_in_order(out, ["each node that has quorum", "Stop corosync on n1, n2 and n3"])
 
 
 def test_the_removal_of_one_of_two_nodes_lowers_the_votes(cli, tmp_path):

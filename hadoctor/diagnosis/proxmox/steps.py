@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from hadoctor.command import Command, instruction, sh
 from hadoctor.diagnosis.proxmox.nodes import PveNode, has_watchdog
 from hadoctor.engine.sed import sed
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.proxmox_ve import (
     INSTALL_LOCAL_CONF,
     LOCAL_CONF,
@@ -51,14 +52,8 @@ def with_ha_paused(steps: Steps, stopping: Sequence[PveNode], nodes: Sequence[Pv
 
 
 def ha_paused_on(steps: Steps, where: str, *, is_several: bool) -> Steps:
-    yield instruction("Pause HA, or its watchdog resets a node that has no quorum.", node=where)
-    yield sh("systemctl stop pve-ha-lrm")
-    if is_several:
-        yield instruction("", condition="When that has ended everywhere", node=where)
-    yield sh("systemctl stop pve-ha-crm")
-    yield from steps
-    yield instruction("resume HA", condition="When the quorum is back", node=where)
-    yield sh("systemctl start pve-ha-crm pve-ha-lrm")
+    pause = ha_pause(where, is_several=is_several)
+    yield from (pause.begin, *steps, pause.end)
 
 
 def start_or_restart(node: PveNode) -> Command:

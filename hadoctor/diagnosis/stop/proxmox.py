@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, commands_in, sh
 from hadoctor.diagnosis.proxmox import may_only_look_writable
 from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import listed
@@ -131,11 +132,10 @@ def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
         stops.append(StopCommand(sh("timeout {} sh -c {}", _MOVE_SECONDS, str(wait)), name))
     notes: tuple[str, ...] = ()
     if may_use_ha(status):
-        notes = ("stop the HA manager before corosync, or its watchdog resets the node",)
-        for unit in ("pve-ha-lrm", "pve-ha-crm"):
-            stops += (StopCommand(sh("systemctl stop {}", unit), name) for name in plan.nodes)
-        resume = sh("systemctl start pve-ha-crm pve-ha-lrm")
-        returns += (StopCommand(resume, name) for name in plan.nodes)
+        pause = ha_pause(listed(plan.nodes))
+        notes = (pause.warning,)
+        stops += _on_each(plan.nodes, pause.begin)
+        returns += _on_each(plan.nodes, pause.end)
     stops += (StopCommand(sh("systemctl stop corosync"), name) for name in plan.nodes)
     ends = [sh("{} disable -- {}", maintenance, name) for name in emptied]
     # A node that has just started cannot write /etc/pve yet.
@@ -148,3 +148,8 @@ def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
         retreat_commands=retreat,
         return_commands=(*returns, *retreat),
     )
+
+
+def _on_each(nodes: Sequence[str], steps: Instructions) -> list[StopCommand]:
+    """Returns the commands of some steps. Each runs on all these nodes before the next one."""
+    return [StopCommand(command, name) for command in commands_in(steps) for name in nodes]

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import joined
+from hadoctor.command import in_order, instruction, joined
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.outdated_key import nodes_with_old_key, reload_reads_key
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, may_use_ha_on
+from hadoctor.facts.node.proxmox_ve import may_use_ha_on
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
@@ -333,14 +334,17 @@ def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> It
     receivers = dict.fromkeys(copy.node for copy in transfers)
     for host in (host for name in receivers for host in hosts if host.name == name):
         text, action = _step_by_hand(*settled, host)
-        if isinstance(action, (Reload, WhileStopped)) and may_use_ha_on(host.facts):
-            text = f"before you begin, {PAUSE_HA}. Then {text}"
         writer = ShellWriter(
             settled[0].cluster._replace(local=host.name, peers=(), all_are_members=False)
         )
-        yield ManualStep(
-            host.name, text, joined(" && ", writer.commands([action] if action else []))
-        )
+        command = joined(" && ", writer.commands([action] if action else []))
+        if isinstance(action, (Reload, WhileStopped)) and may_use_ha_on(host.facts):
+            # By itself, the command would count as safe without the pause.
+            pause = ha_pause(condition="before you begin")
+            step = instruction(f"Then, on {host.name}, {text}", command)
+            yield ManualStep(host.name, in_order(pause.begin, step, pause.end))
+        else:
+            yield ManualStep(host.name, text, command)
 
 
 def _step_by_hand(observed: Observed, conf: Corosync, host: LiveHost) -> tuple[str, Action | None]:

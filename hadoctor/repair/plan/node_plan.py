@@ -11,11 +11,12 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.world import World
-from hadoctor.command import Command, instruction, sh, step_rows
+from hadoctor.command import Command, step_rows
 from hadoctor.engine import Report
 from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, may_use_ha_on
+from hadoctor.facts.node.dangerous_steps import ha_pause
+from hadoctor.facts.node.proxmox_ve import may_use_ha_on
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
@@ -174,17 +175,8 @@ def with_ha_paused(procedure: Procedure) -> Procedure:
     without quorum. The commands lose their `$` prompt, which would mark them as safe to paste."""
     if not any(map(_STOP_LINE.search, procedure.steps)):
         return procedure
-    lines = (
-        f"Before corosync stops, {PAUSE_HA}.",
-        *without_prompt(procedure.steps),
-        "When all nodes have quorum again, start pve-ha-crm and pve-ha-lrm on them.",
-        instruction(
-            "",
-            sh("ha-manager crm-command arm-ha"),
-            condition="If you have disarmed the HA manager instead",
-        ),
-    )
-    return procedure._replace(steps=lines)
+    pause = ha_pause(condition="Before corosync stops")
+    return procedure._replace(steps=(pause.begin, *without_prompt(procedure.steps), pause.end))
 
 
 KEYS = ("/etc/corosync/authkey", "/etc/pacemaker/authkey")

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import methodcaller
 
 from hadoctor.collect.inputs.withheld_parts import withhold
-from hadoctor.command import instruction, rewritten, sh
+from hadoctor.command import Command, instruction, rewritten, sh, step_rows
 from hadoctor.facts.node.config_drift import RUNNING_SOURCE
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
@@ -75,15 +76,6 @@ PROXMOX_STEPS_WITHOUT_QUORUM = {
     CorosyncAction.COPY: f"/etc/pve is read-only, so copy the new file to {LOCAL_CONF} on {{}}.",
     CorosyncAction.RELOAD: STEPS[CorosyncAction.RELOAD],
 }
-_PAUSE_HA = (
-    "Stop pve-ha-lrm on all nodes, and then pve-ha-crm."
-    " Otherwise the HA watchdog will reset the nodes."
-)
-_PAUSE_HA_WITHOUT_QUORUM = (
-    "If other nodes have quorum, stop pve-ha-lrm on all of those, and then pve-ha-crm."
-    " Otherwise the HA watchdog will reset them."
-)
-_RESUME_HA = "When all nodes have quorum, start pve-ha-crm and pve-ha-lrm on them."
 _SHARE_FILE = (
     f"When /etc/pve is writable again, copy the file to {PROXMOX_CONF}.new, and move that to"
     f" {PROXMOX_CONF}."
@@ -140,11 +132,20 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
     for number, (text, quorum) in enumerate(_steps(plan, for_markdown), 1):
-        yield f"{number}. {text}{_format_votes(quorum)}"
+        yield f"{number}. {_with_code_spans(text)}{_format_votes(quorum)}"
     if plan.steps:
         yield ""
     for note in plan.notes:
         yield from (f"Note: {_format_note(note, for_markdown)}", "")
+
+
+def _with_code_spans(step: str) -> str:
+    """Returns the rows of a step as one paragraph of Markdown."""
+    rows = (
+        prefix.lstrip() + (f"{code_span(text)}." if isinstance(text, Command) else text)
+        for prefix, text in step_rows(step)
+    )
+    return " ".join(rows)
 
 
 def document(plan: CorosyncPlan) -> dict[str, object]:
@@ -268,7 +269,7 @@ def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum |
         PROXMOX_STEPS_WITHOUT_QUORUM if is_read_only else PROXMOX_STEPS if plan.proxmox else STEPS
     )
     if plan.must_pause_ha:
-        yield _PAUSE_HA_WITHOUT_QUORUM if is_read_only else _PAUSE_HA, None
+        yield ha_pause().begin, None
     for step in plan.steps:
         nodes = _format_nodes(step.nodes, quote) or "all nodes"
         yield rewritten(texts[step.action], methodcaller("format", nodes)), step.quorum
@@ -279,7 +280,7 @@ def _steps(plan: CorosyncPlan, quote: Quote) -> Iterator[tuple[str, StepQuorum |
     if is_read_only and plan.steps:
         yield _SHARE_FILE, None
     if plan.must_pause_ha:
-        yield _RESUME_HA, None
+        yield ha_pause().end, None
 
 
 def _format_note(note: CorosyncNote, quote: Quote) -> str:

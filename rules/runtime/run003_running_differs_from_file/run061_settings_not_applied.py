@@ -44,12 +44,13 @@ totem {
 * the daemon, with a changed file and after a reload
 """
 
-from hadoctor.command import in_order, instruction, prefixed
+from hadoctor.command import in_order, instruction
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference, differences
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, PROXMOX_CONF, HaStatus, Proxmox, may_use_ha
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, HaStatus, Proxmox, may_use_ha
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.wording import evidence
@@ -187,5 +188,7 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
     step, condition = f"{distribute}, then {restart}", "if the file is right"
     if not proxmox.present:
         return instruction(f"{step} with", FIX_COMMAND, condition=condition)
-    pause = prefixed("before that, ", PAUSE_HA) if may_use_ha(ha_status) else ""
-    return in_order(instruction(step, condition=condition), pause)
+    if not may_use_ha(ha_status):
+        return instruction(step, condition=condition)
+    pause = ha_pause(condition=condition)
+    return in_order(pause.begin, f"Then {step}.", pause.end)

@@ -161,6 +161,7 @@ def test_the_ha_manager_is_paused_before_a_node_uses_its_new_key(also):
     (step,) = manual_steps([key_transfer(hosts[0], hosts[2])], hosts)
     assert "must be restarted" in step.text
     assert ("pve-ha-lrm" in step.text) is bool(also)
+    assert bool(step.command) is not bool(also), "a program would run it without the pause"
 
 
 @pytest.mark.parametrize(
