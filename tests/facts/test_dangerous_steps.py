@@ -9,14 +9,16 @@ import pytest
 from hadoctor.command import Instruction, commands_in, plain_lines
 from hadoctor.facts.logs.explanations import explain_kind
 from hadoctor.facts.node import dangerous_steps
-from hadoctor.facts.node.dangerous_steps import confirmation
+from hadoctor.facts.node.dangerous_steps import confirmation, ha_pause
 from hadoctor.scheduler.why import failed_fencing
 from hadoctor.scheduler.why.answer import Aim, Goal, GoalExplanation, Remedy
 from tests.diagnosis.history.constructed import told
 from tests.diagnosis.history.scenarios import LOST, decide, result
 from tests.test_architecture import FILES, PACKAGE, RULE_FILES, nodes_of, tree_of
 
-DANGEROUS = re.compile(r"stonith_admin (?:--confirm|-C)|stonith confirm")
+DANGEROUS = re.compile(
+    r"stonith_admin (?:--confirm|-C)|stonith confirm|disarm-ha|[sS]top pve-ha-(?:lrm|crm)"
+)
 
 
 def literals(path):
@@ -73,3 +75,15 @@ def test_why_does_not_mark_a_confirmation_as_safe_to_paste(monkeypatch):
     (remedy,) = failed_fencing.with_failed_fencing(before, Mock(), ["n1"]).remedies
     assert remedy.steps[0] == confirmation(["n1"]).steps[0]
     assert remedy.conditions
+
+
+@pytest.mark.parametrize("where", ["", "n1", "n1 and n2"])
+def test_ha_is_only_disarmed_for_the_whole_cluster(where):
+    pause = ha_pause(where, is_several=where != "n1")
+    begin, end = commands_in(pause.begin), commands_in(pause.end)
+    assert begin[:2] == ["systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm"]
+    assert end[0] == "systemctl start pve-ha-crm pve-ha-lrm"
+    assert begin[2:] == ([] if where else ["ha-manager crm-command disarm-ha freeze"])
+    assert end[1:] == ([] if where else ["ha-manager crm-command arm-ha"])
+    assert pause.warning.lower() in pause.begin.steps[0].text.lower()
+    assert not any(row.startswith("$") for row in plain_lines([pause.begin, pause.end]))

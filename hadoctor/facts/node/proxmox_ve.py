@@ -37,10 +37,6 @@ RESTORE_LOCAL_CONF = sh("cp {} {}", PROXMOX_CONF, LOCAL_CONF)
 SET_DATABASE_ASIDE = sh("mv --backup=numbered /var/lib/pve-cluster/config.db* /root/")
 """pmxcfs then creates an empty database, and gets the cluster's when it joins."""
 QDEVICE_SETUP = sh("pvecm qdevice setup ADDRESS")
-PAUSE_HA = (
-    "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"
-    " disarm-ha freeze' instead, and wait until it is disarmed): otherwise the HA watchdog resets nodes"
-)
 WHY_QDEVICE = (
     "the Proxmox VE HA manager has no fence device. With two_node: 1, both nodes will keep"
     " running after a split, and start each other's guests"

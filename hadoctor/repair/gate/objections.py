@@ -11,7 +11,6 @@ from hadoctor.collect.probe.world import is_absent
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.cluster_context import needs_corosync
 from hadoctor.repair.observe.file_source import file_version, find_source
@@ -217,7 +216,7 @@ def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[st
         if isinstance(manager, Unknown):
             yield f"cannot check the HA manager of Proxmox VE on {name}: {manager.why}"
         elif manager.is_in_use:
-            yield f"the HA manager of Proxmox VE is in use, so do this manually, and first {PAUSE_HA}"
+            yield "the HA manager of Proxmox VE is in use, so pause HA and do this manually"
 
 
 def proxmox_stop_objections(

@@ -16,6 +16,7 @@ from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import instruction, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.dangerous_steps import ha_pause
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
@@ -148,7 +149,9 @@ def _reload(context: EventContext) -> Iterator[Unmet]:
     access = context.access
     model = context.model
     (node,) = context.nodes
-    yield from _each(proxmox_objections(access, context.status), _FIND_CAUSE)
+    pause = ha_pause()
+    by_hand = (pause.begin, "Then make the change manually.", pause.end)
+    yield from _each(proxmox_objections(access, context.status), by_hand)
     if COROSYNC not in model.nodes[node].daemons:
         return
     members = sorted(model.partitions[node])
