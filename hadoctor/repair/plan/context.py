@@ -77,6 +77,7 @@ class Context(NamedTuple):
                 line for script in scripts for line in script.steps_with_standby or script.steps
             ),
             actions=tuple(action for script in scripts for action in script.actions),
+            has_manual_stop=any(script.has_manual_stop for script in scripts),
         )
 
     def exists(self, path: str) -> bool:

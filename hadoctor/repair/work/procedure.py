@@ -10,7 +10,7 @@ from typing import NamedTuple
 from hadoctor.command import Command, in_order, instruction, plain_lines, sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.repair.work import cib_patch
-from hadoctor.repair.work.actions import Action, Rollout
+from hadoctor.repair.work.actions import COROSYNC, Action, Rollout, WhileStopped, flatten
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import (
     NO_OP,
@@ -81,6 +81,14 @@ class Procedure(NamedTuple):
     """A state that it ends, and that somebody may have set on purpose."""
     edit_commands: tuple[str, ...] = ()
     """If it edits the CIB: the commands among `steps` that do so."""
+    has_manual_stop: bool = False
+    """Whether a step stops corosync that is not among `actions`; see `stopping_corosync`."""
+
+    @property
+    def stops_corosync(self) -> bool:
+        """Returns whether a person who follows the steps may stop corosync on a node."""
+        stops = (action for action in flatten(self.actions) if isinstance(action, WhileStopped))
+        return self.has_manual_stop or any(COROSYNC in stop.units for stop in stops)
 
     @property
     def lines(self) -> tuple[str, ...]:
@@ -147,6 +155,7 @@ class Script(NamedTuple):
     steps_with_standby: tuple[str, ...] = ()
     """The steps for the same restarts with a standby of each node; empty if there is no such variant."""
     actions: tuple[Action, ...] = ()
+    has_manual_stop: bool = False
 
     def after_human_check(self) -> Script:
         """Returns the script without the `$` that marks commands as safe to paste, as a human must check a
@@ -162,3 +171,11 @@ class Script(NamedTuple):
 
 
 ProcedurePart = str | Script
+
+
+def stopping_corosync(*steps: str) -> Script:
+    """Declares that these steps stop corosync, so that HA on Proxmox VE is paused for them.
+
+    This is for a stop that the gate cannot judge now, because the person decides whether, where or when it
+    happens. Any other stop is a `WhileStopped`."""
+    return Script(steps, None, has_manual_stop=True)

@@ -27,7 +27,7 @@ from hadoctor.repair.plan.planners.systemd import (
     unmask,
 )
 from hadoctor.repair.plan.script import while_stopped
-from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.procedure import Procedure, ProcedurePart, stopping_corosync
 from hadoctor.repair.work.remote_shell import on_each, remote
 from hadoctor.repair.work.step import (
     FINDS_TIME,
@@ -302,11 +302,11 @@ def _restart_line(daemon: TimeDaemon) -> str:
 
 def _step_clock_lines(
     kind: str, unit: str, stack: Stack | Unknown, cluster: ClusterContext
-) -> Iterator[str]:
+) -> Iterator[ProcedurePart]:
     step = ("chronyc", "makestep") if kind == "chrony" else ("systemctl", "restart", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
-        yield from while_stopped(cluster, step).steps
+        yield stopping_corosync(*while_stopped(cluster, step).steps)
     else:
         yield sh("{}", step)
 

@@ -69,7 +69,7 @@ from hadoctor.repair.work.actions import (
     Start,
     TextEdit,
 )
-from hadoctor.repair.work.procedure import ProcedurePart, Script
+from hadoctor.repair.work.procedure import ProcedurePart, Script, stopping_corosync
 from hadoctor.repair.work.remote_shell import fail_fast, fetch, on_all, on_each, scp_host
 from hadoctor.repair.work.step import FILE_ARG, check_command
 from hadoctor.source import Span
@@ -366,7 +366,11 @@ def _script(
     observed: Observed, wanted: Wanted, *checks: Action, start: tuple[str, ...] = ()
 ) -> Script:
     if observed.cluster.proxmox and wanted.edits:
-        return Script(tuple(_proxmox_lines(observed, wanted)), None)
+        lines = tuple(_proxmox_lines(observed, wanted))
+        if max(needs_of(observed.hosts, wanted.conf).values()) < Requires.ROLLING_RESTART:
+            return Script(lines, None)
+        restart = "For the change to take effect, restart corosync on all nodes."
+        return stopping_corosync(*lines, restart)
     needs = needs_of(observed.hosts, wanted.conf, Requires.RELOAD)
     membership, *actions = converge(
         observed, needs, installs(observed, wanted), start or observed.down
@@ -493,10 +497,11 @@ def _copy_parts(cluster: ClusterContext, release: Target) -> Iterator[ProcedureP
         yield f"If another node has a {CONF} without this error, copy it from there:"
         yield script(cluster, _peer_copy(cluster, release))
     else:
-        yield instruction(
+        step = instruction(
             "If this node belongs to a larger cluster, copy the file from another node and restart",
             sh("{} && systemctl stop corosync && {}", _fetch_line(release), cluster.start),
         )
+        yield stopping_corosync(step)
 
 
 def _peer_copy(cluster: ClusterContext, release: Target) -> Install:
@@ -560,8 +565,6 @@ def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
             _test_line(new, wanted.conf.target),
             sh("mv {} {}", new, PROXMOX_CONF),
         )
-    if max(needs_of(observed.hosts, wanted.conf).values()) >= Requires.ROLLING_RESTART:
-        yield "For the change to take effect, restart corosync on all nodes."
 
 
 def _warning_about_drift(

@@ -17,6 +17,7 @@ from hadoctor.phrase import either
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.healthy_peers import HealthyPeers
+from hadoctor.repair.work.procedure import stopping_corosync
 from hadoctor.repair.work.step import (
     NO_EVENT,
     Run,
@@ -51,21 +52,17 @@ def keep_hostname(
                 risk="cloud-init may overwrite it, unless /etc/cloud/cloud.cfg has preserve_hostname: true",
             )
             return
+    reboot = sh("hostnamectl set-hostname NAME && reboot    # this stops its guests")
+    restart = sh(
+        "systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {}", cluster.start
+    )
     yield context.procedure(
         "correct the hostname",
         "Proxmox VE finds the guests of a node by its name"
         if cluster.proxmox
         else "Pacemaker must be stopped first: it treats a new name as a new node",
         "Use this node's name in corosync.conf" + (f" ({either(names)}):" if names else ":"),
-        instruction("", sh("hostnamectl set-hostname NAME && reboot    # this stops its guests"))
-        if cluster.proxmox
-        else instruction(
-            "",
-            sh(
-                "systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {}",
-                cluster.start,
-            ),
-        ),
+        instruction("", reboot) if cluster.proxmox else stopping_corosync(instruction("", restart)),
     )
 
 

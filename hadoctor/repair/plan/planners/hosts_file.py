@@ -27,6 +27,7 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.healthy_peers import HealthyPeers, Peer
 from hadoctor.repair.work.actions import CONF
+from hadoctor.repair.work.procedure import stopping_corosync
 from hadoctor.repair.work.step import Repair, WriteFile
 from hadoctor.source import Source
 
@@ -90,7 +91,9 @@ def correct_hosts_file(
                 sh("ping -c 2 -- {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
-            f"Correct the wrong one: {HOSTS} on all nodes, or {cluster.conf_hint}, then restart corosync.",
+            stopping_corosync(
+                f"Correct the wrong one: {HOSTS} on all nodes, or {cluster.conf_hint}, then restart corosync."
+            ),
             cures=tuple(item for item in unsure if name in edit.node_names((item,))),
         )
     missing = tuple(item for item in unfixed if item not in unsure)

@@ -21,7 +21,7 @@ from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.actions import CONF
-from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.procedure import Procedure, ProcedurePart, stopping_corosync
 from hadoctor.repair.work.remote_shell import remote
 from hadoctor.thing import node
 
@@ -113,7 +113,9 @@ def is_search(procedure: Procedure) -> bool:
     return bool(procedure.cures) and all(cure.code in MISSING_CODES for cure in procedure.cures)
 
 
-def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
+def _compare_lines(
+    name: str, corosync: Corosync, cluster: ClusterContext
+) -> Iterator[ProcedurePart]:
     keys = [corosync.text("totem.keyfile") or AUTHKEY] if corosync.crypto.is_enabled else []
     if cluster.has_ssh:
         yield "Compare the files. These commands print nothing if they are the same:"
@@ -123,10 +125,14 @@ def _compare_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> It
     else:
         yield f"Compare the files. This must print the same here and on {name}:"
         yield sh("cksum -- {}", [CONF, *keys])
-    yield "If they differ, correct the wrong file and restart corosync only on that node."
+    yield stopping_corosync(
+        "If they differ, correct the wrong file and restart corosync only on that node."
+    )
 
 
-def _inspect_lines(name: str, corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
+def _inspect_lines(
+    name: str, corosync: Corosync, cluster: ClusterContext
+) -> Iterator[ProcedurePart]:
     if not cluster.has_ssh:
         yield instruction("run this there", FIX_COMMAND, condition=f"If {name} is powered on")
         yield from _compare_lines(name, corosync, cluster)

@@ -16,7 +16,7 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.script import run_local, script
 from hadoctor.repair.work.actions import CONF, Execute, Expect
-from hadoctor.repair.work.procedure import ProcedurePart, Script
+from hadoctor.repair.work.procedure import ProcedurePart, Script, stopping_corosync
 
 _CONSOLE_ONLY = "a mistake can cut your connection: work at the console"
 _CHECK_LINKS = sh("corosync-cfgtool -s    # all links must be connected")
@@ -48,7 +48,9 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
                 sh("ip -brief address"),
                 sh("grep -e ring._addr -e name: {}", CONF),
                 sh("getent hosts $(uname -n)"),
-                f"If the host is right, correct {cluster.conf_hint}, then restart corosync.",
+                stopping_corosync(
+                    f"If the host is right, correct {cluster.conf_hint}, then restart corosync."
+                ),
                 "If the file is right, set the address in the network configuration of this host.",
                 cures=(reported,),
             )
