@@ -404,7 +404,7 @@ def _start_procedure(
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
         sh("corosync-quorumtool -s"),
         cures=cures,
-    )._replace(actions=(Start((), tuple(names)),))
+    )._replace(actions=(Start((), tuple(names)),), has_manual_stop=why == _NOT_BY_SYSTEMD)
 
 
 _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
