@@ -4,7 +4,6 @@ for a human."""
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache, partial
 from importlib import import_module
@@ -167,13 +166,10 @@ def _arguments(planner: Planner, facts: Facts) -> dict[str, Any] | None:
     return None if missing - planner.optional else arguments
 
 
-_STOP_LINE = re.compile(r"\b(?:stop|restart) (?:pacemaker )?corosync(?![\w-])|corosync-cfgtool -H")
-
-
 def with_ha_paused(procedure: Procedure) -> Procedure:
     """Pauses the HA manager of Proxmox VE in a procedure that stops corosync, as its watchdog resets a node
     without quorum. The commands lose their `$` prompt, which would mark them as safe to paste."""
-    if not any(map(_STOP_LINE.search, procedure.steps)):
+    if not procedure.stops_corosync:
         return procedure
     pause = ha_pause(condition="Before corosync stops")
     return procedure._replace(steps=(pause.begin, *without_prompt(procedure.steps), pause.end))
