@@ -8,6 +8,7 @@ stays in the advice that states the condition."""
 from __future__ import annotations
 
 from collections.abc import Sequence
+from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
@@ -50,9 +51,7 @@ from hadoctor.thing import ThingKind
 
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
 """The unit whose log says why each condition has come about."""
-_AFTER_CORRECTION = "after the correction"
 _TO_SEE_STEPS = "to see the steps"
-_FOR_PLANNED_WORK = "if the standby is for planned work"
 _ASK_A_MEMBER = Cure(
     instruction(
         "run this on a member of its cluster",
@@ -68,6 +67,13 @@ _OUTPUTS_TO_PASTE = (
 )
 
 
+class Prerequisite(Enum):
+    """What must be true before a person runs the next command. The value is its text in the label."""
+
+    CORRECTION = "after the correction"
+    PLANNED_WORK = "if the standby is for planned work"
+
+
 class NextCommand(NamedTuple):
     command: str
     node: str = ""
@@ -76,14 +82,17 @@ class NextCommand(NamedTuple):
     """What it is for, if that is not to find or repair the cause."""
     is_repair: bool = False
     """Whether it is the run of `diagnose --fix` that follows a correction by hand."""
+    prerequisite: Prerequisite | None = None
 
     @property
     def has_condition(self) -> bool:
-        return self.purpose in (_AFTER_CORRECTION, _FOR_PLANNED_WORK)
+        return self.prerequisite is not None
 
     @property
     def label(self) -> str:
-        return ", ".join(filter(None, ("next", self.node and f"on {self.node}", self.purpose)))
+        place = self.node and f"on {self.node}"
+        when = self.prerequisite.value if self.prerequisite else ""
+        return ", ".join(filter(None, ("next", place, self.purpose, when)))
 
 
 def page_of(code: str) -> NextCommand:
@@ -105,7 +114,7 @@ def next_command(
         return None
     suspects = [cause.finding for cause in diagnosis.report.causes if cause.is_suspect]
     step = _leading_command(diagnosis, suspects, after_fix=after_fix, ssh_denied=ssh_denied)
-    if step and step.purpose == _AFTER_CORRECTION:
+    if step and step.prerequisite is Prerequisite.CORRECTION:
         # A program corrects nothing, so it would come back to this run.
         is_this_run = step.command == _diagnose_again(diagnosis)
         step = None if is_stuck or (is_this_run and not after_fix) else step
@@ -133,10 +142,10 @@ def step_for_a_person(
     has_more_to_offer = diagnosis.snapshots.is_local_only or diagnosis.is_repairable([root], ())
     if not (step and has_more_to_offer) and (cure := cure_with_steps(diagnosis.report.causes[0])):
         return cure
-    if step and step.purpose == _AFTER_CORRECTION:
+    if step and step.prerequisite is Prerequisite.CORRECTION:
         cure = cure_of(root, diagnosis, with_cleanup=not step.is_repair)
         if cure is None and is_corrected(root):
-            return step._replace(purpose="")
+            return step._replace(prerequisite=None)
         then = step.command if step.is_repair else ""
         if then and needs_no_cleanup(root):
             then = _diagnose_again(diagnosis)
@@ -200,11 +209,13 @@ def _leading_command(
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options)
-        return NextCommand(test if _is_live(diagnosis) else FENCE_TEST, purpose=_AFTER_CORRECTION)
+        return NextCommand(
+            test if _is_live(diagnosis) else FENCE_TEST, prerequisite=Prerequisite.CORRECTION
+        )
     is_down = causal_role(root).shows & Condition.COROSYNC_DOWN
     if is_down and _is_live(diagnosis) and _is_start_rejected(diagnosis):
         start = sh("hadoctor diagnose --fix {}", diagnosis.node_options)
-        return NextCommand(start, purpose=_AFTER_CORRECTION, is_repair=True)
+        return NextCommand(start, prerequisite=Prerequisite.CORRECTION, is_repair=True)
     if step := _with_all_nodes_named(diagnosis):
         return step
     if step := _step_for_faulty_resource(
@@ -301,11 +312,11 @@ def _step_for_faulty_resource(
     if has_offer and not after_fix:
         repair = sh("hadoctor diagnose --fix {}", options)
         needs_correction = not isinstance(root.finding.data, AwaitsRecovery)
-        purpose = _AFTER_CORRECTION if needs_correction else ""
-        return NextCommand(repair, purpose=purpose, is_repair=True)
+        prerequisite = Prerequisite.CORRECTION if needs_correction else None
+        return NextCommand(repair, prerequisite=prerequisite, is_repair=True)
     if not (options or ssh_denied) and causal_role(root).is_peer_symptom:
         options = ("--all",)
-    return NextCommand(sh("hadoctor diagnose {}", options), purpose=_AFTER_CORRECTION)
+    return NextCommand(sh("hadoctor diagnose {}", options), prerequisite=Prerequisite.CORRECTION)
 
 
 def _is_in_maintenance(diagnosis: Diagnosis) -> bool:
@@ -452,7 +463,7 @@ def _stop_question(nodes: Sequence[str], diagnosis: Diagnosis) -> NextCommand | 
     if stops := [f"--stop={node}" for node in nodes if node in members]:
         return NextCommand(
             sh("hadoctor plan {} {}", stops, diagnosis.node_options or ["--all"]),
-            purpose=_FOR_PLANNED_WORK,
+            prerequisite=Prerequisite.PLANNED_WORK,
         )
     return None
 
