@@ -31,6 +31,8 @@ class Instruction(NamedTuple):
     """A clause such as `if n2 is off`."""
     node: str = ""
     """Where to run the commands: the name of a node, or words such as `each node`."""
+    needs_ssh: bool = False
+    """Whether it only helps if hadoctor can log in to the other nodes."""
 
     @property
     def heading(self) -> str:
@@ -58,9 +60,11 @@ class Instructions(str):
     steps: tuple[Instruction | Choice, ...]
 
 
-def instruction(text: str, *commands: Command, condition: str = "", node: str = "") -> Instructions:
+def instruction(
+    text: str, *commands: Command, condition: str = "", node: str = "", needs_ssh: bool = False
+) -> Instructions:
     """Returns a single step, e.g. `instruction("start it", sh("systemctl start {}", unit), node=name)`."""
-    return from_steps([Instruction(text, commands, condition, node)])
+    return from_steps([Instruction(text, commands, condition, node, needs_ssh)])
 
 
 def in_order(*parts: str) -> Instructions:
@@ -99,7 +103,7 @@ def prefixed(words: str, text: str) -> Instructions:
     first, *others = _steps_of(text) or [Instruction("")]
     if isinstance(first, Choice) or not first.heading:
         return in_order(words.rstrip(" ,;:"), text)
-    return from_steps([Instruction(words + first.heading, first.commands), *others])
+    return from_steps([first._replace(text=words + first.heading, condition="", node=""), *others])
 
 
 def under_condition(condition: str, text: str) -> Instructions:
@@ -125,7 +129,8 @@ def rewritten(text: str, change: Callable[[str], str]) -> str:
         if isinstance(step, Choice):
             return Choice(tuple(in_order(rewritten(way, change)) for way in step.ways))
         commands = tuple(Command(change(command)) for command in step.commands)
-        return Instruction(change(step.text), commands, change(step.condition), change(step.node))
+        words, condition, node = map(change, (step.text, step.condition, step.node))
+        return step._replace(text=words, commands=commands, condition=condition, node=node)
 
     result = from_steps(list(map(changed, text.steps)))
     return result if result == line else line
@@ -207,6 +212,16 @@ def plain_lines(steps: Iterable[str]) -> tuple[str, ...]:
 def commands_in(text: str) -> list[Command]:
     """Returns the commands of some instructions. Plain text has none."""
     return [part for part in line_parts(_steps_of(text)) if isinstance(part, Command)]
+
+
+def without_ssh_steps(steps: Iterable[str]) -> tuple[str, ...]:
+    """Returns the steps of a procedure that remain for a user whose SSH has failed."""
+    return tuple(step for step in steps if not _needs_ssh(step))
+
+
+def _needs_ssh(text: str) -> bool:
+    parts = _steps_of(text)
+    return bool(parts) and all(isinstance(part, Instruction) and part.needs_ssh for part in parts)
 
 
 def from_steps(steps: Sequence[Instruction | Choice]) -> Instructions:

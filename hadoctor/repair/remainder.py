@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import in_order, instruction
+from hadoctor.command import in_order, instruction, without_ssh_steps
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import endangers_takeover
 from hadoctor.diagnosis.health import Operation, judge_operation
@@ -28,7 +28,6 @@ from hadoctor.repair.verify.new_starts import MonitorResult, latest_starts
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
-from hadoctor.repair.work.refusal import WITH_SSH
 from hadoctor.rule import When
 
 _AGAIN = (instruction("Then repair again here", FIX_COMMAND),)
@@ -198,11 +197,9 @@ def _is_offered(procedure: Procedure, offered: Collection[object]) -> bool:
 
 
 def _without_ssh(work: ManualWork) -> ManualWork:
-    procedure, count = work.procedure, len(WITH_SSH)
-    if procedure.steps[:count] != WITH_SSH:
-        return work
-    rest = procedure._replace(
-        steps=procedure.steps[count:], way_forward=procedure.way_forward[count:]
+    rest = work.procedure._replace(
+        steps=without_ssh_steps(work.procedure.steps),
+        way_forward=without_ssh_steps(work.procedure.way_forward),
     )
     return work._replace(procedure=rest)
 

@@ -8,7 +8,11 @@ from typing import NamedTuple
 from hadoctor.command import Command, instruction, sh
 from hadoctor.repair.work.step import Harm
 
-WITH_SSH = (instruction("With SSH, hadoctor can check this", sh("hadoctor diagnose --all --fix")),)
+WITH_SSH = (
+    instruction(
+        "With SSH, hadoctor can check this", sh("hadoctor diagnose --all --fix"), needs_ssh=True
+    ),
+)
 """Begins a way forward, and is left out for a user whose ssh has just failed."""
 
 

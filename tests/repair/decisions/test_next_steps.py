@@ -112,6 +112,8 @@ ABSENT = cause("RUN029", guided("switch it on"))
 HARD_ERROR = steps("RUN044", is_cleanup=True)
 FAILED_FIX = JobResult(OPEN, "id", Status.UNDONE, "it did not help")
 BY_SSH = (*WITH_SSH, "Compare them.")
+SSH_SECOND = ("Look first.", *BY_SSH)
+NEEDS_SSH_LATER = steps("RUN432", refused=True)._replace(steps=SSH_SECOND, way_forward=SSH_SECOND)
 NEEDS_SSH = steps("RUN432", refused=True)._replace(steps=BY_SSH, way_forward=BY_SSH)
 IN_CIB = Source(LIVE_CIB, b"<cib/>").span(0, 1)
 WRONG_NIC = cause("RES014", guided("remove nic"), about=tuple(resources("db")), at=IN_CIB)._replace(
@@ -153,6 +155,8 @@ def with_risk(job, **fields):
     "the way forward needs ssh": (ended(procedures=(NEEDS_SSH,)), (PORT,), "--all --fix Compare them."),
     "which has just failed":
         (ended(procedures=(NEEDS_SSH,), ssh_failed=True), (PORT,), "manually: Compare them."),
+    "ssh has failed, and is not the first step":
+        (ended(procedures=(NEEDS_SSH_LATER,), ssh_failed=True), (PORT,), "Look first. Compare them."),
     "an edit of the resource needs no retry": (ended(), (WRONG_NIC,), "remove nic then: diagnose"),
     "the fix is refused": (
         ended(procedures=(steps("RUN432", refused=True),)), (PORT,), "manually: Stop the copy on n2.",
