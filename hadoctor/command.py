@@ -55,7 +55,7 @@ class Instructions(str):
     """A sequence of steps. As a string it is their text on one line, which machine formats show.
 
     `instruction`, `in_order` and `one_of` create it. Any operation on strings, such as an f-string, gives
-    plain text, in which nothing counts as a command."""
+    plain text, in which nothing counts as a command. mypy rejects that, unless it is `mentioned`."""
 
     steps: tuple[Instruction | Choice, ...]
 
@@ -269,7 +269,14 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
 
 def joined(separator: str, commands: Iterable[Command]) -> Command:
     """Joins commands with a separator, e.g. `joined(" && ", commands)`."""
-    return Command(separator.join(commands))
+    return Command(separator.join(map(str, commands)))
+
+
+def mentioned(command: Command | Instructions) -> str:
+    """Returns a command as plain text, for a sentence that only refers to it, such as an error message.
+
+    It then gets neither a row nor sudo. So use `in_order` for a command that the reader should run next."""
+    return str(command)
 
 
 def as_word(command: Command) -> Command:

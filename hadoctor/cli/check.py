@@ -43,7 +43,7 @@ from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.settings import describe_origin, load_config_and_rules, say_setting
 from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.git_index import repository_root
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine import Report
 from hadoctor.engine.config import Config
@@ -351,7 +351,9 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
 def _say_how_to_use(baseline_path: str, options: Options, config: Config) -> None:
     """Prints what makes later runs read a new baseline, unless the settings already name it."""
     if options.no_config:
-        say(f"to use the baseline, add this option: {sh('--baseline {}', baseline_path)}")
+        say(
+            f"to use the baseline, add this option: {mentioned(sh('--baseline {}', baseline_path))}"
+        )
     elif not config.baseline or os.path.realpath(config.baseline) != os.path.realpath(
         baseline_path
     ):

@@ -23,7 +23,7 @@ from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import PCS, limit_exceeded_by, recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, in_order, mentioned, sh
 from hadoctor.diagnosis.finding_changes import (
     FindingChanges,
     Version,
@@ -147,9 +147,10 @@ class Predictor:
             if not request.only_standby or holds_for_standby(answer):
                 return Forecast(name, self.name, {"stop": answer})
             stop = sh("hadoctor plan {}", [f"--stop={node}" for node in answer.nodes])
-            say(f"this only checks the standby. Before you stop a node, run '{stop}'")
+            say(in_order("this only checks the standby. Before you stop a node, run", stop))
             # The command may have named its node through ssh, or not at all.
-            data = "".join(sh("crm node standby {}", node) + "\n" for node in answer.nodes).encode()
+            lines = (mentioned(sh("crm node standby {}", node)) for node in answer.nodes)
+            data = "".join(f"{line}\n" for line in lines).encode()
             inputs = list(subjects_in_text(COMMAND_NAME, data, self.targets))
         for entry in self.rules.unloadable_site_rules:
             say(f"{entry.path}: {entry.error}")

@@ -32,7 +32,7 @@ def as_typed(command: str) -> Command:
     has_same_parts = unquoted.count(" && ") == code.count(" && ")
     if has_same_parts and not any(map(_SHELL_SYNTAX.search, unquoted.split(" && "))):
         return Command(f"sudo {code.replace(' && ', ' && sudo ')}{mark}{comment}")
-    return Command(sh("sudo sh -c {}", str(code)) + mark + comment)
+    return Command(str(sh("sudo sh -c {}", str(code))) + mark + comment)
 
 
 def without_sudo() -> dict[str, Any]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.engine.config import NAMED_BY_OPTION, Config, node_settings_path
 from hadoctor.util.formats import TRUSTED
 from hadoctor.util.permissions import why_open_to_others
@@ -51,7 +51,7 @@ def why_untrusted(config: Config) -> str:
         return why
     if _trust_entry(config.path) in _trusted_entries():
         return ""
-    return f"they are code; if they are yours, run: {sh('hadoctor rule trust -- {}', config.path)}"
+    return f"they are code; if they are yours, run: {mentioned(sh('hadoctor rule trust -- {}', config.path))}"
 
 
 def why_services_untrusted(config: Config) -> str:

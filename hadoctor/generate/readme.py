@@ -6,7 +6,7 @@ import re
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.generate.choices import Choice
@@ -163,7 +163,7 @@ def _check_step(cluster: Description) -> Iterator[str]:
 def _stop_step() -> Iterator[str]:
     yield "Stop any cluster that runs on the nodes. Debian and Ubuntu start a sample cluster when they"
     yield "install corosync. If yours has resources that must keep running, first run"
-    yield f"`{NATIVE_TOOLS.set_property(MAINTENANCE, 'true')}`."
+    yield f"`{mentioned(NATIVE_TOOLS.set_property(MAINTENANCE, 'true'))}`."
     yield from _commands(_EVERY_NODE, "systemctl stop pacemaker corosync")
 
 
@@ -239,7 +239,7 @@ def _resources_step(cluster: Description) -> Iterator[str]:
     yield from _wrap(f"Check: crm_mon shows {healthy}, and no failed actions.")
     for floating in cluster.all_floating_ips:
         show = sh("ip address show to {}", str(floating.address))
-        yield f"`{show}` prints a line on the node that has {floating.name}."
+        yield f"`{mentioned(show)}` prints a line on the node that has {floating.name}."
 
 
 def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[str]:
@@ -251,8 +251,8 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[
         yield "To have it log in to the database as a client does, follow the comments in services.toml."
     if cluster.workload:
         yield from _wrap(cluster.workload.takeover_advice)
-        yield f"`{NATIVE_TOOLS.standby('NODE')}` moves everything off a node,"
-        yield f"`{NATIVE_TOOLS.online('NODE')}` brings it back online."
+        yield f"`{mentioned(NATIVE_TOOLS.standby('NODE'))}` moves everything off a node,"
+        yield f"`{mentioned(NATIVE_TOOLS.online('NODE'))}` brings it back online."
     elif cluster.floating_ips:
         yield "The drill puts a node on standby, measures the outage, and brings it back online."
         ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""

@@ -116,7 +116,7 @@ def transfer_changes(transfer: Transfer) -> list[str]:
 
 def _command(text: str) -> list[Piece]:
     """Returns the line for a command. It is never wrapped, so that it can be copied."""
-    return [("plain", f"     $ {as_typed(printable(text))}")]
+    return [("plain", "     $ "), ("plain", as_typed(printable(text)))]
 
 
 def distribution_object(proposal: Proposal) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.command import sh
+from hadoctor.command import commands_in, in_order, sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.repair.next_steps import NextStep
@@ -114,7 +114,8 @@ def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
     if outcome.bring_back:
         yield NextStep("to restore the service", commands=(" && ".join(outcome.bring_back),))
     elif outcome.stuck:
-        yield NextStep(advice=f"make sure that {outcome.node} is no longer in standby")
+        advice = f"make sure that {outcome.node} is no longer in standby"
+        yield NextStep(advice=in_order(advice, *commands_in(outcome.stuck)))
     elif outcome.problems:
         yield NextStep(advice="correct each problem above; then run the drill again")
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
-from hadoctor.command import instruction, sh
+from hadoctor.command import instruction, mentioned, sh
 from hadoctor.engine import Baselined
 from hadoctor.facts.subject import SETUP
 from hadoctor.finding import Applicability, Severity
@@ -360,7 +360,8 @@ def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
     path, gone = printable(baseline.path), baseline.gone
     yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
     if gone:
-        yield f"{plural(len(gone), 'known finding')} gone; update with {sh('--write-baseline {}', path)}"
+        option = mentioned(sh("--write-baseline {}", path))
+        yield f"{plural(len(gone), 'known finding')} gone; update with {option}"
     for file, code, message in gone if verbose else gone[:MAX_GONE_FINDINGS]:
         yield printable(f"  {file}: {code} {message}")
     if len(gone) > MAX_GONE_FINDINGS and not verbose:

@@ -39,6 +39,7 @@ property stonith-enabled=true
 crm_resource(8): --move, --ban, --clear, --lifetime
 """
 
+from hadoctor.command import mentioned
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -73,7 +74,9 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
             f"leftover move constraint '{location.id}' {_describe_effect(location)}"
             + (" until its end date" if expires else ""),
             location.span,
-            why="" if expires else f"the constraint applies until someone runs '{command}'",
+            why=""
+            if expires
+            else f"the constraint applies until someone runs '{mentioned(command)}'",
             severity=Severity.INFO if expires else None,
             fix=None if expires else fix(f"remove {location.id}", remove(location.element)),
             intents=(Intent(location.id, f"'{location.id}' in place"),),

@@ -186,6 +186,14 @@ def test_a_temporary_standby_or_maintenance_is_drift(drift, name, value, count):
     assert [command in entry["message"] for entry in result["differences"]] == [True] * count
 
 
+def test_the_command_for_a_temporary_standby_has_its_own_row(cli):
+    start = '<instance_attributes id="status-1">'
+    edit_text("n1", "cib.xml", start, f'{start}<nvpair id="t" name="standby" value="on"/>')
+    out = cli("plan git --against facts --fail-on change").out
+    rows = [row.strip() for row in out.splitlines()]
+    assert "hadoctor diagnose --all --fix --select RUN014" in rows
+
+
 def test_a_cluster_matches_its_files(drift):
     code, result = drift()
     assert (code, result["differences"], result["not_compared"]) == (0, [], [])

@@ -33,7 +33,8 @@ def is_safe(value):
     """A constant, or a command."""
     text = ast.unparse(value)
     return (
-        re.fullmatch(r"[A-Z_]+|cluster\.start|(?:sh|on_each|remote|joined)\(.*", text) is not None
+        re.fullmatch(r"[A-Z_]+|cluster\.start|(?:sh|on_each|remote|joined|mentioned)\(.*", text)
+        is not None
     )
 
 

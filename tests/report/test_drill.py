@@ -2,6 +2,7 @@
 
 from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.collect.probe.outage.pollers import Silence
+from hadoctor.command import commands_in, in_order, sh
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.report.drill import drill_ending
@@ -71,3 +72,9 @@ def test_the_ending_speaks_of_the_services_and_then_of_what_to_do(fields, ending
     outcome = DrillOutcome("n1", PHASE, PHASE)._replace(**fields)
     lines = ["".join(text for _, text in line) for line in ending_lines(drill_ending(outcome))]
     assert lines[-len(ending) :] == ending
+
+
+def test_the_command_that_ends_a_remaining_standby_is_the_last_step():
+    stuck = in_order("it has failed. To end the drill manually, run", sh("crm_attribute --delete"))
+    (step,) = drill_ending(DrillOutcome("n1", PHASE, None, stuck=stuck)).steps
+    assert commands_in(step.advice) == ["crm_attribute --delete"]

@@ -10,7 +10,7 @@ from hadoctor.collect.inputs.unsupported import NOT_RECOGNISED
 from hadoctor.collect.pasted.config import PastedConfig
 from hadoctor.collect.pasted.paste import configs_by_notation, other_versions, read_paste
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -44,7 +44,7 @@ def config_to_check(
         )
     )
     advice = sh("hadoctor diagnose {}", f"./{argument}" if argument.startswith("--") else argument)
-    note = f"{path}: not checked: {unchecked}; run: {advice}" if unchecked else ""
+    note = f"{path}: not checked: {unchecked}; run: {mentioned(advice)}" if unchecked else ""
     configs = [
         config
         for notation, config in configs_by_notation(paste.parts).items()
@@ -73,7 +73,7 @@ def config_to_check(
         dropped = (*first.dropped, *other_versions(paste.parts))
         return MixedInput(first._replace(parts=tuple(rest), dropped=dropped), note)
     if unchecked and (isinstance(parsed, Subject) or parsed.error == NOT_RECOGNISED):
-        return MixedInput(Input(path, "unknown", f"{unchecked}; run: {advice}"))
+        return MixedInput(Input(path, "unknown", f"{unchecked}; run: {mentioned(advice)}"))
     return MixedInput(parsed)
 
 

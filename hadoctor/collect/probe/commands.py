@@ -11,7 +11,7 @@ from hadoctor.collect.probe.world import (
     PlainOutput,
     World,
 )
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts import Missing, Unknown
 
 BUSY_MESSAGES = ("TRY_AGAIN", "error 6", "timed out")
@@ -48,7 +48,9 @@ def command_failure(world: World, command: tuple[str, ...], why: str) -> Unknown
     The daemons reject other users with many different messages, which rarely mention permissions. So
     without root, any unrecognised failure counts as a lack of permission."""
     remark = "" if world.root else " (hadoctor did not run as root)"
-    failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _failure_kind(why, root=world.root))
+    failure = Unknown(
+        f"{mentioned(sh('{}', command))}: {why}{remark}", _failure_kind(why, root=world.root)
+    )
     return note_failure(world, failure)
 
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.generate.cib_specs import PrimitiveSpec, monitor, role_monitors, timeouts
 from hadoctor.generate.description import DISTRIBUTIONS, Description, Workload
 from hadoctor.generate.floating_ips import address_resources
@@ -78,7 +78,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         ports=((port, port),),
         preparations=tuple(_postgresql_preparations(resource, port, filesystem, parameters)),
         healthy_status="drbd promoted on one node, drbd-group started on the same node",
-        takeover_advice=f"Before each test, wait until `{sh('drbdadm status {}', resource)}`"
+        takeover_advice=f"Before each test, wait until `{mentioned(sh('drbdadm status {}', resource))}`"
         " shows both disks UpToDate.",
     )
 
@@ -132,7 +132,7 @@ def _postgresql_preparations(
 ) -> Iterator[str]:
     yield (
         f"On both nodes, set up the DRBD resource {resource} with protocol C, port {port} and a section"
-        f" `volume 0`. Check: `{sh('drbdadm status {}', resource)}` shows both disks UpToDate, and"
+        f" `volume 0`. Check: `{mentioned(sh('drbdadm status {}', resource))}` shows both disks UpToDate, and"
         f" {filesystem['device']} exists."
     )
     yield (

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Unknown
 from hadoctor.phrase import listed
 from hadoctor.repair.apply.sessions import Sessions
@@ -33,12 +33,15 @@ class SavedCib(NamedTuple):
             text = f"the CIB of {self.node} cannot be compared with {self.path}"
             yield LiveLoss(LossKind.UNCHECKED, self.node, text)
         elif gone := sorted(self.resources - resource_ids(cib)):
-            command = f"{RESTORE} {sh('{}', self.path)}"
+            command = sh("{} {}", RESTORE.split(), self.path)
+            if self.path == LOST_CIB:
+                # The loss is reported for as long as this copy exists.
+                command = sh("{} && rm {}", command, LOST_CIB)
             text = (
                 f"{listed(gone)} vanished from the configuration when the nodes joined; unless that"
-                f" is intended, restore it on {self.node}: {command}"
+                f" is intended, restore it on {self.node}"
             )
-            yield LiveLoss(LossKind.CONFIGURATION, self.node, text, command)
+            yield LiveLoss(LossKind.CONFIGURATION, self.node, in_order(text, command), command)
 
 
 def save_cibs(sessions: Sessions, status: ClusterStatus) -> SavedCib | None:
@@ -59,6 +62,4 @@ def losses_after_waiting(access: NodeAccess) -> Iterable[str]:
     for name in access.routes:
         if (cib := parse_cib(access.world(name).read(LOST_CIB))) is not None:
             saved = SavedCib(name, LOST_CIB, resource_ids(cib))
-            for loss in saved.losses(access, poll(access, [name])):
-                is_lost = loss.kind is LossKind.CONFIGURATION
-                yield f"{loss.text} && rm {LOST_CIB}" if is_lost else loss.text
+            yield from (loss.text for loss in saved.losses(access, poll(access, [name])))

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from typing import Any
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts.node.instances import stopped_resources
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
@@ -245,7 +245,7 @@ def _leftovers(run: RolloutRun) -> Iterator[str]:
         if number in run.forward.begun and isinstance(action, Start):
             yield f"what was started on {listed(action.nodes)} keeps running"
         elif number in run.forward.begun and isinstance(action, Execute) and not action.undo:
-            yield f"this cannot be undone: {sh('{}', action.do)}"
+            yield f"this cannot be undone: {mentioned(sh('{}', action.do))}"
 
 
 def _held_effects(run: RolloutRun) -> Iterator[str]:
@@ -445,7 +445,7 @@ class TaskRunner:
         elif isinstance(action, Execute):
             command = action.undo if self.is_undoing else action.do
             self._pass_gate(task)
-            self._begin(task, f"running {sh('{}', command)} on {listed(action.nodes)}")
+            self._begin(task, f"running {mentioned(sh('{}', command))} on {listed(action.nodes)}")
             for node in action.nodes:
                 self._execute(node, command, () if self.is_undoing else action.undo)
 

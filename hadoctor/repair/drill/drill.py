@@ -27,7 +27,7 @@ from hadoctor.collect.probe.log.failed_actions import with_failure_logs
 from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.command import Command, joined, sh
+from hadoctor.command import Command, in_order, joined, mentioned, sh
 from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -162,7 +162,9 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
         return (*refusals, *outages)[0]
     if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
         removal = plan.end_of_standby
-        return f"'{plan.node}' already has a transient attribute 'standby'; to remove it: {removal}"
+        return in_order(
+            f"'{plan.node}' already has a transient attribute 'standby'", "to remove it", removal
+        )
     if current.answer.handover != plan.handover:
         return "the prediction has changed since the preview"
     return _InitialState(polled.cluster._replace(resources=current.before.resources), cib)
@@ -555,14 +557,15 @@ class _Drill:
             result = self.session.undo(result.entry)
         if result.status is Status.LOST and self.world.route:
             node = self.plan.runs_on
-            return (
+            return in_order(
                 f"{node} is out of reach ({result.why}), and will end the drill on its own. If it"
-                f" does not, run: {by_hand}"
+                " does not, run",
+                by_hand,
             )
         return (
             ""
             if result.status is Status.UNDONE
-            else f"{result.why}. To end the drill manually, run: {by_hand}"
+            else in_order(f"{result.why}. To end the drill manually, run", by_hand)
         )
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:
@@ -657,4 +660,4 @@ class _Drill:
         if cib_xml.was_edited(self.before.cib, cib, agent_attributes(self.plan.pacemaker)):
             yield "somebody changed the configuration during the test"
         if cib_xml.STANDBY in cib_xml.attributes(cib, self.plan.node):
-            yield f"'{self.plan.node}' still has the attribute: {self.plan.end_of_standby}"
+            yield f"'{self.plan.node}' still has the attribute: {mentioned(self.plan.end_of_standby)}"

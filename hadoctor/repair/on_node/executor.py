@@ -15,7 +15,7 @@ from typing import Any
 
 from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.probe.world import KEPT_VARIABLES, CommandResult
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts import Unknown
 from hadoctor.repair.on_node import disk
 from hadoctor.repair.on_node.commit import Committer
@@ -93,7 +93,7 @@ class Executor:
 
     def _prepare_run(self, step: Run, number: int) -> Record:
         if step.done_query and self._succeeds(step.done_query):
-            raise RefusedError(f"{sh('{}', step.do)}: already in effect")
+            raise RefusedError(f"{mentioned(sh('{}', step.do))}: already in effect")
         files = [
             FileRecord(path, self._back_up(path, f"{number}.{n}"), None)
             for n, path in enumerate(step.written_files)
@@ -297,7 +297,7 @@ class Executor:
             lines = (result.err.strip() or result.out.strip()).splitlines()
             # The last line of systemctl only says where to read more.
             why = lines[0 if command[0] == "systemctl" else -1] if lines else "no error message"
-            raise RefusedError(f"{sh('{}', command)}: exit code {result.code}: {why}")
+            raise RefusedError(f"{mentioned(sh('{}', command))}: exit code {result.code}: {why}")
 
     def _run(self, command: Argv, limit: float) -> CommandResult | Unknown:
         # Corosync 2 takes the path of its file only from a variable.

@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.repair.on_node.records import FileRecord, FolderRecord, Record, RunRecord
 from hadoctor.repair.on_node.waiting import WAIT
 from hadoctor.repair.work.step import Argv, Repair, Run
@@ -56,7 +56,7 @@ def _lasting_effect(record: Record, repair_paths: set[str]) -> str:
     ):
         # A command that has failed may have had an effect all the same.
         verb = "stays" if record.succeeded else "may stay"
-        return f"{sh('{}', record.do)} {verb} in effect"
+        return f"{mentioned(sh('{}', record.do))} {verb} in effect"
     if isinstance(record, FolderRecord) and os.path.isdir(record.folder):
         inside = {os.path.join(record.folder, name) for name in os.listdir(record.folder)}
         return "" if inside <= repair_paths else f"{record.folder} is in use"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.engine.registry import rule_of, split_codes
 from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
@@ -125,7 +125,7 @@ class StopConsent:
         if self._confirmed_by_option:
             return ""
         if yes:
-            return f"it stops all nodes, which needs {sh('--stop-cluster {}', name)}"
+            return f"it stops all nodes, which needs {mentioned(sh('--stop-cluster {}', name))}"
         return (
             ""
             if operator.ask_cluster_name(name) in self._names

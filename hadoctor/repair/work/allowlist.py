@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.command import is_host, sh
+from hadoctor.command import is_host, mentioned, sh
 from hadoctor.repair.work.actions import (
     TEXT_FILES,
     UNITS,
@@ -102,11 +102,11 @@ def _check_action(action: Action) -> Iterator[str]:
         if not re.fullmatch(_PROPERTY, action.name) or not is_safe_value(action.value):
             yield f"hadoctor does not set {action.name!a:.80} to {action.value!a:.80}"
     elif isinstance(action, Expect) and not _matches_any(_QUERIES, action.command):
-        yield f"hadoctor does not run {sh('{}', action.command)!a:.200}"
+        yield f"hadoctor does not run {mentioned(sh('{}', action.command))!a:.200}"
     elif isinstance(action, Execute):
         for command in (action.do, *filter(None, [action.undo])):
             if command_events(command) is None:
-                yield f"hadoctor does not run {sh('{}', command)!a:.200}"
+                yield f"hadoctor does not run {mentioned(sh('{}', command))!a:.200}"
 
 
 def _check_install(action: Install) -> Iterator[str]:
@@ -116,7 +116,7 @@ def _check_install(action: Install) -> Iterator[str]:
     ):
         yield f"hadoctor does not write {action.path!a:.200}"
     if action.check not in _CHECKS:
-        yield f"hadoctor does not run {sh('{}', action.check)!a:.200}"
+        yield f"hadoctor does not run {mentioned(sh('{}', action.check))!a:.200}"
     if isinstance(content, TextEdit) and any(
         Masks(()).text(data) != data for data in content if data
     ):

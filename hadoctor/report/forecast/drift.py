@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from hadoctor.command import prefixed, rewritten
 from hadoctor.model.reload import CorosyncChange
 from hadoctor.phrase import listed
 from hadoctor.report.forecast import location_object
@@ -58,7 +59,7 @@ def _rows(differences: Iterable[DriftDifference], quote: Quote) -> list[_Row]:
             text = describe_difference(edit, where, quote)
             rows.append(_Row(layer, nodes, text, original_span(edit.at) if edit.new else None))
         else:
-            rows.append(_Row(layer, nodes, quote(edit.text), edit.at))
+            rows.append(_Row(layer, nodes, rewritten(edit.text, quote), edit.at))
     return rows
 
 
@@ -81,7 +82,11 @@ def _sentences(drift: Drift, quote: Quote) -> Iterator[str]:
     yield from (row.text for row in _rows(edits, quote))
     everywhere = Layer.CIB, tuple(_compared(drift).get(Layer.CIB, ()))
     for layer, nodes, text, _ in _rows(notes, quote):
-        yield text if (layer, nodes) == everywhere else f"{_title(layer, nodes, quote)}: {text}"
+        yield (
+            text
+            if (layer, nodes) == everywhere
+            else prefixed(f"{_title(layer, nodes, quote)}: ", text)
+        )
 
 
 def _compared(drift: Drift) -> dict[Layer, list[str]]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.command import Command, instruction, sh
+from hadoctor.command import Command, instruction, mentioned, sh
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.facts.node.plugs import PlugState
@@ -23,7 +23,7 @@ _RETURN_CONDITION = instruction(
     FIX_COMMAND,
     condition="if the network, a firewall, corosync's files or the stopped node's CIB have changed",
 )
-_RETURN_TITLE = f"after the work ({_RETURN_CONDITION}):"
+_RETURN_TITLE = f"after the work ({mentioned(_RETURN_CONDITION)}):"
 _ACTIONS = {
     "move": ("move", "{} to {}"),
     "promote": ("promote", "{} on {}"),

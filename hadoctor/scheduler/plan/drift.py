@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.notations import PCS_CONFIG
 from hadoctor.collect.probe.xml_output import parse_xml_output
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.config_drift import running_configuration
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -287,10 +287,8 @@ def _temporary_modes(file: PacemakerFile) -> Iterator[PredictionNote]:
             if name in ("standby", "maintenance") and boolean(pair.get("value") or ""):
                 # The plain command would skip the repair's prediction and safety checks.
                 command = sh("hadoctor diagnose --all --fix --select RUN014")
-                yield PredictionNote(
-                    f"'{node}' is in temporary {name}. Once no configured {name} applies to it,"
-                    f" run this on a node: {command}"
-                )
+                text = f"'{node}' is in temporary {name}. Once no configured {name} applies to it,"
+                yield PredictionNote(in_order(f"{text} run this on a node", command))
 
 
 def _is_whole(wanted: ConfigurationText, actual: ConfigurationText, mode: LoadMode | None) -> bool:

@@ -32,7 +32,7 @@ Never.
 * Pacemaker Explained: multiple-active
 """
 
-from hadoctor.command import in_order, instruction, sh
+from hadoctor.command import in_order, instruction, mentioned, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -59,7 +59,7 @@ def resource_active_twice(cluster: ClusterState) -> Findings:
         kind, _, script = trouble.instances.first.agent.partition(":")
         if kind == "lsb":
             status = sh("{} status", f"/etc/init.d/{script}")
-            why += f"; or its init script is not LSB-compliant: {status} must exit with 3 where it is stopped"
+            why += f"; or its init script is not LSB-compliant: {mentioned(status)} must exit with 3 where it is stopped"
         finding = trouble_finding(
             trouble,
             f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at"

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.command import commands_in
 from hadoctor.repair.on_node import saved_cibs
 from hadoctor.repair.verify.verification import Baseline
 from hadoctor.repair.work.actions import Rollout
@@ -73,6 +74,7 @@ def test_a_vanished_resource_is_reported_with_its_copy(join):
     assert loss.startswith("spare vanished")
     copy = Path(loss.partition(f"{saved_cibs.RESTORE} ")[2])
     assert '<primitive id="spare"' in copy.read_text()
+    assert commands_in(loss) == [f"{saved_cibs.RESTORE} {copy}"]
     assert copy.stat().st_mode & 0o777 == 0o600
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from xml.etree.ElementTree import Element, SubElement
 
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import (
@@ -144,5 +144,5 @@ class UnavailableTicket(Obstacle):
         if not self.granted:
             commands.append(sh("crm_ticket --ticket {} --grant --force", self.ticket))
             booth = sh("booth grant -- {}", self.ticket)
-            text = f"grant the ticket, but only if no other site has it (with booth: {booth})"
+            text = f"grant the ticket, but only if no other site has it (with booth: {mentioned(booth)})"
         yield self._lifting_option(text, *commands)

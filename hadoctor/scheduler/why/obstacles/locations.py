@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import Instruction
+from hadoctor.command import Instruction, mentioned
 from hadoctor.facts.node.replication import DRBD_FENCE_PREFIX, VALID_FENCE
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
@@ -77,9 +77,8 @@ def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
         draft.add_location(moved.id, goal.node, "INFINITY", PROMOTED if promoted else "")
 
     if not moved.clone:
-        text = (
-            f"move it, and remove the constraint later with: {cluster.shell.clear_move(moved.id)}"
-        )
+        clear = mentioned(cluster.shell.clear_move(moved.id))
+        text = f"move it, and remove the constraint later with: {clear}"
         return [RemedyOption(Instruction(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
     command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
     return [RemedyOption(Instruction(f"make '{moved.id}' prefer {goal.node}", (command,)), edit)]

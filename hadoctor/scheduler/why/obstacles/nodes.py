@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import Instruction, in_order, sh
+from hadoctor.command import Instruction, in_order, mentioned, sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
@@ -173,13 +173,13 @@ class AbsentNode(_UnavailableNode):
         diagnose = sh("hadoctor diagnose --on {}", self.node)
         if self.state.unclean or self.state.pending or self.state.online:
             yield self._lifting_option(
-                f"find out why with '{diagnose}', and let {self.node} rejoin{self._ping_condition}"
+                f"find out why with '{mentioned(diagnose)}', and let {self.node} rejoin{self._ping_condition}"
             )
         else:
             # In the CIB, a node that was fenced and cannot join looks like one that is stopped.
             text = (
                 f"start the cluster on {self.node}{self._ping_condition}"
-                f" (if corosync is already running there, run '{diagnose}' instead)"
+                f" (if corosync is already running there, run '{mentioned(diagnose)}' instead)"
             )
             yield self._lifting_option(text, sh("hadoctor diagnose --fix --on {}", self.node))
 
