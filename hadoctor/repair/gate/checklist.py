@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hadoctor.command import instruction, sh
+from hadoctor.command import instruction, mentioned, sh
 from hadoctor.repair.gate.preconditions import PRECONDITIONS, EventContext
 from hadoctor.repair.gate.prediction import Concern, Join, Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
@@ -81,7 +81,10 @@ class Checklist:
 
     def unknown(self, command: Argv) -> None:
         self._found.append(
-            Unmet(f"it is not known what this does to the cluster: {sh('{}', command)}", _BY_HAND)
+            Unmet(
+                f"it is not known what this does to the cluster: {mentioned(sh('{}', command))}",
+                _BY_HAND,
+            )
         )
 
     def added_to(self, prediction: Prediction) -> Prediction:

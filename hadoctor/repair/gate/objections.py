@@ -8,7 +8,7 @@ from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.files.proxmox import ha_status, is_installed
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.collect.probe.world import is_absent
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.phrase import listed
@@ -55,7 +55,7 @@ def unmet_conditions(
                 if isinstance(result, Unknown):
                     yield f"{name}: {result.why}"
                 elif action.text not in result.out:
-                    yield f"{name}: {sh('{}', action.command)} does not show '{action.text}'"
+                    yield f"{name}: {mentioned(sh('{}', action.command))} does not show '{action.text}'"
     first_installs: dict[tuple[tuple[str, ...], str], Install] = {}
     for task in all_tasks(tasks):
         if isinstance(task.action, Install):

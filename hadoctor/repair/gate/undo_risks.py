@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.probe.files.permissions import SHARED_MEMORY
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.model.firewall import service_traffic
@@ -115,7 +115,7 @@ def _port_risks(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
 def _user_risks(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Risk]:
     """Yields what a change means for the resources that cannot work with it."""
     standby = sh("{}", standby_command(node.name))
-    advice = f"to avoid that, first move the resources away ({standby})"
+    advice = f"to avoid that, first move the resources away ({mentioned(standby)})"
     names = [user.id for user in users]
     running = [user.id for user in users if node.name in user.nodes]
     if node.cluster is None:
@@ -131,7 +131,7 @@ def _user_risks(node: _Node, change: str, users: Sequence[Instances]) -> Iterato
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
         effect = f"{node.name} cannot take over {quoted(names)}{end}"
-        yield Risk(f"{change}: {effect}. To avoid that, keep it in standby ({standby})")
+        yield Risk(f"{change}: {effect}. To avoid that, keep it in standby ({mentioned(standby)})")
 
 
 def _command_risks(node: _Node, command: Argv, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
