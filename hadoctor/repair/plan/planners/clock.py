@@ -249,7 +249,7 @@ def correct_clock(
         return
     daemon = clock.running[0]
     kind = daemon.kind
-    lines = [
+    lines: list[ProcedurePart] = [
         f"Set time sources that this node can reach in {_config_path(context.world, kind)}. Then:"
     ]
     lines += [_restart_line(daemon)]
