@@ -150,8 +150,8 @@ def _reload(context: EventContext) -> Iterator[Unmet]:
     model = context.model
     (node,) = context.nodes
     pause = ha_pause()
-    by_hand = (pause.begin, "Then make the change manually.", pause.end)
-    yield from _each(proxmox_objections(access, context.status), by_hand)
+    with_pause = (pause.begin, "Then make the change manually.", pause.end)
+    yield from _each(proxmox_objections(access, context.status), with_pause)
     if COROSYNC not in model.nodes[node].daemons:
         return
     members = sorted(model.partitions[node])
