@@ -6,7 +6,7 @@ it prints an `xml` block. A "list" here is a list of name-value pairs, such as `
 * `tree` holds the CIB as the shell sees it, and `objects` puts its objects in order.
 * `resources`, `rules`, `constraints`, `cluster` and `acls` format them, with the helpers in
   `printing`.
-* `round_trip` reads an object back, with `restored_ids`. `plain` recognises those that can skip it.
+* `round_trip` reads an object back, with `restored_ids`.
 * `xml_blocks` formats the objects that do not read back."""
 
 from __future__ import annotations

@@ -7,10 +7,9 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hadoctor.model.crm.dialect import Dialect
+from hadoctor.model.crm.dialect import Dialect, schema_values
 from hadoctor.model.crm.dump.cluster import format_defaults, format_properties
 from hadoctor.model.crm.dump.objects import PrintableObject
-from hadoctor.model.crm.dump.plain import is_plain
 from hadoctor.model.crm.dump.printing import PrintContext, UnprintableError
 from hadoctor.model.crm.dump.restored_ids import IdRestorer
 from hadoctor.model.crm.dump.tree import TreeNode, from_element
@@ -32,16 +31,8 @@ def find_printable(
     for item in objects:
         if item.node.tag != "node":
             resources.setdefault(item.identity, item.node)
-    printable: list[bool] = []
-    state: RoundTripState | None = None
-    for item in objects:
-        if is_plain(item.node, context, resources):
-            printable.append(True)
-            continue
-        if state is None:
-            state = _new_round_trip(objects, resources, context, schema)
-        printable.append(_survives_round_trip(item, state))
-    return printable, {} if state is None else state.references
+    state = _new_round_trip(objects, resources, context, schema)
+    return [_survives_round_trip(item, state) for item in objects], state.references
 
 
 def _survives_round_trip(item: PrintableObject, state: RoundTripState) -> bool:
@@ -59,8 +50,6 @@ def _new_round_trip(
     context: PrintContext,
     schema: str,
 ) -> RoundTripState:
-    from hadoctor.model.crm.dialect import schema_values
-
     dialect = Dialect(
         context.crmsh, context.nodes, schema_values=schema_values(schema), keeps_roles=True
     )
