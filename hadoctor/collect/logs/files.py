@@ -14,7 +14,6 @@ from contextlib import suppress
 from functools import cached_property
 from io import BytesIO
 from itertools import chain
-from pathlib import Path
 from posixpath import basename, dirname
 
 from hadoctor.collect.inputs import archive
@@ -55,12 +54,6 @@ from hadoctor.facts.node.log import Log, RecentLog
 from hadoctor.host_name import short_name
 from hadoctor.source import Source
 from hadoctor.util.masks import Masks
-
-
-def read_log_folder(folder: Path) -> list[NodeLog]:
-    """Returns the log of each node in a folder."""
-    return list(read_log_files([str(folder)]).nodes)
-
 
 STDIN = "<stdin>"
 _LOG_NAME = re.compile(

@@ -6,8 +6,8 @@ Each function returns entries: the seconds after `START`, the node, and the mess
 
 import time
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
+from tests.diagnosis.history.log_folder import read_log_folder
 
 START = 1_750_000_000
 IDS = {"ash": 1, "elm": 2, "oak": 3}

@@ -2,11 +2,11 @@
 
 import pytest
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.clocks import _NodeClock, _OffsetReading
 from hadoctor.diagnosis.history.run import build_history
 from hadoctor.facts.logs.events import NodeLog
 from tests.diagnosis.history.constructed import START, ring, say, told
+from tests.diagnosis.history.log_folder import read_log_folder
 from tests.diagnosis.history.scenarios import ALONE, CASES, FENCED
 
 CUT_OFF = FENCED + ALONE

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.collect.probe.programs import stream_output
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks.old_logs import read_old_logs
 from hadoctor.facts.logs.catalogue import search_keys
+from tests.diagnosis.history.log_folder import read_log_folder
 
 CUT = Path(__file__).parents[3] / "fixtures/incidents/network-cut"
 

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
+from tests.diagnosis.history.log_folder import read_log_folder
 from tests.generated import rounds
 
 INCIDENTS = Path(__file__).parents[3] / "fixtures" / "incidents"

@@ -4,7 +4,6 @@ import random
 
 import pytest
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.nodes.event_index import EventIndex
 from hadoctor.diagnosis.history.nodes.losses import find_losses
 from tests.diagnosis.history.constructed import (
@@ -20,6 +19,7 @@ from tests.diagnosis.history.constructed import (
     token,
     told,
 )
+from tests.diagnosis.history.log_folder import read_log_folder
 from tests.diagnosis.history.scenarios import ALONE, CASES, FENCED, NO_COROSYNC
 
 TOLD = """\

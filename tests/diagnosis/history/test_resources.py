@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
+from tests.diagnosis.history.log_folder import read_log_folder
 
 BEGIN = datetime(2025, 3, 1, 2, 0)
 
