@@ -6,7 +6,7 @@ import os
 import re
 
 from hadoctor.collect.remote.route import CONNECT_TIMEOUT, NO_PYTHON, PROMPT, SshRoute
-from hadoctor.command import sh
+from hadoctor.command import mentioned, sh
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 
 
@@ -129,7 +129,7 @@ _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 
 def explain_login_failure(route: SshRoute, printed: str) -> ConnectionLostError:
     """Returns the error that explains the output of a failed login."""
-    ssh = sh("ssh -- {}", route.destination)
+    ssh = mentioned(sh("ssh -- {}", route.destination))
     for pattern, kind, why, hint in _KNOWN_FAILURES:
         if re.search(pattern, printed):
             if kind is ConnectionFailure.LOGIN and "SUDO_USER" in os.environ:
