@@ -211,6 +211,7 @@ def _result(
         planner.kept,
         planner.not_compared,
         shell_of(planner.diagnosis.facts.get(Identity)),
+        planner.fence_devices,
         dialogue.undo_of(in_effect),
         dialogue.diagnose_command,
     )

@@ -78,6 +78,7 @@ class FilePlanner(RepairPlanner):
         self.kept: tuple[KeptState, ...] = ()
         """The states of the cluster that differ from the files."""
         self.not_compared: tuple[str, ...] = ()
+        self.fence_devices: frozenset[str] = frozenset()
 
     def hosts(self) -> list[LiveHost]:
         members = self.diagnosis.snapshots.members
@@ -137,6 +138,8 @@ class FilePlanner(RepairPlanner):
             else None
         )
         wanted = applied.wanted if applied else None
+        if live:
+            self.fence_devices = frozenset(item.id for item in live.pacemaker.fence_devices)
         self.not_compared = tuple(self._gaps(builder.hosts, wanted))
         if files.conf and outdated_hosts(files.conf, builder.hosts):
             yield builder.conf_job(files.conf, has_ssh=not self.scope.is_local)

@@ -33,6 +33,7 @@ class ApplyResult(NamedTuple):
     kept: tuple[KeptState, ...]
     not_compared: tuple[str, ...]
     shell: Shell
+    fence_devices: frozenset[str]
     undo_command: str
     """Empty if nothing was changed."""
     diagnose_command: Callable[..., Command]
@@ -58,6 +59,8 @@ class ApplyResult(NamedTuple):
             return self.diagnose_command("--fix", "--select", code), ""
         if state.kind is StateKind.MOVE:
             return shell.delete_constraint(key.owner.name), "a node"
+        if key.owner.name in self.fence_devices:
+            shell = Shell.NONE  # Since 0.12, `pcs resource` rejects a fence device.
         if state.is_inherited:
             return shell.set_meta(key.owner.name, key.name, _WITHOUT_STATE[key.name]), "a node"
         if key.owner.name:

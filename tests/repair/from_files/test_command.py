@@ -6,7 +6,9 @@ from pathlib import Path
 import pytest
 from jsonschema import validate
 
+from hadoctor.cli import apply_run
 from hadoctor.collect.probe.world import CommandResult
+from hadoctor.facts.node.shell import Shell
 from tests.model.versions.building import value_of
 from tests.repair.decisions.fakes import OUTAGE
 from tests.repair.decisions.test_approval import schema
@@ -169,6 +171,21 @@ def test_a_kept_state_is_listed_with_the_command_that_ends_it(make_site, state, 
     (kept,) = done.document["apply"]["kept"]
     assert (done.code, site.has(state, EDIT)) == (0, True)
     assert (kept["state"], kept["of"], word in kept["command"]) == (kind, owner, True)
+
+
+@table(
+    "state, program",
+    {
+        "a service": ("primitive web ocf:heartbeat:Delay", "pcs"),
+        "a fence device": ("primitive power stonith:fence_dummy", "crm_resource"),
+    },
+)
+def test_pcs_resource_is_not_printed_for_a_fence_device(make_site, monkeypatch, state, program):
+    monkeypatch.setattr(apply_run, "shell_of", lambda _: Shell.PCS)
+    site = make_site(f"{state} += meta is-managed=false")
+    write_files()
+    (kept,) = apply(site, JSON).document["apply"]["kept"]
+    assert kept["command"].split()[0] == program
 
 
 def test_a_removal_during_maintenance_is_refused(make_site):
