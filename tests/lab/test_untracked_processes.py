@@ -3,23 +3,27 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 import pytest
 
-from .administrator import in_person, sh, type_commands
+from .administrator import commands_in, in_person, sh, type_commands
 from .cluster import Cluster
+from .failed_resources import set_meta
 from .fixtures import lab
 from .lab import Lab
 from .layout import LIMIT
 from .node import Node
+from .polling import until
 from .service_faults import clean_up
-from .services import HAPROXY, NGINX, REDIS, options, settle
+from .services import APACHE, HAPROXY, NGINX, PAF, REDIS, options, settle
 from .shop import WAIT
 from .test_end_of_maintenance import BEGIN, FIX, boots, is_managed, set_on_fail
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
-STOP_NGINX = "kill $(cat /run/nginx.pid); while pgrep -x nginx; do sleep 0.2; done"
+AWAIT_END = "while pgrep -x {}; do sleep 0.2; done"
+STOP_NGINX = f"kill $(cat /run/nginx.pid); {AWAIT_END.format('nginx')}"
 OTHER_CONFIG = "/etc/nginx/other.conf"
 
 
@@ -97,3 +101,49 @@ def test_a_primary_is_handed_over_to_its_agent_and_keeps_its_writes(lab: Lab) ->
         assert "kill" not in follow_refusal(cluster, primary)
         assert REDIS.active(cluster) is primary
         assert "during-maintenance" in REDIS.read(cluster)
+
+
+def hand_back(cluster: Cluster, node: Node, *units: str) -> None:
+    """Follows the refusal to end maintenance while these units are running the cluster's services."""
+    before = boots(cluster)
+    session = in_person(node, *FIX)
+    assert not is_managed(cluster)
+    commands = commands_in(session.screen.rpartition("\nnext")[2])
+    assert {text.split()[2] for text in commands if text.startswith("systemctl stop")} == {*units}
+    type_commands(cluster, node, commands)
+    settle(cluster)
+    in_person(node, *FIX)
+    settle(cluster)
+    assert (is_managed(cluster), boots(cluster)) == (True, before)
+
+
+def test_a_primary_in_its_own_unit_gets_no_node_fenced(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(REDIS) | {"links": 1}) as cluster:
+        primary = REDIS.active(cluster)
+        sh(primary, set_meta("redis-clone", "maintenance", "true"), WAIT)
+        sh(primary, "kill $(cat /run/redis/redis-server.pid)", AWAIT_END.format("redis-server"))
+        sh(primary, "systemctl start redis-server")
+        assert until(lambda: REDIS.write(cluster, "during-maintenance"), bool)
+        hand_back(cluster, primary, "redis-server.service")
+        assert until(lambda: REDIS.answers(cluster), bool, LIMIT)
+        assert "during-maintenance" in REDIS.read(cluster)
+
+
+@pytest.mark.exhaustive
+def test_other_services_in_their_own_units(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(NGINX, APACHE, PAF) | {"links": 1}) as cluster:
+        primary, postgresql = PAF.active(cluster), f"postgresql@{PAF.release}-main.service"
+        sh(primary, BEGIN)
+        sh(NGINX.active(cluster), STOP_NGINX, "systemctl start nginx")
+        stop_apache = "kill $(cat /run/apache2/apache2.pid)", AWAIT_END.format("apache2")
+        sh(APACHE.active(cluster), *stop_apache, "systemctl start apache2")
+        sh(primary, f"runuser -u postgres -- {PAF.programs}/pg_ctl -D {PAF.data} stop")
+        sh(primary, f"echo manual > /etc/postgresql/{PAF.release}/main/start.conf")
+        sh(primary, f"systemctl start {postgresql}")
+        assert until(lambda: PAF.write(cluster, "during-maintenance"), bool)
+        hand_back(cluster, primary, "nginx.service", "apache2.service", postgresql)
+        for service in (NGINX, APACHE, PAF):
+            assert until(partial(service.answers, cluster), bool, LIMIT)
+        assert "during-maintenance" in PAF.read(cluster)

@@ -2,7 +2,8 @@
 
 Pacemaker then only resumes its monitors where it last saw each resource. So it misses a copy on another
 node, and treats a stop or a switchover by hand as a failure. What a search shows of that is refused, and
-so is a process that its agent cannot stop. What cannot be searched for is named."""
+so is a process that its agent cannot stop, or that systemd supervises too. What cannot be searched for
+is named."""
 
 from __future__ import annotations
 
@@ -26,7 +27,8 @@ from hadoctor.repair.gate.second_copies import Copy, copies_among, keep_running,
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
-from hadoctor.repair.observe.strays import examine, ruled_out, single_services
+from hadoctor.repair.observe.strays import examine, may_be_primary, ruled_out, single_services
+from hadoctor.repair.observe.supervised_processes import SupervisedProcess, supervised_processes
 from hadoctor.repair.observe.untracked_processes import UntrackedProcess, untracked_processes
 from hadoctor.repair.observe.unwatched import strict_monitors, unwatched_places
 from hadoctor.repair.work.cleanups import refresh_commands
@@ -53,6 +55,8 @@ class _Change(NamedTuple):
     """The place of that copy, if it may be another instance of the same program."""
     steps: tuple[str, ...] = ()
     """What to do instead of `stop`."""
+    place: Instance | None = None
+    """Where its steps stop a systemd unit."""
 
 
 class EndOfMaintenance:
@@ -70,7 +74,7 @@ class EndOfMaintenance:
         self._status = status
         self._state = state
         self._starts = starts
-        self._places = _released_places(state.cluster, after)
+        self._places = released_places(state.cluster, after)
         self._not_to_probe: set[str] = set()
         self._recorded = active_instances(state.cluster)
         self._promoted = {
@@ -97,14 +101,20 @@ class EndOfMaintenance:
         for node, world in worlds.items():
             for process in untracked_processes(world, state.pacemaker):
                 self._untracked.setdefault((process.resource, node), []).append(process)
+        self._supervised: dict[Instance, list[SupervisedProcess]] = {}
+        for node, world in worlds.items():
+            for supervised in supervised_processes(world, state.pacemaker):
+                self._supervised.setdefault((supervised.resource, node), []).append(supervised)
         # What counts is whether the monitor will find the service.
         self._running -= self._untracked.keys()
         self._empty |= self._untracked.keys()
 
     def concerns(self) -> Iterator[Concern]:
         changes: list[_Change] = []
-        concerns = list(self._untracked_processes())
-        # The other checks would advise a probe, which cannot find such a process.
+        concerns = list(self._supervised_processes())
+        refused = {item.place for item in concerns if isinstance(item, _Change) and item.place}
+        concerns += self._untracked_processes(refused)
+        # The other checks would advise a probe, which cannot put such a process under its agent's control.
         if not any(isinstance(concern, _Change) for concern in concerns):
             concerns += (*self._second_copies(), *self._roles(), *self._strict_monitors())
         for concern in concerns:
@@ -118,6 +128,13 @@ class EndOfMaintenance:
         if names := sorted({id_ for id_, _ in self._places} - self._not_to_probe):
             refresh = sh("crm_resource --refresh --resource={}", self._name_to_type(names))
             yield Unchecked(instruction(_TYPE_FIRST, refresh))
+
+    def concerns_about_units(self) -> Iterator[Concern]:
+        """Yields only what speaks against the services that systemd supervises, which no probe shows."""
+        concerns = list(self._supervised_processes())
+        yield from (item for item in concerns if not isinstance(item, _Change))
+        if changes := [item for item in concerns if isinstance(item, _Change)]:
+            yield _refusal(changes, self._state.cluster)
 
     def _name_to_type(self, names: list[str]) -> str:
         """Returns the only resource, or a placeholder. A unique clone is only known by its own name."""
@@ -154,13 +171,72 @@ class EndOfMaintenance:
             absent = ruled_out(self._access.world(read[node]), pacemaker) if node in read else ()
             yield from ((id_, node) for id_ in unseen.difference(absent))
 
-    def _untracked_processes(self) -> Iterator[_Change | Concern]:
+    def _supervised_processes(self) -> Iterator[_Change | Concern]:
+        """Judges the services that are running in their own systemd units."""
+        exposed = self._exposed()
+        for place in sorted(self._places & self._supervised.keys()):
+            is_home = place in self._recorded or place in self._starts
+            if not (is_home or place in exposed):
+                continue
+            since = self._unrelated_before(place, is_home=is_home)
+            processes = self._supervised[place]
+            if own := [item for item in processes if item.is_in_pid_file or item.started > since]:
+                yield self._hand_back(own, place[1], is_home=is_home)
+            elif is_home and place not in self._untracked:
+                resource, node = place
+                fences = self._state.cluster.fencing_enabled
+                yield Unchecked(
+                    f"{processes[0].unit} is running on {node}. If that is {resource}, systemd may"
+                    f" restart it when Pacemaker stops it, and {self._cost_of_failed_stop(place)}",
+                    harm=Harm.FENCING if fences else Harm.OUTAGE,
+                    subjects=(node if fences else resource,),
+                )
+
+    def _cost_of_failed_stop(self, place: Instance) -> str:
+        resource, node = place
+        if self._state.cluster.fencing_enabled:
+            return f"a failed stop would get {node} fenced"
+        return f"a failed stop would block {resource}"
+
+    def _hand_back(
+        self, processes: list[SupervisedProcess], node: str, *, is_home: bool
+    ) -> _Change:
+        """Returns a refusal with the steps after which the agent starts the service. A process cannot
+        leave its unit, so even a primary must be stopped."""
+        resource, place = processes[0].resource, (processes[0].resource, node)
+        units = sorted({process.unit for process in processes})
+        why = (
+            f"{resource} was started outside the cluster: it is running in {listed(units)} on {node}."
+            f" systemd may restart it when Pacemaker stops it, and {self._cost_of_failed_stop(place)}"
+        )
+        stops = [sh("systemctl stop {}    # on {}", unit, node) for unit in units]
+        service = self._state.pacemaker.resources[resource]
+        if may_be_primary(service):
+            save = ", run SAVE in redis-cli," if replication_kind(service) == "redis" else ""
+            text = (
+                f"{resource} on {node} may be a primary with the only copy of recent writes. Pause its"
+                f" clients{save} and back up its data. Only then stop the unit, so that Pacemaker"
+                f" can start {resource} when maintenance ends"
+            )
+            # After a probe, Pacemaker would forget the primary, and might promote a stale replica.
+            return _Change(resource, why, steps=(instruction(text, *stops),), place=place)
+        text = f"Stop the unit. Pacemaker will start {resource} when maintenance ends"
+        return _Change(
+            resource,
+            why,
+            stale=(place,) if place in self._recorded else (),
+            unsure=() if is_home or processes[0].is_in_pid_file else (place,),
+            steps=(instruction(text, *stops),),
+            place=place,
+        )
+
+    def _untracked_processes(self, refused: Collection[Instance]) -> Iterator[_Change | Concern]:
         """Judges the processes that were started outside the cluster, and that no monitor will find."""
         policies, exposed = strict_monitors(self._state.pacemaker), self._exposed()
         for place in sorted(self._places & self._untracked.keys()):
             resource, node = place
             is_home = place in self._recorded or place in self._starts
-            if not (is_home or place in exposed):
+            if place in refused or not (is_home or place in exposed):
                 continue
             since = self._unrelated_before(place, is_home=is_home)
             new = [process for process in self._untracked[place] if process.started > since]
@@ -400,7 +476,7 @@ def _describe(process: UntrackedProcess, node: str) -> str:
     return f"process {process.pid} on {node} is not in the agent's PID file {process.pid_file}"
 
 
-def _released_places(before: ClusterState, after: ClusterState) -> set[Instance]:
+def released_places(before: ClusterState, after: ClusterState) -> set[Instance]:
     """Returns the places that Pacemaker gets back. A resource that it then blocks only seems unmanaged."""
     blocked = {item.id for item in before.resources if item.blocked}
     others = (item for item in after.resources if item.id in blocked or not item.blocked)

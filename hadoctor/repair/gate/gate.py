@@ -34,6 +34,7 @@ from hadoctor.collect.remote.route import SshRoute
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
@@ -44,7 +45,7 @@ from hadoctor.repair.gate.commits import (
     modes_lost_with_connections,
     modes_lost_with_restarts,
 )
-from hadoctor.repair.gate.end_of_maintenance import EndOfMaintenance
+from hadoctor.repair.gate.end_of_maintenance import EndOfMaintenance, released_places
 from hadoctor.repair.gate.new_probes import effects_of_monitors, effects_of_probes
 from hadoctor.repair.gate.objections import (
     state_objections,
@@ -201,9 +202,11 @@ class Gate:
     def procedure(self, node: str, procedure: Procedure) -> Prediction:
         """Judges the events that a person on `node` would cause with these instructions, as far as the nodes
         that can be asked show it. The instructions name the other conditions."""
-        if not (procedure.actions or opens_firewall_links(procedure.cures)):
-            return Prediction()
         checklist = self._checklist()
+        if procedure.ends_maintenance:
+            checklist.add(self._services_in_units(ClusterState(""), ()))
+        if not (procedure.actions or opens_firewall_links(procedure.cures)):
+            return checklist.added_to(Prediction())
         model = self._model()
         if opens_firewall_links(procedure.cures):
             checklist.action(Start((node,), ()), model)
@@ -293,6 +296,18 @@ class Gate:
 
         return self._simulate(follow, refused_losses=(), checklist=checklist)
 
+    def end_of_long_maintenance(self) -> Prediction:
+        """Judges what somebody may have started with systemd while a rollout was interrupted."""
+        checklist = self._checklist()
+
+        def follow(simulation: Simulation) -> None:
+            simulation.end_maintenance()
+            checklist.add(self._services_in_units(simulation.cluster, simulation.starts))
+
+        # `end_of_maintenance` reports what the simulation itself shows.
+        self._simulate(follow, refused_losses=())
+        return checklist.added_to(Prediction())
+
     def repair(self, node: str, repair: Repair) -> Prediction:
         """Judges a change of one node."""
         assert commit_of(repair) is None, "a commit is judged by `commit`"
@@ -347,6 +362,7 @@ class Gate:
         def follow(simulation: Simulation) -> None:
             simulation.commit(commit, live)
             checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
+            checklist.add(self._seen_changes_by_hand(simulation, live.cluster))
             checklist.add(modes_lost_with_connections(live, simulation.result().affected))
 
         # Only an agent can put the secrets back for the scheduler, so this node needs one too.
@@ -368,14 +384,40 @@ class Gate:
     def _changes_by_hand(self, simulation: Simulation) -> Iterator[Concern]:
         """Yields what speaks against an end of maintenance. The precondition objects to an unread CIB."""
         access, status = self._access, self.status
-        answer = status.pacemaker()
-        state = partition_health(access, answer[0], answer[1].cluster) if answer else None
-        if not isinstance(state, ResourceHealth):
+        state = self._own_partition()
+        if state is None:
             return
         yield from effects_of_monitors(access, status, state)
         after = simulation.cluster or ClusterState("")
         search = EndOfMaintenance(access, status, state, after, simulation.starts or ())
         yield from search.concerns()
+
+    def _seen_changes_by_hand(
+        self, simulation: Simulation, before: ClusterState
+    ) -> Iterator[Concern]:
+        """Yields what speaks against a commit that ends maintenance, as an undo may. Such an undo already
+        asks a person, so what could not be checked is left out."""
+        after = simulation.cluster or before
+        remaining = {item.id for item in by_resource(after) if not item.first.orphaned}
+        if any(id_ in remaining for id_, _ in released_places(before, after)):
+            concerns = self._changes_by_hand(simulation)
+            yield from (item for item in concerns if not isinstance(item, Unchecked))
+
+    def _services_in_units(
+        self, after: ClusterState | None, starts: Collection[Instance] | None
+    ) -> Iterator[Concern]:
+        """Objects if Pacemaker gets back a service that systemd supervises, on the way to `after`."""
+        answer = self.status.pacemaker()
+        if after is None or answer is None or not released_places(answer[1].cluster, after):
+            return
+        if state := self._own_partition():
+            search = EndOfMaintenance(self._access, self.status, state, after, starts or ())
+            yield from search.concerns_about_units()
+
+    def _own_partition(self) -> ResourceHealth | None:
+        answer = self.status.pacemaker()
+        state = partition_health(self._access, answer[0], answer[1].cluster) if answer else None
+        return state if isinstance(state, ResourceHealth) else None
 
     def _effects_of_probes(
         self, cleanups: Sequence[Cleanup], starts: Collection[Instance]

@@ -4,7 +4,8 @@ from contextlib import nullcontext
 
 import pytest
 
-from hadoctor.repair.gate import later_harm
+from hadoctor.repair.gate import end_of_maintenance, later_harm
+from hadoctor.repair.observe.supervised_processes import SupervisedProcess
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.undo import UndoRun, UndoState
 from hadoctor.repair.work.refusal import RefusedError
@@ -160,3 +161,13 @@ def test_a_configuration_that_the_cluster_never_had_must_keep_its_failover(
     with pytest.raises(RefusedError) if is_refused else nullcontext():
         undo(site)
     assert len(site.commits) == (not is_refused)
+
+
+@pytest.mark.parametrize("is_in_unit", [True, False])
+def test_an_undo_keeps_maintenance_over_a_service_in_its_own_unit(changed, is_in_unit, monkeypatch):
+    site = changed(MAINTENANCE)
+    found = [SupervisedProcess("web", 70, 0.0, "web.service", is_in_pid_file=True)] * is_in_unit
+    monkeypatch.setattr(end_of_maintenance, "supervised_processes", lambda *_: found)
+    with pytest.raises(RefusedError) if is_in_unit else nullcontext():
+        undo(site, True)
+    assert site.has(MAINTENANCE) is is_in_unit

@@ -38,6 +38,7 @@ def with_processes(cluster, node, *processes, files=None):
         name = arguments[0].rpartition("/")[2].rstrip(":")
         infos.append(ProcessInfo(name, process.pid, arguments, started=process.started))
         world.files[f"/proc/{process.pid}/stat"] = f"0 ({name}) S {process.parent} 0".encode()
+        world.files[f"/proc/{process.pid}/comm"] = f"{name}\n".encode()
         world.files[f"/proc/{process.pid}/cgroup"] = f"0::/a.slice/{process.unit}\n".encode()
     world.files.update({path: text and text.encode() for path, text in (files or {}).items()})
     daemons = world.processes
