@@ -2,8 +2,12 @@
 
 import xml.etree.ElementTree as ET
 
+import pytest
+
+from hadoctor.repair.gate.handover import starts_without_primary
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.repair.observe.last_primary import DataAges, data_ages
+from hadoctor.repair.work.step import Harm
 from tests.repair.fake_cluster import APP, DATABASE, Cluster, nvset
 from tests.repair.tables import table
 
@@ -17,9 +21,11 @@ def health(cluster):
     return resource_health(cluster.access, cluster.status)
 
 
-def without_primary(histories, noted="", running="", following="", nodes="12"):
+def without_primary(histories, noted="", running="", following="", nodes="12", synchronous=""):
     """The agent has `noted` that these nodes have the latest data, and that those are `following`."""
-    cluster = Cluster(nodes).running(DATABASE._replace(on=running, promoted=""))
+    database = DATABASE._replace(on=running, promoted="", parameters={"rep_mode": "sync"})
+    cluster = Cluster(nodes).running(database)
+    cluster = cluster.on(synchronous, attributes={"db-data-status": "STREAMING|SYNC"})
     cluster = cluster.on(following, attributes={"db-data-status": "STREAMING|ASYNC"})
     state = health(cluster.on(noted, attributes={"db-data-status": "LATEST"}))
     cib = ET.fromstring(state.cib)
@@ -35,14 +41,16 @@ def without_primary(histories, noted="", running="", following="", nodes="12"):
     "only the history is known": ([PRIMARY_AT_50, STOPPED_AT_30], {}, {"n1"}, {"n2"}),
     "the agent and the history name the same primary":
         ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "1"}, {"n1"}, {"n2"}),
-    "they name different ones": ([PRIMARY_AT_50, STOPPED_AT_30], {"noted": "2"}, set(), set()),
-    "the agent names two": ([[], []], {"noted": "12"}, set(), set()),
     "the other still runs, and so has followed":
         ([PRIMARY_AT_50, [("start", 5)]], {"running": "2"}, {"n1"}, set()),
     "it has stopped in the second of the promotion":
         ([PRIMARY_AT_50, [("start", 5), ("stop", 50)]], {}, {"n1"}, {"n2"}),
     "a history is erased, but the agent knows":
-        ([PRIMARY_AT_50, ERASED_AT_60], {"noted": "2"}, {"n2"}, set()),
+        ([STOPPED_AT_30, ERASED_AT_60], {"noted": "2"}, {"n2"}, set()),
+    "it names the node that the remaining history has as the primary":
+        ([PRIMARY_AT_50, ERASED_AT_60], {"noted": "1"}, {"n1"}, set()),
+    "the roles were swapped within one second":
+        ([[("start", 5), ("demote", 50)], PRIMARY_AT_50], {"noted": "2"}, set(), set()),
     "there is no history, but the agent knows": ([[], []], {"noted": "2"}, {"n2"}, set()),
     "nothing is known": ([[], []], {}, set(), set()),
 })  # fmt: skip
@@ -72,9 +80,31 @@ def test_a_synchronous_replica_has_every_confirmed_write(mode, status, newest):
     assert data_ages(state, "db").newest == newest
 
 
+@table("synchronous, newest", {"it was promoted": ("1", {"n1"}), "it was not": ("3", set())})
+def test_a_disputed_note_about_a_synchronous_replica(synchronous, newest):
+    histories = [PRIMARY_AT_50, ERASED_AT_60, ERASED_AT_60]
+    state = without_primary(histories, noted="2", nodes="123", synchronous=synchronous)
+    assert data_ages(state, "db").newest == newest
+
+
 def test_an_outdated_note_is_noticed_although_a_third_node_has_no_history():
     state = without_primary([PRIMARY_AT_50, STOPPED_AT_30, []], noted="2", nodes="123")
-    assert data_ages(state, "db") == DataAges()
+    assert data_ages(state, "db") == DataAges(rivals={"n1", "n2"})
+
+
+@table("histories, noted", {
+    "the agent and the history name different nodes": ([PRIMARY_AT_50, STOPPED_AT_30], "2"),
+    "the noted node's history begins after the other's promotion": ([PRIMARY_AT_50, ERASED_AT_60], "2"),
+    "it has no history": ([PRIMARY_AT_50, []], "2"),
+    "the agent names two": ([[], []], "12"),
+})  # fmt: skip
+@pytest.mark.parametrize("started", ["1", "2", "12"])
+def test_evidence_that_disagrees_makes_any_choice_a_risk(histories, noted, started):
+    state = without_primary(histories, noted=noted)
+    after = without_primary(histories, noted=noted, running=started)
+    risks = starts_without_primary(state, after, state).risks
+    assert [(risk.harm, risk.needs_person) for risk in risks] == [(Harm.WRITES, True)]
+    assert data_ages(state, "db") == DataAges(rivals={"n1", "n2"})
 
 
 def test_a_resource_without_replicas_has_no_newest_data():

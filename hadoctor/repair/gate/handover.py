@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.command import in_order, sh
@@ -145,7 +145,8 @@ def starts_without_primary(
     """Predicts lost writes if replicas start while none is promoted.
 
     Any of them may be promoted. Its agent only sets its score after the start, so no simulation shows that.
-    If all start together and none has failed, the agent chooses among them, as at any other start."""
+    If all start together and none has failed, the agent chooses among them, as at any other start. That
+    is a risk too if the evidence about the last primary disagrees, because the agent trusts its own notes."""
     pacemaker = before.pacemaker
     earlier, later = (active_nodes(state.cluster, pacemaker) for state in (before, after))
     risks, gaps = [], []
@@ -173,6 +174,8 @@ def starts_without_primary(
                 f"first let it start on {either(sorted(ages.newest))}, which has the newest data"
             )
             risks.append(risk._replace(way_out=way_out if ages.newest else ""))
+        elif ages.rivals and not ages.newest.issuperset(started):
+            risks.append(_disputed_primary(service, ages.rivals, started))
         elif failed or len(new.nodes) < _replica_count(service, live):
             # If the newest copy starts too, the agent prefers it to a follower. One that has failed may not.
             is_newest_started = bool(ages.newest.intersection(started).difference(failed))
@@ -194,6 +197,15 @@ def _replica_count(service: Resource, state: ResourceHealth) -> int:
     members = sum(node.type == "member" for node in state.cluster.nodes)
     limit = setting_text(service.clone.meta("clone-max")) if service.clone else ""
     return int(limit) if limit.isdecimal() else members
+
+
+def _disputed_primary(service: Resource, rivals: Collection[str], started: Sequence[str]) -> Risk:
+    nodes = sorted(rivals)
+    text = (
+        f"the cluster's records disagree on whether {either(nodes)} was the last primary of"
+        f" {service.id}. It may be promoted on {either(started)}, so writes may be lost"
+    )
+    return Risk(text, is_failover=True, needs_person=True, harm=Harm.WRITES, subjects=(service.id,))
 
 
 def _unknown_age(service: Resource, nodes: Sequence[str]) -> Unchecked:

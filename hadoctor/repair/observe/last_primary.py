@@ -22,6 +22,9 @@ class DataAges(NamedTuple):
     followers: frozenset[str] = frozenset()
     """The other replicas that were following when the agent last checked. They may lack the last writes,
     because their replication may be asynchronous, and can break between two monitors."""
+    rivals: frozenset[str] = frozenset()
+    """If the evidence disagrees: the nodes of which the agent or the history says that they were the last
+    primary."""
 
 
 def has_replicas(resource: str, snapshots: Snapshots) -> bool:
@@ -42,21 +45,28 @@ def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     followers = frozenset(copy.node for copy in copies if copy.report.state is CopyState.FOLLOWS)
     synchronous = frozenset(copy.node for copy in copies if copy.is_synchronous)
     running = {copy.node for copy in replication.replicas} if replication else set()
-    recorded = _ages_in_history(state, resource)
+    recorded, last_promoted = _ages_in_history(state, resource)
+    older = recorded.older - running - noted - followers
+    if len(noted) > 1 or (noted and last_promoted and noted.isdisjoint(last_promoted)):
+        # If the notes are out of date, so is what they say about a synchronous replica. One that was
+        # promoted has every write in either case.
+        newest = synchronous & last_promoted if len(noted) == 1 else frozenset()
+        return DataAges(newest, older, followers - newest, noted | last_promoted)
     candidates = noted | recorded.newest
     is_known = len(candidates) == 1 and not candidates & recorded.older
     newest = candidates | synchronous if is_known else synchronous
-    return DataAges(newest, recorded.older - running - noted - followers, followers - newest)
+    return DataAges(newest, older, followers - newest)
 
 
-def _ages_in_history(state: ResourceHealth, resource: str) -> DataAges:
-    """A node whose history is gone, or begins too late, may have been the primary after all the others."""
+def _ages_in_history(state: ResourceHealth, resource: str) -> tuple[DataAges, frozenset[str]]:
+    """Also returns the nodes with the latest promotion on record. They need not have the newest data: a node
+    whose history is gone, or begins too late, may have been the primary after all the others."""
     records = role_records(state.cib, resource)
     moment = max((record.promoted for record in records.values()), default=0.0)
     if not moment:
-        return DataAges()
+        return DataAges(), frozenset()
     latest = frozenset(node for node, record in records.items() if record.promoted == moment)
     stopped_before = frozenset(node for node, record in records.items() if record.last <= moment)
     members = [node.name for node in state.cluster.nodes if node.type == "member"]
     is_complete = all(node in records and records[node].first <= moment for node in members)
-    return DataAges(latest if is_complete else frozenset(), stopped_before - latest)
+    return DataAges(latest if is_complete else frozenset(), stopped_before - latest), latest
