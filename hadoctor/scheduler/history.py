@@ -62,6 +62,8 @@ class RoleRecord(NamedTuple):
     """The times of its oldest and its newest entry."""
     promoted: float
     """The latest time at which it is known to have been the primary; 0 if there is none."""
+    unpromoted: float = 0.0
+    """The latest time at which a monitor has found it running as a replica; 0 if there is none."""
 
 
 def role_records(cib: bytes, resource: str) -> dict[str, RoleRecord]:
@@ -71,8 +73,14 @@ def role_records(cib: bytes, resource: str) -> dict[str, RoleRecord]:
         entries = [op for _, history in _histories(state, resource) for op in history]
         if times := [_time_of(op) for op in entries]:
             promoted = max((_time_of(op) for op in entries if _shows_primary(op)), default=0.0)
-            records[state.get("uname", "")] = RoleRecord(min(times), max(times), promoted)
+            unpromoted = max((_time_of(op) for op in entries if _shows_replica(op)), default=0.0)
+            record = RoleRecord(min(times), max(times), promoted, unpromoted)
+            records[state.get("uname", "")] = record
     return records
+
+
+def _shows_replica(op: ET.Element) -> bool:
+    return (op.get("operation"), op.get("rc-code")) == ("monitor", _RUNNING)
 
 
 def _shows_primary(op: ET.Element) -> bool:

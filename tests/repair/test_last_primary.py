@@ -80,6 +80,20 @@ def test_a_synchronous_replica_has_every_confirmed_write(mode, status, newest):
     assert data_ages(state, "db").newest == newest
 
 
+REPLICA_SINCE_55 = [*PRIMARY_AT_50, ("monitor", 55)]
+
+
+@table("histories, following, is_disputed", {
+    "a cleanup has erased its successor's history": ([REPLICA_SINCE_55, ERASED_AT_60], "1", False),
+    "it has not run as a replica since": ([PRIMARY_AT_50, ERASED_AT_60], "1", True),
+    "the agent has not seen it follow": ([REPLICA_SINCE_55, ERASED_AT_60], "", True),
+    "the other node was never promoted": ([REPLICA_SINCE_55, STOPPED_AT_30], "1", True),
+})  # fmt: skip
+def test_a_former_primary_that_has_become_a_replica(histories, following, is_disputed):
+    ages = data_ages(without_primary(histories, noted="2", following=following), "db")
+    assert (ages.newest, ages.rivals) == ((set(), {"n1", "n2"}) if is_disputed else ({"n2"}, set()))
+
+
 @table("synchronous, newest", {"it was promoted": ("1", {"n1"}), "it was not": ("3", set())})
 def test_a_disputed_note_about_a_synchronous_replica(synchronous, newest):
     histories = [PRIMARY_AT_50, ERASED_AT_60, ERASED_AT_60]

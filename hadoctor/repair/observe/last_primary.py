@@ -45,7 +45,7 @@ def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     followers = frozenset(copy.node for copy in copies if copy.report.state is CopyState.FOLLOWS)
     synchronous = frozenset(copy.node for copy in copies if copy.is_synchronous)
     running = {copy.node for copy in replication.replicas} if replication else set()
-    recorded, last_promoted = _ages_in_history(state, resource)
+    recorded, last_promoted = _ages_in_history(state, resource, followers)
     older = recorded.older - running - noted - followers
     if len(noted) > 1 or (noted and last_promoted and noted.isdisjoint(last_promoted)):
         # If the notes are out of date, so is what they say about a synchronous replica. One that was
@@ -58,9 +58,12 @@ def data_ages(state: ResourceHealth, resource: str) -> DataAges:
     return DataAges(newest, older, followers - newest)
 
 
-def _ages_in_history(state: ResourceHealth, resource: str) -> tuple[DataAges, frozenset[str]]:
+def _ages_in_history(
+    state: ResourceHealth, resource: str, followers: frozenset[str]
+) -> tuple[DataAges, frozenset[str]]:
     """Also returns the nodes with the latest promotion on record. They need not have the newest data: a node
-    whose history is gone, or begins too late, may have been the primary after all the others."""
+    whose history is gone, or begins too late, may have been the primary after all the others. One of the
+    agent's `followers` that has run as a replica since its promotion confirms that, and so is left out."""
     records = role_records(state.cib, resource)
     moment = max((record.promoted for record in records.values()), default=0.0)
     if not moment:
@@ -69,4 +72,7 @@ def _ages_in_history(state: ResourceHealth, resource: str) -> tuple[DataAges, fr
     stopped_before = frozenset(node for node, record in records.items() if record.last <= moment)
     members = [node.name for node in state.cluster.nodes if node.type == "member"]
     is_complete = all(node in records and records[node].first <= moment for node in members)
-    return DataAges(latest if is_complete else frozenset(), stopped_before - latest), latest
+    if is_complete:
+        return DataAges(latest, stopped_before - latest), latest
+    demoted = {node for node in latest & followers if records[node].unpromoted > moment}
+    return DataAges(older=stopped_before - latest), latest - demoted
