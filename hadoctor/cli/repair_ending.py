@@ -240,7 +240,7 @@ def _still_wrong(
     if not outcome.results:
         return
     retries = [result.retry for result in outcome.results if result.retry]
-    is_unchanged = bool(retries) and all(item.failures and item.is_same_error for item in retries)
+    is_unchanged = bool(retries) and all(item.has_failed_as_before for item in retries)
     is_down = bool(service_overview(diagnosis.snapshots).outages)
     kept = [] if is_down else [cause for cause in diagnosis.report.causes if failed_nodes(cause)]
     unfinished = {item.resource for item in retries if item.unfinished}

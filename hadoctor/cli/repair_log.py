@@ -25,6 +25,7 @@ _WHY_LEFT_OUT = {
     Reason.POSTPONED: "it can wait until the service is restored",
     Reason.LEFT_ALONE: "the service is running without it",
     Reason.WITHHELD: "it would interrupt a running service, so it needs --select",
+    Reason.SAME_ERROR: "it may lose writes, and a retry has failed with the same error",
 }
 
 

@@ -25,6 +25,7 @@ from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.permit.permissions import Permission, without_fallbacks, without_guesses
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
+from hadoctor.repair.verify.retries import RetryResult
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import ClusterEvent, Repair
@@ -123,12 +124,13 @@ class Agenda:
             (Reason.POSTPONED, choice.postponed),
             (Reason.LEFT_ALONE, choice.left_alone),
             (Reason.WITHHELD, choice.withheld),
+            (Reason.SAME_ERROR, choice.after_same_error),
         ):
             self.not_offered |= not_run(reason, (job for job in left if job not in due))
         return due
 
-    def note_done(self, job: Job) -> None:
-        self._outage.note_done(job)
+    def note_done(self, job: Job, retry: RetryResult | None) -> None:
+        self._outage.note_done(job, retry)
         if isinstance(job.work, Repair) and STOP_PACEMAKER in job.work.steps:
             self._stopped_nodes.add(job.node)
 

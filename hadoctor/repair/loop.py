@@ -279,7 +279,7 @@ class RepairLoop:
                 result = job_run.carry_out(ask=not self._options.is_given_in_advance)
         self._results.append(result)
         self._has_left_maintenance = result.holds_maintenance
-        self._agenda.note_done(job)
+        self._agenda.note_done(job, result.retry)
         if not result.verified:
             self._failed = True
         elif isinstance(job.work, Transfer):

@@ -2,8 +2,9 @@
 
 `_IN_ORDER` lists the choices. Each is a function that gets the `_End` of the run. It returns None to leave
 the decision to the next function, and empty `NextSteps` if nothing is left to do. The first answer ends
-the output, apart from an address that must still be announced. To add a choice, write such a function, put it
-into that list, and give it a row in `tests/repair/decisions/test_next_steps.py`.
+the output, apart from an address that must still be announced. Retries that were held back come before it.
+To add a choice, write such a function, put it into that list, and give it a row in
+`tests/repair/decisions/test_next_steps.py`.
 
 * A *cause* is a root finding with its consequences. Its *fix* is the correction that its rule proposes, and a
   `Cure` is that fix in the words of a last line.
@@ -209,10 +210,30 @@ def choose_next_steps(
     way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), NextSteps())
     goes_on_elsewhere = remainder.referral and remainder.referral.is_certain
     return way._replace(
-        steps=(*way.steps, *_announcements(outcome)),
+        steps=(*_steps_after_same_error(end), *way.steps, *_announcements(outcome)),
         command=_command_with_ssh(end) or _command_with_saved_plan(end) or _safe_command(end),
         unrepaired=None if end.open_jobs or end.refusal or goes_on_elsewhere else end.cause,
     )
+
+
+def _steps_after_same_error(end: _End) -> Iterator[NextStep]:
+    """Yields the error at which the retries of a resource have stopped, and how to try its other replicas."""
+    held = end.outcome.jobs(Reason.SAME_ERROR)
+    retries = (result.retry for result in end.outcome.results if result.retry)
+    for name, retry in {item.resource: item for item in retries if item.failures}.items():
+        nodes = [item.node for job in held for item in job.cleanups if item.resource == name]
+        if nodes:
+            failure = retry.failures[0]
+            error = failure.reason or next(iter(failure.logged), failure.meaning)
+            yield NextStep(
+                f"not tried on {listed(dict.fromkeys(nodes))}",
+                f"that could promote a replica and lose writes, and the {failure.task} of {name} on"
+                f" {failure.node} still fails{f': {error}' if error else ''}",
+            )
+    if held:
+        command = end.run.diagnose_command("--fix", "--select", held[0].selection)
+        label = "only if you cannot correct that error, and accept the loss"
+        yield NextStep(label, "", (command,), has_condition=True)
 
 
 def _take_way_back(end: _End) -> NextSteps | None:

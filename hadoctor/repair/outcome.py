@@ -34,6 +34,8 @@ class Reason(Enum):
     is back without it."""
     WITHHELD = auto()
     """It is a retry that would interrupt a service that runs."""
+    SAME_ERROR = auto()
+    """It is a retry that may lose writes, and an earlier one has failed with the same error."""
 
 
 class NotRun(NamedTuple):

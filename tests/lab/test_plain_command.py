@@ -343,6 +343,12 @@ def test_a_replica_that_followed_is_not_taken_for_the_last_primary(lab: Lab) -> 
         assert [LOST_WRITES in question.text for question in session.about_changes] == [False, True]
         assert not PAF.nodes(cluster, PAF.role)
 
+        # At first the demotion had failed. Now the start fails for the second time, with the same error.
+        session = in_person(replica, *FIX, "--all")
+        assert [LOST_WRITES in question.text for question in session.about_changes] == [False]
+        assert "--select" in session.text
+        assert not PAF.nodes(cluster, PAF.role)
+
         sh(primary, f"chmod 700 {data}")
         session = in_person(replica, *FIX, "--all", policy=no_to(LOST_WRITES))
         assert "cannot be promoted" not in session.text, "the stopped replica is no new loss"

@@ -1,7 +1,8 @@
 """Chooses and orders the jobs during an outage of services.
 
 1. The repairs of the cause come first.
-2. Then the failed resource is tried again, once. Each replica has its own turn.
+2. Then the failed resource is tried again, once. Each replica has its own turn. But after a retry that
+   fails with the same error, none follows that may promote old data: the cause is still there.
 3. Only while the service is still down, a standby or a ban is ended.
 4. Whichever of these two may promote old data comes last, as the other may bring back the newest.
 
@@ -30,6 +31,7 @@ from hadoctor.repair.observe.last_primary import has_replicas
 from hadoctor.repair.permit.job_choice import can_follow
 from hadoctor.repair.permit.needs import is_for_warning
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
+from hadoctor.repair.verify.retries import RetryResult
 from hadoctor.repair.work.step import Harm
 from hadoctor.thing import ThingKind
 
@@ -51,6 +53,8 @@ class Choice(NamedTuple):
     postponed: tuple[Job, ...] = ()
     withheld: tuple[Job, ...] = ()
     """The retries that would interrupt a service for a test."""
+    after_same_error: tuple[Job, ...] = ()
+    """The retries that may lose writes, after another one has failed with the same error."""
 
 
 class OutageOrder:
@@ -60,6 +64,8 @@ class OutageOrder:
         self._had_outage = False
         self._had_failure = False
         self._tried: set[Cleanup] = set()
+        self._failed_as_before: set[str] = set()
+        """The resources of which a retry has failed with the same error."""
         self._preparations: set[object] = set()
         """The keys of the jobs that were offered to prepare another one."""
 
@@ -67,8 +73,10 @@ class OutageOrder:
     def has_seen_outage(self) -> bool:
         return self._had_outage
 
-    def note_done(self, job: Job) -> None:
+    def note_done(self, job: Job, retry: RetryResult | None = None) -> None:
         self._tried.update(job.cleanups)
+        if retry and retry.has_failed_as_before:
+            self._failed_as_before.add(retry.resource)
 
     def choose(self, jobs: Sequence[Job], diagnosis: Diagnosis, *, has_selection: bool) -> Choice:
         snapshots = diagnosis.snapshots
@@ -84,6 +92,8 @@ class OutageOrder:
         jobs = [job for job in jobs if not self._has_tried(job, snapshots)]
         if has_selection or not (self._had_outage or self._had_failure):
             return Choice(tuple(jobs))
+        after_same_error = tuple(filter(self._risks_writes_in_vain, jobs))
+        jobs = [job for job in jobs if job not in after_same_error]
         down = down_services(diagnosis)
         withheld = tuple(job for job in jobs if _needs_select(job, down, snapshots))
         jobs = [job for job in jobs if job not in withheld and not _cannot_help(job, snapshots)]
@@ -98,7 +108,12 @@ class OutageOrder:
             job for job in jobs if job not in left_alone and self._can_wait(job, jobs, diagnosis)
         )
         due = tuple(job for job in jobs if job not in (*left_alone, *postponed))
-        return Choice(due, left_alone, postponed, withheld)
+        return Choice(due, left_alone, postponed, withheld, after_same_error)
+
+    def _risks_writes_in_vain(self, job: Job) -> bool:
+        """Returns whether a retry may promote old data, although the cause of the outage is still there."""
+        resources = {cleanup.resource for cleanup in job.cleanups}
+        return Harm.WRITES in job.prediction.harms and bool(resources & self._failed_as_before)
 
     def _has_tried(self, job: Job, snapshots: Snapshots) -> bool:
         """Returns whether this run has had the retry that a job would repeat."""

@@ -27,6 +27,10 @@ class RetryResult(NamedTuple):
     unfinished: Operation | None = None
     """An action of the resource that is still running, and may yet fail."""
 
+    @property
+    def has_failed_as_before(self) -> bool:
+        return bool(self.failures) and self.is_same_error
+
     def still_untried(self, now: Snapshots) -> list[str]:
         """Returns the untried nodes without those on which a later job has let the resource start or fail."""
         instances = instances_of(self.resource, now)

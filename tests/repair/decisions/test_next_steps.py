@@ -6,6 +6,7 @@ from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.facts.node.cluster import Failure
 from hadoctor.finding import Severity, by_repair, cure_and_cleanup, guided
 from hadoctor.phrase import FIX_COMMAND, LIVE_CIB
 from hadoctor.repair import next_steps, remainder
@@ -22,6 +23,7 @@ from hadoctor.repair.plan.retry_offer import RetryOffer
 from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.outages import Outage
+from hadoctor.repair.verify.retries import RetryResult
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
@@ -341,3 +343,14 @@ def test_a_wait_for_fencing_has_a_safe_and_a_dangerous_way_out(code, ending, mon
     assert code == "FEN008" or said.index("correct it") < said.index("--confirm")
     assert "$" not in said
     assert "--confirm" not in way.command.command
+
+
+def test_retries_that_have_stopped_at_the_same_error_end_with_its_correction():
+    error = Failure(resource="db", task="start", node="n2", code=1, reason="no certificate")
+    result = JobResult(RETRY, "id", Status.KEPT, "why", retry=RetryResult("db", (error,), True))
+    outcome = ended(same_error=(RETRY,), results=(result,), failed=True)
+    text, way = last_lines(outcome, (failure(),))
+    assert error.reason in text
+    commands = [(step.commands, step.has_condition) for step in way.steps if step.commands]
+    assert commands == [((f"diagnose --fix --select {RETRY.selection}",), True)]
+    assert "create /srv" in way.steps[-1].advice

@@ -171,6 +171,28 @@ def test_a_run_tries_a_resource_once(has_replicas, monkeypatch):
     assert order.choose([RETRY, other], DOWN, has_selection=False).jobs == (other,) * has_replicas
 
 
+FAILED_AS_BEFORE = RetryResult("app", state().failures, is_same_error=True)
+
+
+@table("result, job, has_selection, is_offered", {
+    "the next replica has older data": (FAILED_AS_BEFORE, RETRY_OF_OLD_REPLICA, False, False),
+    "the age of its data is unknown": (FAILED_AS_BEFORE, RETRY_OF_UNKNOWN_REPLICA, False, False),
+    "it has every write": (FAILED_AS_BEFORE, RETRY, False, True),
+    "the user has selected it": (FAILED_AS_BEFORE, RETRY_OF_OLD_REPLICA, True, True),
+    "another error": (FAILED_AS_BEFORE._replace(is_same_error=False), RETRY_OF_OLD_REPLICA, False, True),
+    "nothing has failed": (FAILED_AS_BEFORE._replace(failures=()), RETRY_OF_OLD_REPLICA, False, True),
+    "another resource has": (FAILED_AS_BEFORE._replace(resource="db"), RETRY_OF_OLD_REPLICA, False, True),
+})  # fmt: skip
+def test_the_same_error_stops_retries_that_may_lose_writes(
+    result, job, has_selection, is_offered, monkeypatch
+):
+    monkeypatch.setattr(outage_order, "has_replicas", lambda *_: True)
+    order = OutageOrder()
+    order.note_done(cleanup("n1", starts_on="n1"), result)
+    choice = order.choose([job], DOWN, has_selection=has_selection)
+    assert (choice.jobs, choice.after_same_error) == (((job,), ()) if is_offered else ((), (job,)))
+
+
 @table("node, need", {"here": ("n1", None), "on the other node": ("n2", Need.CAUSE)})
 def test_a_person_is_offered_ssh_to_the_node_that_knows_the_cause(node, need):
     assert need_to_look(RepairPlan(jobs=(cleanup(node),)), DOWN) is need
