@@ -76,37 +76,48 @@ def _counterpart(holder: _Holder, stated: list[_Holder], present: list[_Holder])
     """Returns the cluster's element for one of the file's at the same place; None if that is uncertain.
 
     An object can repeat a name, such as a password for each address. It then belongs to the other values in
-    its set. The position only decides if nothing suggests a new order, as crm numbers IDs by position."""
+    its set, so none of those may have come from another set."""
     if len(stated) == len(present) == 1:
         return present[0].element
+    match = _likely_counterpart(holder, stated, present)
+    if match is None:
+        return None
+    new_values = _neighbours(holder, holder) - _neighbours(match, holder)
+    is_mixed = any(new_values & _neighbours(other, holder) for other in present)
+    return None if is_mixed else match.element
+
+
+def _likely_counterpart(
+    holder: _Holder, stated: list[_Holder], present: list[_Holder]
+) -> _Holder | None:
+    """The position only decides if nothing suggests a new order, as crm numbers IDs by position."""
     ours, theirs = (
         [other for other in side if other.context == holder.context] for side in (stated, present)
     )
     if len(ours) != len(theirs):
         return None
-    if len(theirs) == 1:
-        return theirs[0].element
-    if match := _with_same_neighbours(holder, theirs):
-        return match.element
+    if match := theirs[0] if len(theirs) == 1 else _with_same_neighbours(holder, theirs):
+        return match
     by_id = {other.element.id: other for other in theirs}
     has_same_ids = by_id.keys() == {other.element.id for other in ours} and len(by_id) == len(ours)
     match = by_id[holder.element.id] if has_same_ids else theirs[ours.index(holder)]
     is_taken = any(_with_same_neighbours(other, theirs) is match for other in ours)
     has_same_score = match.parent.get("score") == holder.parent.get("score")
-    return match.element if has_same_score and not is_taken else None
+    return match if has_same_score and not is_taken else None
 
 
 def _with_same_neighbours(holder: _Holder, present: list[_Holder]) -> _Holder | None:
-    """Returns the only one whose set has the same values, apart from those that the file masks."""
-    pairs = list(holder.parent.all("nvpair"))
-    masked = {pair.get("name") for pair in pairs if _ANY_MASK.search(pair.get("value") or "")}
-
-    def neighbours(item: _Holder) -> set[tuple[str | None, str | None]]:
-        others = (pair for pair in item.parent.all("nvpair") if pair.get("name") not in masked)
-        return {(pair.get("name"), pair.get("value")) for pair in others}
-
-    matches = [other for other in present if neighbours(other) == neighbours(holder)]
+    own = _neighbours(holder, holder)
+    matches = [other for other in present if _neighbours(other, holder) == own]
     return matches[0] if len(matches) == 1 else None
+
+
+def _neighbours(holder: _Holder, in_file: _Holder) -> set[tuple[str | None, str | None]]:
+    """Returns the names and values in a holder's set, apart from those that the file's set masks."""
+    stated = in_file.parent.all("nvpair")
+    masked = {pair.get("name") for pair in stated if _ANY_MASK.search(pair.get("value") or "")}
+    pairs = ((pair.get("name"), pair.get("value")) for pair in holder.parent.all("nvpair"))
+    return {pair for pair in pairs if pair[0] not in masked}
 
 
 def _name(key: ObjectKey, element: Element, attribute: str) -> str:

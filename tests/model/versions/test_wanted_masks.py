@@ -119,3 +119,29 @@ def test_a_masked_password_stays_with_the_other_values_of_its_set(sets, expected
         words = (f"Plover{number}" for number in expected)
         filled = ((*item, word) for item, word in zip(sets, words, strict=True))
         assert_means(wanted.lasting, device(*filled))
+
+
+@table(
+    "first, second, edits",
+    {
+        "the rules are swapped": (
+            "rule #uname eq n1 ip=a",
+            "rule #uname eq n2 ip=b",
+            ("rule #uname eq n2 ip=a", "rule #uname eq n1 ip=b"),
+        ),
+        "the addresses, with a new delay": (
+            "2: ip=a delay=1",
+            "1: ip=b delay=1",
+            ("2: ip=b delay=5", "1: ip=a delay=5"),
+        ),
+        "the addresses of unequal sets": (
+            "2: ip=a lanplus=1",
+            "1: ip=b",
+            ("2: ip=b lanplus=1", "1: ip=a"),
+        ),
+    },
+)
+def test_a_masked_password_is_not_given_to_another_address(first, second, edits):
+    form = "primitive bmc stonith:fence_ipmilan params {0} password={2} params {1} password={3}"
+    cluster = edited(form.format(first, second, "Plover1", "Plover2"))
+    assert set(obstacles(build(cluster, edited(form.format(*edits, *["******"] * 2))))) == {"mask"}
