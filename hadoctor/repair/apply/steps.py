@@ -311,8 +311,6 @@ def end_maintenance(monitor: RunMonitor, before: str, *, is_resumed: bool) -> No
             pending = Gate(monitor.access, monitor.nodes, monitor.latest).end_of_maintenance()
             probe_again(monitor.sessions, pending.affected, monitor.notify)
             monitor.poll()
-            gate = Gate(monitor.access, monitor.nodes, monitor.latest)
-            refuse_any(gate.end_of_long_maintenance().refusals)
         monitor.pass_gate(Gate.end_of_maintenance, patient=True)
         set_property(monitor, MAINTENANCE, before)
     if not monitor.lenient:

@@ -111,12 +111,17 @@ class EndOfMaintenance:
 
     def concerns(self) -> Iterator[Concern]:
         changes: list[_Change] = []
-        concerns = list(self._supervised_processes())
+        in_units = list(self._supervised_processes())
+        # The stop of a unit would hide a manual switchover, so Pacemaker must record that first.
+        is_switched = any(map(self._is_unrecorded_primary, self._places & self._supervised.keys()))
+        concerns = [] if is_switched else in_units
         refused = {item.place for item in concerns if isinstance(item, _Change) and item.place}
         concerns += self._untracked_processes(refused)
         # The other checks would advise a probe, which cannot put such a process under its agent's control.
         if not any(isinstance(concern, _Change) for concern in concerns):
             concerns += (*self._second_copies(), *self._roles(), *self._strict_monitors())
+        if is_switched and not any(isinstance(concern, _Change) for concern in concerns):
+            concerns += in_units
         for concern in concerns:
             if isinstance(concern, _Change):
                 changes.append(concern)
@@ -128,13 +133,6 @@ class EndOfMaintenance:
         if names := sorted({id_ for id_, _ in self._places} - self._not_to_probe):
             refresh = sh("crm_resource --refresh --resource={}", self._name_to_type(names))
             yield Unchecked(instruction(_TYPE_FIRST, refresh))
-
-    def concerns_about_units(self) -> Iterator[Concern]:
-        """Yields only what speaks against the services that systemd supervises, which no probe shows."""
-        concerns = list(self._supervised_processes())
-        yield from (item for item in concerns if not isinstance(item, _Change))
-        if changes := [item for item in concerns if isinstance(item, _Change)]:
-            yield _refusal(changes, self._state.cluster)
 
     def _name_to_type(self, names: list[str]) -> str:
         """Returns the only resource, or a placeholder. A unique clone is only known by its own name."""
@@ -192,6 +190,13 @@ class EndOfMaintenance:
                     subjects=(node if fences else resource,),
                 )
 
+    def _is_unrecorded_primary(self, place: Instance) -> bool:
+        resource, node = place
+        service, recorded = self._state.pacemaker.resources[resource], self._recorded.get(place)
+        if not service.promotable or (recorded and is_promoted(recorded.role)):
+            return False
+        return runs_as_primary(service, self._access.world(self._hosts[node])) is True
+
     def _cost_of_failed_stop(self, place: Instance) -> str:
         resource, node = place
         if self._state.cluster.fencing_enabled:
@@ -218,6 +223,11 @@ class EndOfMaintenance:
                 f" clients{save} and back up its data. Only then stop the unit, so that Pacemaker"
                 f" can start {resource} when maintenance ends"
             )
+            if self._is_unrecorded_primary(place):
+                text = (
+                    f"Pacemaker does not know that the primary is on {node}. It may promote another node,"
+                    f" and you must then restore the writes from your backup. {text}"
+                )
             # After a probe, Pacemaker would forget the primary, and might promote a stale replica.
             return _Change(resource, why, steps=(instruction(text, *stops),), place=place)
         text = f"Stop the unit. Pacemaker will start {resource} when maintenance ends"

@@ -202,11 +202,9 @@ class Gate:
     def procedure(self, node: str, procedure: Procedure) -> Prediction:
         """Judges the events that a person on `node` would cause with these instructions, as far as the nodes
         that can be asked show it. The instructions name the other conditions."""
-        checklist = self._checklist()
-        if procedure.ends_maintenance:
-            checklist.add(self._services_in_units(ClusterState(""), ()))
         if not (procedure.actions or opens_firewall_links(procedure.cures)):
-            return checklist.added_to(Prediction())
+            return Prediction()
+        checklist = self._checklist()
         model = self._model()
         if opens_firewall_links(procedure.cures):
             checklist.action(Start((node,), ()), model)
@@ -296,18 +294,6 @@ class Gate:
 
         return self._simulate(follow, refused_losses=(), checklist=checklist)
 
-    def end_of_long_maintenance(self) -> Prediction:
-        """Judges what somebody may have started with systemd while a rollout was interrupted."""
-        checklist = self._checklist()
-
-        def follow(simulation: Simulation) -> None:
-            simulation.end_maintenance()
-            checklist.add(self._services_in_units(simulation.cluster, simulation.starts))
-
-        # `end_of_maintenance` reports what the simulation itself shows.
-        self._simulate(follow, refused_losses=())
-        return checklist.added_to(Prediction())
-
     def repair(self, node: str, repair: Repair) -> Prediction:
         """Judges a change of one node."""
         assert commit_of(repair) is None, "a commit is judged by `commit`"
@@ -384,8 +370,9 @@ class Gate:
     def _changes_by_hand(self, simulation: Simulation) -> Iterator[Concern]:
         """Yields what speaks against an end of maintenance. The precondition objects to an unread CIB."""
         access, status = self._access, self.status
-        state = self._own_partition()
-        if state is None:
+        answer = status.pacemaker()
+        state = partition_health(access, answer[0], answer[1].cluster) if answer else None
+        if not isinstance(state, ResourceHealth):
             return
         yield from effects_of_monitors(access, status, state)
         after = simulation.cluster or ClusterState("")
@@ -402,22 +389,6 @@ class Gate:
         if any(id_ in remaining for id_, _ in released_places(before, after)):
             concerns = self._changes_by_hand(simulation)
             yield from (item for item in concerns if not isinstance(item, Unchecked))
-
-    def _services_in_units(
-        self, after: ClusterState | None, starts: Collection[Instance] | None
-    ) -> Iterator[Concern]:
-        """Objects if Pacemaker gets back a service that systemd supervises, on the way to `after`."""
-        answer = self.status.pacemaker()
-        if after is None or answer is None or not released_places(answer[1].cluster, after):
-            return
-        if state := self._own_partition():
-            search = EndOfMaintenance(self._access, self.status, state, after, starts or ())
-            yield from search.concerns_about_units()
-
-    def _own_partition(self) -> ResourceHealth | None:
-        answer = self.status.pacemaker()
-        state = partition_health(self._access, answer[0], answer[1].cluster) if answer else None
-        return state if isinstance(state, ResourceHealth) else None
 
     def _effects_of_probes(
         self, cleanups: Sequence[Cleanup], starts: Collection[Instance]

@@ -26,6 +26,7 @@ from hadoctor.repair.observe.service_processes import (
     recorded_pids,
 )
 
+_PACEMAKER_UNITS = frozenset(("pacemaker.service", "pacemaker_remote.service"))
 _SYSTEMCTL_CALL = re.compile(rb"(?m)^[^#\n]*\bsystemctl\b(.*)")
 _STATE_CHANGE = re.compile(rb"\b(?:re)?start\b|\bstop\b|^ +\"?\$")
 """The arguments of a call of systemctl that may start or stop a unit."""
@@ -55,6 +56,8 @@ def supervised_processes(world: World, pacemaker: Pacemaker) -> Iterator[Supervi
         processes = main_processes(world, _programs(world, service))
         if own := [process for process in processes if process.info.pid in (recorded or ())]:
             processes = own
+        elif recorded is None and any(_PACEMAKER_UNITS & process.units for process in processes):
+            continue  # The agent has started that one, so any other is a separate instance.
         elif recorded is not None and service_of(service).replication in POSTGRESQL_KINDS:
             continue  # A server of this data directory would be in its postmaster.pid.
         else:

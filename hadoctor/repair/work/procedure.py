@@ -81,8 +81,6 @@ class Procedure(NamedTuple):
     """A state that it ends, and that somebody may have set on purpose."""
     edit_commands: tuple[str, ...] = ()
     """If it edits the CIB: the commands among `steps` that do so."""
-    ends_maintenance: bool = False
-    """Whether its steps make Pacemaker manage resources again."""
     has_manual_stop: bool = False
     """Whether a step stops corosync that is not among `actions`; see `stopping_corosync`."""
 

@@ -3,13 +3,10 @@
 import pytest
 
 from hadoctor.repair.gate import end_of_maintenance
-from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import Harm
 from tests.repair.fake_cluster import POWER, Resource
 from tests.repair.tables import table
 
-from .scripted_scheduler import containing, react, script
 from .test_end_of_maintenance import UNMANAGED, WEB, commands, judge, pair
 from .test_untracked_processes import (
     APACHE,
@@ -114,17 +111,28 @@ def test_a_primary_is_neither_probed_nor_left_in_its_unit(files, judge, monkeypa
     assert commands(prediction) == [stop("redis-server.service")]
 
 
-@pytest.mark.parametrize("ends_maintenance", [True, False])
-def test_printed_steps_that_end_maintenance(ends_maintenance):
-    cluster = with_processes(pair(WEB), "n1", IN_UNIT, files={NGINX_PID: "70"})
-    procedure = Procedure("end it", (), "", ("a step",), ends_maintenance=ends_maintenance)
-    prediction = Gate(cluster.access, cluster.nodes).procedure("n1", procedure)
-    assert commands(prediction) == [stop("nginx.service"), "web1"] * ends_maintenance
+def test_a_unit_beside_the_process_of_an_agent_with_an_unknown_pid_file(judge):
+    processes = (
+        Process("named", unit="named.service"),
+        Process("named", 80, unit="pacemaker.service"),
+    )
+    prediction = judge(with_processes(pair(NAMED, POWER), "n1", *processes))
+    assert (prediction.objections, Harm.FENCING in prediction.harms) == ((), False)
 
 
-@pytest.mark.parametrize("unit", ["nginx.service", "pacemaker.service"])
-def test_the_maintenance_of_an_interrupted_rollout(unit, monkeypatch):
-    cluster = with_processes(pair(WEB), "n1", NGINX._replace(unit=unit), files={NGINX_PID: "70"})
-    script(monkeypatch, cluster, react(containing("<cib"), WEB._replace(flags={})))
-    prediction = Gate(cluster.access, cluster.nodes).end_of_long_maintenance()
-    assert commands(prediction) == ([stop(unit), "web1"] if unit == "nginx.service" else [])
+@table("primaries, expected", {
+    "it is still a replica": (["n1"], [stop("redis-server.service", "n2")]),
+    "it has taken over": (["n2"], ["db2", "db1"]),
+    "both are primaries": (["n1", "n2"], [stop("redis-server.service", "n2")]),
+})  # fmt: skip
+def test_a_manual_switchover_is_recorded_before_its_unit_stops(
+    primaries, expected, judge, monkeypatch
+):
+    cluster = pair(REDIS, POWER)
+    for node, unit in (("n1", "pacemaker.service"), ("n2", "redis-server.service")):
+        with_processes(cluster, node, Process("redis-server *:6379", unit=unit), files=REDIS_PID)
+    worlds = [cluster.nodes[name] for name in primaries]
+    monkeypatch.setattr(
+        end_of_maintenance, "runs_as_primary", lambda _, on: any(on is item for item in worlds)
+    )
+    assert commands(judge(cluster)) == expected

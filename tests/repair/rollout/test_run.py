@@ -958,13 +958,6 @@ def test_the_gate_judges_the_end_of_maintenance_by_what_the_probes_have_found(mo
     assert sessions.cluster.properties == {"maintenance-mode": "true"}
 
 
-def test_a_resumed_run_keeps_maintenance_over_a_service_in_its_own_unit(monkeypatch):
-    sessions = left_in_maintenance(MASK)
-    monkeypatch.setattr(Gate, "end_of_long_maintenance", lambda _: OBJECTION)
-    assert go_on(sessions).holds_maintenance
-    assert sessions.cluster.properties == {"maintenance-mode": "true"}
-
-
 @table("end, is_probed", {
     "the run is resumed": (lambda: go_on(left_in_maintenance(MASK)), True),
     "it is undone": (lambda: undo(left_in_maintenance(MASK)), True),

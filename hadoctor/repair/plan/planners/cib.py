@@ -379,10 +379,7 @@ def _manual_procedure(
         *patch_instructions(patch, before, after, cluster.shell),
         cures=(cure,),
     )
-    return procedure._replace(
-        edit_commands=tuple(shell_commands(patch.do, before, cluster.shell)),
-        ends_maintenance=_resumes_monitors(cure),
-    )
+    return procedure._replace(edit_commands=tuple(shell_commands(patch.do, before, cluster.shell)))
 
 
 _TITLES = {"standby": "end the standby of '{}'", "maintenance": "end the maintenance of '{}'"}
@@ -415,7 +412,7 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
                 IF_HEALTHY,
                 instruction("", cluster.shell.end_transient(node, name)),
                 cures=(cure,),
-            )._replace(ends_maintenance=_resumes_monitors(cure))
+            )
         else:
             repair = _repair(context, cure, steps, prediction, least_disruption(cure), INTENTIONAL)
             repair = _despite_error(
