@@ -145,6 +145,8 @@ def test_a_start_that_cannot_work_is_not_printed(where, stack, known, first) -> 
     "its steps remove the mask": (MASKED, QUORATE),
     "a person accepts the watchdog": (services(sbd=SBD), QUORATE),
     "a person looks at the other nodes": (services(), ALONE),
+    "corosync accepts the file despite an error":
+        (services(), QUORATE.replace("_votequorum", "_votequorum\n two_node: 1\n auto_tie_breaker: 1")),
 })  # fmt: skip
 def test_a_start_that_only_needs_a_decision_is_printed(known, conf) -> None:
     assert START in printed_commands(FINE, Stack(), known, conf)

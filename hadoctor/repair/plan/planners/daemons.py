@@ -83,10 +83,6 @@ _NO_UNIT = "hadoctor cannot know how it is started here"
 _STARTS_SBD = "this also starts SBD, which arms the watchdog"
 _NOT_BY_SYSTEMD = "corosync was not started by systemd, which would start another one"
 _CORRECT = "Correct that first."
-_STOP_PACEMAKER = (
-    "First stop Pacemaker. Without corosync, it no longer manages the services on this node:",
-    sh("systemctl stop pacemaker"),
-)
 
 
 class _Objection(NamedTuple):
@@ -322,10 +318,19 @@ def _state_objections(
         yield _Objection(f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}")
     if stack.corosync is None and stack.pacemaker is not None:
         why = "pacemakerd still runs: it would give up when corosync starts without it"
-        yield _Objection(why, _STOP_PACEMAKER)
+        yield _Objection(why, (_stop_of_lone_pacemaker(has_sbd=stack.sbd is not None),))
     corosync = services.get("corosync")
     if stack.corosync is not None and corosync is not None and corosync.active_state != "active":
         yield _Objection(_NOT_BY_SYSTEMD)
+
+
+def _stop_of_lone_pacemaker(*, has_sbd: bool) -> str:
+    text = (
+        "First stop Pacemaker. Without corosync, it may leave its services running, so make sure that"
+        " no other node has started them too"
+    )
+    watchdog = ". SBD's watchdog may reset this node" if has_sbd else ""
+    return instruction(text + watchdog, sh("systemctl stop pacemaker"))
 
 
 def _missing_libraries(world: World, units: list[Service]) -> Iterator[_Objection]:
@@ -360,8 +365,10 @@ def _blockers(context: Context, stack: Stack) -> Iterator[_Objection]:
         breaks = is_error and reported.within(_BLOCKING_CODES)
         if reported.code in _ISOLATING_CODES or (has_corosync and reported.within(_PEER_CODES)):
             yield _Objection(str(reported))
-        elif hangs or breaks or reported.finding.blocks is not None:
+        elif hangs or reported.finding.blocks is not None:
             yield _Objection(str(reported), (_CORRECT,))
+        elif breaks:
+            yield _Objection(str(reported))  # The start itself would work.
     if stack.corosync is None:
         result = check_conf_quietly(context.world, context.targets.corosync)
         if isinstance(result, Unknown) and result.kind is Missing.NOT_EXECUTABLE:
