@@ -80,21 +80,20 @@ def without_repair(cure: Cure) -> Cure | None:
 
 
 def before_repair(reported: Reported) -> Reported:
-    """Returns a finding for the output of `diagnose --fix`, with the steps of its fix that precede that
-    command. Whether another run will help is left to the last line."""
+    """Returns a finding for the output of `diagnose --fix`, whose fix does not merely refer to that command.
+    Whether another run will help is left to the last line."""
     fix = reported.finding.fix
     if fix is None or FIX_COMMAND not in commands_in(fix.title):
         return reported
-    ways = (takewhile(_is_manual, in_order(way).steps) for way in fix.alternatives)
+    ways = (takewhile(_has_manual_work, in_order(way).steps) for way in fix.alternatives)
     kept = [way for way in (from_steps(list(steps)) for steps in ways) if way]
-    fix = fix._replace(title=one_of(*kept)) if kept else None
+    fix = fix._replace(title=one_of(*kept)) if kept and not fix.is_repair else None
     return reported._replace(finding=reported.finding._replace(fix=fix))
 
 
-def _is_manual(step: Instruction | Choice) -> bool:
-    """A repair on a named node is not the run that is printing this step."""
-    is_elsewhere = isinstance(step, Instruction) and bool(step.node)
-    return is_elsewhere or FIX_COMMAND not in commands_in(from_steps([step]))
+def _has_manual_work(step: Instruction | Choice) -> bool:
+    """Most steps with that command first ask for a correction, which must stay."""
+    return step not in [Instruction(text, (FIX_COMMAND,)) for text in ("", "then")]
 
 
 def cure_with_steps(cause: Cause) -> Cure | None:
