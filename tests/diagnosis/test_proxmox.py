@@ -745,8 +745,8 @@ def test_the_later_run_offers_the_guests_and_the_removal(tmp_path):
     assert_in_order(text, [
         "EITHER power on n2", "OR only if somebody has checked", "shared storage",
         "mv /etc/pve/nodes/n2/lxc/101.conf /etc/pve/nodes/n1/lxc/101.conf",
-        "OR only if n2 is off", "permanently gone", "never start again", "--keep", "pvecm delnode n2",
-        "Could not kill node", "HA groups or rules",
+        "OR only if somebody has checked", "permanently gone", "never start again", "--keep",
+        "pvecm delnode n2", "Could not kill node", "HA groups or rules",
     ])  # fmt: skip
     # HA recovers vm:100.
     assert not [word for word in ("100", "QDevice", "pvecm expected") if word in text]

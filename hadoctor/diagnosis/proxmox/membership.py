@@ -51,7 +51,7 @@ def without_nodes(missing: Sequence[str], survivor: PveNode) -> Steps:
         yield one_of(start, instruction(text, command, condition=is_off, node=survivor.name))
         return
     moves = in_order(*_guest_moves(missing, survivor, is_off))
-    is_gone = f"only if {names} {are} off, and {are} permanently gone or will be reinstalled"
+    is_gone = f"{is_off}, and only if {names} {are} permanently gone or will be reinstalled"
     removal = in_order(*_removal(missing, survivor, is_gone))
     yield one_of(*filter(None, (start, moves, removal)))
 
@@ -225,7 +225,10 @@ def after_separation(node: PveNode, member: PveNode, nodes: Sequence[PveNode]) -
 
 def _add_again(name: str, member: PveNode) -> Steps:
     yield instruction(f"add {name} again. {_SAVE_BEFORE_JOIN}", SAVE, node=name)
-    text = f"Remove its old entry. After a new installation, first {_CLEAN_UP}."
+    text = (
+        f"Remove its old entry. After a new installation, first {_CLEAN_UP}. The old installation"
+        " must never start again."
+    )
     yield instruction(text, node=member.name)
     yield from _deletions([name], member)
     yield from _addition(name, member, ())
@@ -246,7 +249,7 @@ def _rejoin_with_guests(node: PveNode, member: PveNode, nodes: Sequence[PveNode]
     yield from with_ha_paused(lines, [node], nodes)
     if may_differ:
         yield _NEEDS_FREE_ID
-    text = "wait until it has joined, and publish its new keys."
+    text = "wait until it has joined, and publish its new keys. The old installation must never start again."
     condition = f"If {name} was reinstalled"
     yield instruction(text, sh("pvecm updatecerts"), condition=condition, node=name)
 

@@ -144,14 +144,17 @@ class EventContext(NamedTuple):
         return copies_after_join(self.access, self.status, self.restarting)
 
 
+def _manually_with_ha_paused() -> tuple[str, ...]:
+    pause = ha_pause()
+    return pause.begin, "Then make the change manually.", pause.end
+
+
 def _reload(context: EventContext) -> Iterator[Unmet]:
     """Each member reads its own corosync.conf and its own key, and leaves the others if they differ."""
     access = context.access
     model = context.model
     (node,) = context.nodes
-    pause = ha_pause()
-    with_pause = (pause.begin, "Then make the change manually.", pause.end)
-    yield from _each(proxmox_objections(access, context.status), with_pause)
+    yield from _each(proxmox_objections(access, context.status), _manually_with_ha_paused())
     if COROSYNC not in model.nodes[node].daemons:
         return
     members = sorted(model.partitions[node])
@@ -622,6 +625,10 @@ def _stop(context: EventContext) -> Iterator[Unmet]:
     objections: list[str] = []
     if COROSYNC in step.units:
         objections += proxmox_stop_objections(access, status, step.nodes)
+    if objections:
+        about_ha = list(proxmox_objections(access, status))
+        yield from _each(about_ha, _manually_with_ha_paused())
+        objections = [why for why in objections if why not in about_ha]
     objections += stop_objections(status, step, maintenance=context.in_maintenance)
     plan = instruction("", sh("hadoctor plan --stop {}", step.nodes[0]))
     is_silent = status.running(PACEMAKER) and status.pacemaker(step.nodes) is None

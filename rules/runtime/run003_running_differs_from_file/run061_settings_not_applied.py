@@ -191,4 +191,4 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
     if not may_use_ha(ha_status):
         return instruction(step, condition=condition)
     pause = ha_pause(condition=condition)
-    return in_order(pause.begin, f"Then {step}.", pause.end)
+    return in_order(pause.begin, f"Then, {condition}, {step}.", pause.end)
