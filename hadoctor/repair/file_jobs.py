@@ -38,6 +38,11 @@ from hadoctor.scheduler.verdict.survive import Configuration
 from hadoctor.source import Source
 from hadoctor.syntax.suppression_comments import SuppressionComment
 
+_CHANGE_LESS = (
+    "Resolve that in the cluster, or take the edit that causes it out of the files. For the same files,"
+    " hadoctor plan lists all actions.",
+)
+
 
 class WantedFiles(NamedTuple):
     """The files of one cluster, as they were read once."""
@@ -186,5 +191,6 @@ def separate_risks(edit: SeparateEdit) -> Iterator[Risk]:
 def refusals_of(prediction: Prediction) -> list[FileRefusal]:
     ways = {item.why: item.way_forward for item in prediction.unmet}
     return [
-        FileRefusal(Obstacle.UNSAFE, why, None, ways.get(why, ())) for why in prediction.objections
+        FileRefusal(Obstacle.UNSAFE, why, None, ways.get(why, _CHANGE_LESS))
+        for why in prediction.objections
     ]

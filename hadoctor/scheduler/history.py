@@ -129,7 +129,7 @@ def without_failures(cib: bytes, resource: Instances, nodes: Collection[str]) ->
         remove_attributes(transient_sets([state]), lambda name: name.startswith(counts))
         for parent, history in _histories(state, resource.id):
             if state.get("uname") in resource.nodes:
-                history[:] = [op for op in history if not _is_failure_entry(op)]
+                history[:] = [op for op in history if not is_failure_entry(op)]
             else:
                 parent.remove(history)
     return ET.tostring(root)
@@ -160,7 +160,7 @@ def _histories(state: ET.Element, resource: str) -> list[tuple[ET.Element, ET.El
     ]
 
 
-def _is_failure_entry(op: ET.Element) -> bool:
+def is_failure_entry(op: ET.Element) -> bool:
     return op.get("id", "").endswith("_last_failure_0")
 
 

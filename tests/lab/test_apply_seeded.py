@@ -168,6 +168,9 @@ def test_a_change_and_its_undo_do_no_harm(cluster: Cluster, seed: int) -> None:
     edits, situation = [EDITS[name] for name in case.edits], SITUATIONS[case.situation]
     computer, where = (cluster.desk, "--on=n1,n2") if case.from_the_desk else (first, "--all")
     write_files(cluster, case, computer)
+    if seed % 3 == 0:
+        # A probe that finds a resource running leaves other entries in the history than a start.
+        sh(first, "crm_resource --refresh", "sleep 2", WAIT)
     set_situation(cluster, case.situation)
     before, asked = settings(cluster), []
 

@@ -258,7 +258,9 @@ class Simulation(SimulatedResources):
             self._objections += commits.running_orphans(self._scheduler, status.cib(new), new)
         reaction = simulate_reaction(self._scheduler, status, before.pacemaker, new)
         if not reaction.settled:
-            self._objections.append("the cluster would not settle, according to the scheduler")
+            about = f" for {listed(reaction.unsettled)}" if reaction.unsettled else ""
+            why = f"the cluster would not settle, as the scheduler keeps planning actions{about}"
+            self._objections.append(why)
         actions = commits.cluster_actions(reaction.actions)
         for node in (action.node for action in actions if action.task == "fence"):
             self._object(f"the scheduler would fence '{node}'", Harm.FENCING, node)

@@ -46,6 +46,8 @@ class Reaction(NamedTuple):
     settled: bool
     """Whether the cluster became idle within the permitted number of transitions."""
     assumed: tuple[str, ...]
+    unsettled: tuple[str, ...] = ()
+    """If it has not settled: the resources that still have actions in the last transition."""
 
 
 def simulate_reaction(
@@ -81,9 +83,11 @@ def simulate_reaction(
             saved = recorded or scheduler.run(status.cib(new)).cib
             status = status.after(with_current_agents(saved, summary.actions))
             for resource, node in summary.cleared:
-                status.clean_up({without_instance_number(resource)}, node)
+                status.clear_failures(without_instance_number(resource), node)
             assumed += _imitate_agents(status, planned, old, new)
-    return Reaction(actions, status, False, tuple(assumed))
+    names = (*(action.resource for action in planned), *(name for name, _ in summary.cleared))
+    unsettled = tuple(dict.fromkeys(without_instance_number(name) for name in names if name))
+    return Reaction(actions, status, False, tuple(assumed), unsettled)
 
 
 def _predicted_actions(actions: Iterable[ClusterAction]) -> list[PredictedAction]:

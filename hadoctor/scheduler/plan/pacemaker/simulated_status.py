@@ -22,6 +22,7 @@ from hadoctor.scheduler.cib_xml import (
     set_transient,
     transient_sets,
 )
+from hadoctor.scheduler.history import is_failure_entry
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.xml_output import render
@@ -140,6 +141,16 @@ class SimulatedStatus:
                         "op-force-restart": names,
                         "op-restart-digest": parameter_digest(values),
                     }
+
+    def clear_failures(self, name: str, node: str) -> None:
+        """Does what the controller does for the scheduler's `clear_failcount`.
+
+        Unlike a cleanup, that also removes the entry of a probe that has found the resource running. With
+        its old parameters, the scheduler would ask for the same again forever."""
+        self.clean_up({name}, node)
+        for history in self._histories({name}, node):
+            for op in list(filter(is_failure_entry, history)):
+                history.remove(op)
 
     def clean_up(self, names: Collection[str], node: str = "") -> bool:
         """Removes the failures of the resources.
