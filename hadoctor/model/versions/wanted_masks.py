@@ -82,8 +82,11 @@ def _counterpart(holder: _Holder, stated: list[_Holder], present: list[_Holder])
     match = _likely_counterpart(holder, stated, present)
     if match is None:
         return None
-    new_values = _neighbours(holder, holder) - _neighbours(match, holder)
-    is_mixed = any(new_values & _neighbours(other, holder) for other in present)
+    own, matched = _neighbours(holder, holder), _neighbours(match, holder)
+    others = {pair for other in present for pair in _neighbours(other, holder)} - matched
+    # A parameter may have got its newer name in the same edit.
+    new_values = {value for _, value in own} - {value for _, value in matched}
+    is_mixed = bool(own & others) or any(value in new_values for _, value in others)
     return None if is_mixed else match.element
 
 

@@ -134,6 +134,7 @@ def test_a_masked_password_stays_with_the_other_values_of_its_set(sets, expected
             "1: ip=b delay=1",
             ("2: ip=b delay=5", "1: ip=a delay=5"),
         ),
+        "the addresses, with a newer name": ("2: ipaddr=a", "1: ipaddr=b", ("2: ip=b", "1: ip=a")),
         "the addresses of unequal sets": (
             "2: ip=a lanplus=1",
             "1: ip=b",
