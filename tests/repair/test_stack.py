@@ -152,6 +152,13 @@ def test_a_start_that_only_needs_a_decision_is_printed(known, conf) -> None:
     assert START in printed_commands(FINE, Stack(), known, conf)
 
 
+def test_the_watchdog_does_not_hide_another_reason_against_a_start() -> None:
+    conf = QUORATE.replace("_votequorum", "_votequorum\n two_node: 1\n auto_tie_breaker: 1")
+    found = planned(FINE, Stack(), services(sbd=SBD), conf=conf)
+    (procedure,) = (one for one in found.procedures if one.cures[0].code in DOWN)
+    assert ("SBD" in procedure.why, "QUO" in procedure.why) == (True, True)
+
+
 def test_not_before_its_cause_is_gone() -> None:
     """Two nodes with the same id: corosync does not start with this file."""
     twice = QUORATE.replace("nodeid: 2", "nodeid: 1")

@@ -123,7 +123,7 @@ def start_daemons(
         startable = services.systemd and len(units) == len(names)
         if startable and _can_start_without(overrides, context, stack, services, units):
             yield _start_without(overrides, start)
-        objections = _objections(context, stack, services, units) if startable else ()
+        objections = list(_objections(context, stack, services, units)) if startable else []
         if obstacle := next((item for item in objections if item.remedy), None):
             yield context.procedure(
                 f"prepare the start of {' and '.join(names)} on this node",
@@ -138,6 +138,9 @@ def start_daemons(
         )
         commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
+        if objections[1:]:
+            # The person decides by the reason, so a harmless one must not hide another.
+            procedure = procedure._replace(why="; ".join(item.why for item in objections))
         safe = startable and not overrides and _is_safe_with_peers(context, stack, services, units)
         yield _with_rollout(procedure, names, actions, cluster) if safe else procedure
         return
