@@ -190,12 +190,13 @@ class EndOfMaintenance:
                     subjects=(node if fences else resource,),
                 )
 
-    def _is_unrecorded_primary(self, place: Instance) -> bool:
+    def _is_unrecorded_primary(self, place: Instance) -> bool | None:
+        """Returns None if Pacemaker expects no primary there, and the real role cannot be read."""
         resource, node = place
         service, recorded = self._state.pacemaker.resources[resource], self._recorded.get(place)
         if not service.promotable or (recorded and is_promoted(recorded.role)):
             return False
-        return runs_as_primary(service, self._access.world(self._hosts[node])) is True
+        return runs_as_primary(service, self._access.world(self._hosts[node]))
 
     def _cost_of_failed_stop(self, place: Instance) -> str:
         resource, node = place
@@ -223,10 +224,10 @@ class EndOfMaintenance:
                 f" clients{save} and back up its data. Only then stop the unit, so that Pacemaker"
                 f" can start {resource} when maintenance ends"
             )
-            if self._is_unrecorded_primary(place):
+            if self._is_unrecorded_primary(place) is not False:
                 text = (
-                    f"Pacemaker does not know that the primary is on {node}. It may promote another node,"
-                    f" and you must then restore the writes from your backup. {text}"
+                    f"If you have made {node} the primary, Pacemaker does not know that. It may promote"
+                    f" another node, and you must then restore the writes from your backup. {text}"
                 )
             # After a probe, Pacemaker would forget the primary, and might promote a stale replica.
             return _Change(resource, why, steps=(instruction(text, *stops),), place=place)

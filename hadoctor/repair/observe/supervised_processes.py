@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.probe.applications.agents import OCF_FOLDER
@@ -56,8 +56,8 @@ def supervised_processes(world: World, pacemaker: Pacemaker) -> Iterator[Supervi
         processes = main_processes(world, _programs(world, service))
         if own := [process for process in processes if process.info.pid in (recorded or ())]:
             processes = own
-        elif recorded is None and any(_PACEMAKER_UNITS & process.units for process in processes):
-            continue  # The agent has started that one, so any other is a separate instance.
+        elif recorded is None and _has_all_of_its_agent(service, with_agent, processes):
+            continue  # Any other process is a separate instance.
         elif recorded is not None and service_of(service).replication in POSTGRESQL_KINDS:
             continue  # A server of this data directory would be in its postmaster.pid.
         else:
@@ -69,6 +69,14 @@ def supervised_processes(world: World, pacemaker: Pacemaker) -> Iterator[Supervi
             if own or not any(_is_unit_of(other, unit) for other in managed):
                 info = process.info
                 yield SupervisedProcess(service.id, info.pid, info.started or 0.0, unit, bool(own))
+
+
+def _has_all_of_its_agent(
+    service: Resource, services: Sequence[Resource], processes: Sequence[MainProcess]
+) -> bool:
+    """Returns whether Pacemaker has started a process for each resource that has this service's agent."""
+    started = sum(bool(_PACEMAKER_UNITS & process.units) for process in processes)
+    return started >= sum(item.agent == service.agent for item in services)
 
 
 def _pids_of_agent(world: World, service: Resource) -> set[int] | None:

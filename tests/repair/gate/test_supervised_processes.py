@@ -111,13 +111,15 @@ def test_a_primary_is_neither_probed_nor_left_in_its_unit(files, judge, monkeypa
     assert commands(prediction) == [stop("redis-server.service")]
 
 
-def test_a_unit_beside_the_process_of_an_agent_with_an_unknown_pid_file(judge):
-    processes = (
-        Process("named", unit="named.service"),
-        Process("named", 80, unit="pacemaker.service"),
-    )
-    prediction = judge(with_processes(pair(NAMED, POWER), "n1", *processes))
-    assert (prediction.objections, Harm.FENCING in prediction.harms) == ((), False)
+@table("others, is_refused", {
+    "it is the only resource": ([], False),
+    "that process may be another resource's": ([NAMED._replace(id="dns")], True),
+})  # fmt: skip
+def test_a_unit_beside_the_process_of_an_agent_with_an_unknown_pid_file(others, is_refused, judge):
+    own = Process("named", 80, unit="pacemaker.service")
+    cluster = pair(NAMED, *others, POWER)
+    prediction = judge(with_processes(cluster, "n1", Process("named", unit="named.service"), own))
+    assert bool(prediction.objections or Harm.FENCING in prediction.harms) is is_refused
 
 
 @table("primaries, expected", {
