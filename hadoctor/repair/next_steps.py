@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor import thing
-from hadoctor.command import Command, in_order, prefixed, sh
+from hadoctor.command import Command, in_order, instruction, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
 from hadoctor.diagnosis.cures import (
@@ -37,7 +37,6 @@ from hadoctor.diagnosis.next_command import (
     NextCommand,
     needs_sudo,
     next_command,
-    page_of,
     repair_without_sudo,
     search_for_cause,
     step_for_a_person,
@@ -642,7 +641,7 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         # Nothing can be run on a node that is off.
         step = cure_of(cause.finding, diagnosis) or step
     if isinstance(step, Cure) and end.lacks_promised_repair:
-        step = _instead_of_repair(cause, remaining, outcome) or page_of(cause.finding.code)
+        step = _instead_of_repair(cause, remaining, outcome) or _MANUAL_CHANGE
     if isinstance(step, Cure):
         yield NextStep(
             step.label, in_order(step.advice, "then run this again") if step.then else step.advice
@@ -653,6 +652,14 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
             yield from _steps_with_pcs(outcome, diagnosis)
     else:
         yield _new_diagnosis(end)
+
+
+_MANUAL_CHANGE = Cure(
+    instruction(
+        "hadoctor cannot make this change now. Before you restart a node yourself, see what its stop needs",
+        sh("hadoctor plan --stop NODE"),
+    )
+)
 
 
 def _instead_of_repair(

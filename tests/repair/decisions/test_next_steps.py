@@ -148,7 +148,7 @@ def with_risk(job, **fields):
         "next, manually: or else open the port",
     ),
     "its fix is this command, which has no repair for it":
-        (ended(), (BY_REPAIR,), "next: $ hadoctor rule RUN432"),
+        (ended(), (BY_REPAIR,), "hadoctor plan --stop NODE"),
     "which a terminal would offer": (ended(needs_review=(OPEN,)), (BY_REPAIR,), "diagnose --fix"),
     "this command follows a correction":
         (ended(), (cause("RUN432", guided("correct it, and reload with", FIX_COMMAND)),), FIX_COMMAND),
