@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from hadoctor.defect import AwaitsRecovery, Intent
-from hadoctor.diagnosis.next_command import next_command, step_for_a_person
+from hadoctor.diagnosis.next_command import Prerequisite, next_command, step_for_a_person
 from hadoctor.diagnosis.run import KnownRemedy
 from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure
@@ -173,14 +173,15 @@ def test_a_live_node_gives_the_advice_of_its_saved_facts():
     ("view", "remedy", "after_fix", "step"),
     [
         ("on n2", {"is_cleanup": False}, False, (FIX_COMMAND, "", "")),
-        ("on n2", {"is_cleanup": True}, False, (FIX_COMMAND, "", "after the correction")),
-        ("on n2", {"is_cleanup": True}, True, ("hadoctor diagnose", "", "after the correction")),
+        ("on n2", {"is_cleanup": True}, False, (FIX_COMMAND, "", Prerequisite.CORRECTION)),
+        ("on n2", {"is_cleanup": True}, True, ("hadoctor diagnose", "", Prerequisite.CORRECTION)),
         ("on n2", {}, False, ("hadoctor rule RUN444", "", "")),
         ("on n1", {}, False, ("hadoctor diagnose", "n2", "which has the service's log")),
     ],
 )
 def test_the_repair_is_only_named_if_it_has_an_offer(view, remedy, after_fix, step):
-    assert next_command(failed_on_n2(view, **remedy), after_fix=after_fix)[:3] == step
+    found = next_command(failed_on_n2(view, **remedy), after_fix=after_fix)
+    assert (found.command, found.node, found.prerequisite or found.purpose) == step
 
 
 @pytest.mark.parametrize(

@@ -226,7 +226,7 @@ class EndOfMaintenance:
             )
             if self._is_unrecorded_primary(place) is not False:
                 text = (
-                    f"If you have made {node} the primary, Pacemaker does not know that. It may promote"
+                    f"If you have made {node} the primary, Pacemaker has not recorded that. It may promote"
                     f" another node, and you must then restore the writes from your backup. {text}"
                 )
             # After a probe, Pacemaker would forget the primary, and might promote a stale replica.

@@ -97,6 +97,17 @@ CASES = (
         fails=("quorumtool",),
     ),
     Case(
+        "plan.planners.daemons.start_daemons",
+        "prepare the start of corosync",
+        "systemctl kill --signal=KILL corosync",
+        ("systemctl stop pacemaker",),
+        told={
+            "check the start again": "systemctl reset-failed; systemctl start corosync pacemaker"
+        },
+        fails=("diagnose --fix",),
+        plan={**PACEMAKER, "fencing": False},
+    ),
+    Case(
         "plan.failed_before._retry_procedure",
         "start corosync",
         f"{_LIMIT}; hadoctor diagnose --fix-cluster --yes --allow failover --select RUN001;"
