@@ -42,6 +42,7 @@ from hadoctor.model.versions.wanted_refusals import (
     foreign_nodes_and_name,
     garbled_values,
     lost_states,
+    rejected_clones,
     schema_refusals,
     second_primaries,
     unsafe_removals,
@@ -102,6 +103,7 @@ def build_wanted(
         *lost_states(actual, lasting, own),
         *unsafe_removals(actual, lasting),
         *second_primaries(actual, lasting),
+        *rejected_clones(actual, lasting),
         *edits_of_unmanaged(actual, lasting),
         *(schema_refusals(actual, lasting, schema) if changed else ()),
     ]

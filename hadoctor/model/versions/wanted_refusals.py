@@ -11,6 +11,7 @@ from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import SCHEMAS, validate
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.clone_requirements import unmet_requirements
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
@@ -208,6 +209,27 @@ def second_primaries(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             way = "Keep promoted-max at 1. Each primary would accept writes that the other never gets."
             at = original_span((after.clone or after).span)
             yield FileRefusal(Obstacle.PROMOTABLE, text, at, (way,))
+
+
+def rejected_clones(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
+    """Yields each resource whose agent would reject its clone's new meta attributes.
+
+    Unlike parameters, these apply to the running instances at once. The agent then fails their monitors and
+    their stops, so every node that has an instance is fenced."""
+    for before in old.primitives:
+        after = new.resources.get(before.id)
+        if after is None or after.kind != "primitive" or before.is_left_inactive:
+            continue
+        known = {unmet.requirement for unmet in unmet_requirements(old, before)}
+        for requirement, _, value in unmet_requirements(new, after):
+            if requirement not in known and not requirement.malfunction:
+                text = (
+                    f"the agent of '{after.id}' rejects {requirement.name}={value}, so its stop would"
+                    " fail, which can get each of its nodes fenced"
+                )
+                way = f"Set {requirement.name}={requirement.allowed_values[0]} in the file."
+                at = original_span((after.clone or after).span)
+                yield FileRefusal(Obstacle.UNSAFE, text, at, (way,))
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

@@ -14,9 +14,15 @@ from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.plan.pacemaker.failover import broken_failovers
 from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
+from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
+
+_IF_AGENT_REJECTS = (
+    ". The predicted effects assume that every action succeeds. If this makes one fail, the service may stay"
+    " down, and a failed stop gets its node fenced"
+)
 
 
 def new_finding_risks(added: Sequence[Reported], file: str) -> Iterator[Risk]:
@@ -30,6 +36,8 @@ def new_finding_risks(added: Sequence[Reported], file: str) -> Iterator[Risk]:
         at, is_error = reported.finding.at, reported.severity is Severity.ERROR
         place = f"{reported.code} in {file}:{at.line}" if at.source.name == file else reported.code
         text = f"new {'error' if is_error else 'warning'} {place}: {reported.finding.message}"
+        if is_error and any(thing.kind is ThingKind.RESOURCE for thing in reported.finding.about):
+            text += _IF_AGENT_REJECTS
         yield Risk(
             withheld.mask(text),
             needs_person=is_error,

@@ -256,3 +256,20 @@ IN_BUNDLE = (
 )
 def test_other_ways_to_a_second_primary(cluster, file, expected):
     assert obstacles(build(edited(*cluster), edited(*file))) == expected
+
+
+@table(
+    "agent, before, after, expected",
+    {
+        "PAF": ("ocf:heartbeat:pgsqlms", "notify=true", "", ["unsafe"]),
+        "DRBD": ("ocf:linbit:drbd", "notify=true", "notify=true clone-node-max=2", ["unsafe"]),
+        "the cluster has that fault": ("ocf:heartbeat:pgsqlms", "", "priority=1", []),
+        "an agent that does not check": ("ocf:heartbeat:redis", "notify=true", "", []),
+    },
+)
+def test_a_running_clone_gets_no_attribute_that_its_agent_rejects(agent, before, after, expected):
+    cluster, file = (
+        edited(f"primitive store {agent}", f"clone stores store meta promotable=true {attributes}")
+        for attributes in (before, after)
+    )
+    assert obstacles(build(cluster, file)) == expected
