@@ -117,6 +117,11 @@ def _step_rows(step: Step) -> list[str]:
     if isinstance(step, Commit):
         action = "stop, and then delete" if step.stop_patch else "delete"
         stop = [f"{action} {listed(step.removed, len(step.removed))}"] if step.removed else []
+        if step.restarted:
+            names = listed(step.restarted, len(step.restarted))
+            stop.append(
+                f"stop {names} first, or Pacemaker would use the new parameters for the stop"
+            )
         return list(map(printable, (*step.differences, *stop)))
     if isinstance(step, SetAccess):
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]

@@ -39,7 +39,7 @@ _END_STATE = (END_STATE,)
 
 
 def commit_preconditions(commit: Commit, live: LiveCib, status: ClusterStatus) -> Iterator[Unmet]:
-    """The change must reach the whole cluster, and Pacemaker must be able to stop what it removes."""
+    """The change must reach the whole cluster, and Pacemaker must be able to stop what it needs stopped."""
     cluster = live.cluster
     if not cluster.dc:
         yield Unmet("Pacemaker has not elected a coordinator", _FIND_CAUSE)
@@ -48,8 +48,13 @@ def commit_preconditions(commit: Commit, live: LiveCib, status: ClusterStatus) -
     if outside := sorted(set(status.running(PACEMAKER)) - status.partition(live.node)):
         yield Unmet(f"Pacemaker runs on {listed(outside)} apart from {live.node}", _FIND_CAUSE)
     unclean = {node.name for node in cluster.nodes if node.unclean}
-    for state in instances_of(commit.removed, live):
+    for state in instances_of(commit.to_stop, live):
         end = "so it cannot be stopped before it is removed"
+        if without_instance_number(state.id) in commit.restarted:
+            end = (
+                "so it cannot be stopped first. Pacemaker has not started it itself, and would try to"
+                " stop it with the new parameters"
+            )
         if nodes := sorted(unclean.intersection(state.nodes)):
             yield Unmet(f"{state.id} is on the unclean node {listed(nodes)}, {end}", _FIND_CAUSE)
         elif state.blocked:
@@ -58,7 +63,7 @@ def commit_preconditions(commit: Commit, live: LiveCib, status: ClusterStatus) -
             yield Unmet(f"{state.id} is unmanaged or in maintenance, {end}", _END_STATE)
 
 
-def patched_cib(live: LiveCib, patch: str) -> bytes:
+def patched_cib(before: bytes, patch: str) -> bytes:
     """Returns the CIB for the simulation. The node takes each stand-in for the secret that it has at that
     place, so one for another secret must look different."""
 
@@ -68,10 +73,10 @@ def patched_cib(live: LiveCib, patch: str) -> bytes:
                 if STAND_IN.fullmatch(pair.get("value", "")):
                     yield (owner.get("id"), pair.get("name"), pair.get("value")), pair
 
-    cib = cib_xml.patched(live.text, patch)
+    cib = cib_xml.patched(before, patch)
     if not STAND_IN.search(patch):
         return cib
-    root, present = ET.fromstring(cib), dict(stand_ins(ET.fromstring(live.text)))
+    root, present = ET.fromstring(cib), dict(stand_ins(ET.fromstring(before)))
     for place, pair in stand_ins(root):
         if place not in present:
             pair.set("value", "another secret")
@@ -161,6 +166,12 @@ def lasting_effects(
         ),
         promoted=frozenset(name for name in with_action("promote") if places[name].promoted),
         postponed=later,
+        # An agent may keep the score of a stopped replica for a while, so the simulation shows no loss.
+        lasting_losses=tuple(
+            loss._replace(kind=LossKind.REPLICA)
+            for loss in prediction.lasting_losses
+            if loss.kind is LossKind.INSTANCE and old.resources[loss.subject].promotable
+        ),
     ).with_risks(risks)
 
 

@@ -237,9 +237,10 @@ class Simulation(SimulatedResources):
         first = self._state(managed=False)
         if first is None:
             raise SchedulerError("Pacemaker does not show its state")
+        cib = live.text
         for patch in filter(None, (commit.stop_patch, commit.patch)):
-            new = model_of(commits.patched_cib(live, patch), self._access.targets[live.node])
-            self._react_to(new)
+            cib = commits.patched_cib(cib, patch)
+            self._react_to(model_of(cib, self._access.targets[live.node]))
         assert self._latest is not None
         postponed = commits.postponed_actions(self._scheduler, first, self._latest.pacemaker)
         effects = commits.lasting_effects(first, self._latest, self.result(), postponed)

@@ -51,16 +51,18 @@ class Committer:
         cib = self._unchanged_cib(step)
         self._journal.save_file(self._identity, BEFORE, cib)
         self._journal.save_file(self._identity, AFTER, cib)
-        result = self._patch(step, step.patch, cib, CIB_file=self._path(AFTER))
-        if not result.ok:
-            raise RefusedError(f"Pacemaker rejects the change: {self._error(result)}")
-        return CommitRecord(step.removed if step.stop_patch else (), step.undoes)
+        for patch in filter(None, (step.stop_patch, step.patch)):
+            copy = self._journal.fetch(self._identity, AFTER)
+            result = self._patch(step, patch, copy, CIB_file=self._path(AFTER))
+            if not result.ok:
+                raise RefusedError(f"Pacemaker rejects the change: {self._error(result)}")
+        return CommitRecord(step.to_stop if step.stop_patch else (), step.undoes)
 
     def commit(self, step: Commit) -> None:
         if step.stop_patch:
             self._commit(step, step.stop_patch, ())
             self._await_stop(step)
-        self._commit(step, step.patch, step.removed)
+        self._commit(step, step.patch, step.to_stop)
         self._journal.save_file(self._identity, _COMMITTED, b"")
         undone = self._journal.get(step.undoes)
         if undone is not None:
@@ -98,7 +100,7 @@ class Committer:
             cib = self._unchanged_cib(step)
             # If one starts after this, the CIB's version changes, and the patch fails.
             if inactive and _running(inactive, self._status()):
-                raise RefusedError(f"{CHANGED}: a resource that was to be removed is running")
+                raise RefusedError(f"{CHANGED}: a resource that must be stopped for it is running")
             result = self._patch(step, patch, cib)
             if result.ok:
                 return
@@ -110,7 +112,7 @@ class Committer:
         start = last_busy = time.monotonic()
         while True:
             status = self._status()
-            running = _running(step.removed, status)
+            running = _running(step.to_stop, status)
             if not running:
                 return
             for failure in status.findall("failures/failure[@task='stop']"):

@@ -12,6 +12,9 @@ from hadoctor.repair.work.cib_fingerprint import fingerprint
 from hadoctor.repair.work.cib_patch import configuration_patch
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Commit, Repair
+from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.plan.pacemaker.forgotten_parameters import to_restart_separately
+from hadoctor.scheduler.plan.pacemaker.simulated_status import parse_xml
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml_output import render
 
@@ -28,10 +31,13 @@ def commit_repair(title: str, live: LiveCib, wanted: Pacemaker, undoes: str = ""
     edits = differences(live.pacemaker, wanted, "before the change" if undoes else "")
     if not edits:
         return None
-    patch, records = _patch(live, wanted.configuration), record_patterns(live.pacemaker)
-    removed = to_stop_first(live.pacemaker, wanted)
-    is_running = any(state.active for state in instances_of(removed, live))
-    stopped = with_temporary_stops(live.pacemaker.configuration, removed) if is_running else None
+    removed, records = to_stop_first(live.pacemaker, wanted), record_patterns(live.pacemaker)
+    restarted = to_restart_separately(parse_xml(live.text), live.pacemaker, wanted)
+    to_stop, stop_patch, cib = (*removed, *restarted), "", live.text
+    if any(state.active for state in instances_of(to_stop, live)):
+        stop_patch = _patch(cib, with_temporary_stops(live.pacemaker.configuration, to_stop))
+        cib = cib_xml.patched(cib, stop_patch)
+    patch = _patch(cib, wanted.configuration)
     commit = Commit(
         patch=patch,
         key=live.key,
@@ -40,8 +46,9 @@ def commit_repair(title: str, live: LiveCib, wanted: Pacemaker, undoes: str = ""
         parts=tuple(sorted(map(_part_name, edits))),
         differences=tuple(edit.text for edit in edits),
         removed=removed,
-        stop_patch=_patch(live, stopped) if stopped else "",
+        stop_patch=stop_patch,
         undoes=undoes,
+        restarted=restarted,
     )
     return Repair(title, (), (commit,))
 
@@ -70,9 +77,9 @@ def instances_of(names: tuple[str, ...], live: LiveCib) -> list[ResourceState]:
     ]
 
 
-def _patch(live: LiveCib, configuration: Element) -> str:
+def _patch(cib: bytes, configuration: Element) -> str:
     after = f"<cib>{render(configuration, 0)}</cib>".encode("utf-8", "replace")
-    patch = configuration_patch(live.text, after)
+    patch = configuration_patch(cib, after)
     if patch is None:
         raise RefusedError("no patch of the CIB can express this change, so make it manually")
     return patch

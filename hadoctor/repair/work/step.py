@@ -171,9 +171,15 @@ class Commit(NamedTuple):
     removed: tuple[str, ...] = ()
     """The resources that leave the CIB, and so must not be running."""
     stop_patch: str = ""
-    """The patch that stops them first, if one is running."""
+    """The patch that first stops those `to_stop`, if one is running. `patch` is for its result."""
     undoes: str = ""
     """The ID of the change that it reverts."""
+    restarted: tuple[str, ...] = ()
+    """The resources that Pacemaker would stop with their new parameters, and so must not be running."""
+
+    @property
+    def to_stop(self) -> tuple[str, ...]:
+        return (*self.removed, *self.restarted)
 
 
 Step = WriteFile | SetAccess | MakeFolder | Run | NftRule | Commit

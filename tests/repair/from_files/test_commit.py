@@ -12,6 +12,7 @@ from hadoctor.collect.probe.world import CommandResult
 from hadoctor.repair.on_node import commit, rollback
 from hadoctor.repair.on_node.apply import apply
 from hadoctor.repair.on_node.journal import EntryState
+from hadoctor.repair.plan import commit as planned_commit
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.util.formats import TEMPORARY_ROLE, TEMPORARY_STOP
 from tests.model.versions.building import value_of
@@ -265,3 +266,14 @@ def test_an_error_does_not_quote_a_secret(make_site):
     result = run(site, EDIT)
     assert not result.kept
     assert SECRET not in repr((result, site.logged))
+
+
+def test_a_resource_with_forgotten_parameters_is_stopped_until_it_has_the_new_ones(
+    make_site, monkeypatch
+):
+    monkeypatch.setattr(planned_commit, "to_restart_separately", lambda *_: ("app",))
+    site, edit = make_site(), "fake=one => fake=two"
+    repair, _ = site.repair_for(edit)
+    apply(site.journal, repair, lambda: "")
+    stages = [(TEMPORARY_STOP in text, 'value="two"' in text) for text in site.commits]
+    assert (stages, site.has(edit)) == ([(True, False), (False, True)], True)

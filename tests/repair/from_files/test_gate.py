@@ -5,6 +5,8 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.repair.gate import commits
 from hadoctor.repair.gate.commits import modes_lost_with_restarts
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import LiveLoss, LossKind, ResourceHealth
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
 from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.util.formats import TEMPORARY_STOP
@@ -217,3 +219,11 @@ def test_a_path_that_the_change_itself_may_create(make_site, edits, started):
     prediction = predict(make_site(disk, script=[restart]), disk, *edits)
     assert "disk" in prediction.affected
     assert "disk" not in prediction.subjects_of(Harm.OUTAGE)
+
+
+def test_a_replica_that_is_meant_to_stop_need_not_stay_promotable(make_site):
+    site = make_site(*PROMOTABLE)
+    state = ResourceHealth(site.live_cib().cluster, b"", site.pacemaker)
+    stop = LiveLoss(LossKind.INSTANCE, "db", "db stops on n2")
+    effects = commits.lasting_effects(state, state, Prediction(lasting_losses=(stop,)), ())
+    assert effects.final_approval(Disruption.NONE).covers(LiveLoss(LossKind.REPLICA, "db", ""))

@@ -1,7 +1,8 @@
 """Predicts what a change would make Pacemaker do. This module has the types of the result.
 
 * `predict` is the entry point. `proposed_change` decides whether a text replaces the configuration or adds
-  to it, and `load_text` applies it. `as_applied` builds what `hadoctor apply` would make of a whole file.
+  to it, and `load_text` applies it. `as_applied` builds what `hadoctor apply` would make of a whole file,
+  and `forgotten_parameters` finds what it must stop before a change.
 * `commands` lists the commands of a script, and `script` goes through them, except for the
   `harmless_commands`.
 * `crm`, `pcs` and `pacemaker_tools` apply each command to a `draft`, which is the configuration before it is

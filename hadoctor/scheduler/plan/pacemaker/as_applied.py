@@ -21,11 +21,13 @@ from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan.pacemaker import ConfigurationEdit, LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import refusal_note
+from hadoctor.scheduler.plan.pacemaker.forgotten_parameters import to_restart_separately
 from hadoctor.scheduler.plan.pacemaker.proposed_change import (
     ConfigurationText,
     is_generated_wrapper,
 )
 from hadoctor.scheduler.plan.pacemaker.simulated_cluster import SimulatedCluster
+from hadoctor.scheduler.plan.pacemaker.simulated_status import parse_xml
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
@@ -143,16 +145,27 @@ def commit_as_applied(simulation: SimulatedCluster, applied: AppliedFile) -> Non
     )
     first = [edit for edit in wanted.separate if edit.kind is EditKind.STATE]
     _commit_if_changed(simulation, with_edits(simulation.pacemaker, first))
-    removed = to_stop_first(simulation.pacemaker, wanted.lasting)
-    if removed and not simulation.status.started().isdisjoint(removed):
-        text = f"{listed([repr(name) for name in removed])} is stopped first, as the file does not have it"
-        stop = ConfigurationEdit(
-            text, original_span(simulation.pacemaker.resources[removed[0]].span)
-        )
-        simulation.commit(
-            with_temporary_stops(simulation.pacemaker.configuration, removed), {}, stop
-        )
+    _stop_first(simulation, wanted.lasting)
     _commit_if_changed(simulation, with_edits(wanted.lasting, wanted.separate))
+
+
+def _stop_first(simulation: SimulatedCluster, new: Pacemaker) -> None:
+    old, status = simulation.pacemaker, simulation.status
+    removed = to_stop_first(old, new)
+    restarted = to_restart_separately(parse_xml(status.cib(old)), old, new)
+    if restarted or not status.started().isdisjoint(removed):
+        reasons = (
+            (removed, "the file does not have it"),
+            (restarted, "Pacemaker would use the new parameters for its stop"),
+        )
+        text = "; ".join(
+            f"{listed(map(repr, names))} is stopped first, as {why}"
+            for names, why in reasons
+            if names
+        )
+        names = (*removed, *restarted)
+        stop = ConfigurationEdit(text, original_span(old.resources[names[0]].span))
+        simulation.commit(with_temporary_stops(old.configuration, names), {}, stop)
 
 
 def _commit_if_changed(simulation: SimulatedCluster, new: Pacemaker) -> None:

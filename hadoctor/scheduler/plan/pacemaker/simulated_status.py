@@ -107,12 +107,15 @@ class SimulatedStatus:
         )
 
     def started(self) -> set[str]:
-        """Returns the resources whose history has more than probes and monitors."""
+        """Returns the resources whose history has more than probes that found nothing."""
         histories = self._status.iter("lrm_resource")
         active = (
             history
             for history in histories
-            if any(op.get("operation") != "monitor" for op in history)
+            if any(
+                op.get("operation") != "monitor" or op.get("rc-code") in ("0", "8")
+                for op in history
+            )
         )
         return {without_instance_number(history.get("id", "")) for history in active}
 

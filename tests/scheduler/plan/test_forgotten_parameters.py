@@ -1,0 +1,41 @@
+"""Pacemaker only stops a resource with its old parameters if it has started it."""
+
+from xml.etree.ElementTree import fromstring
+
+from hadoctor.scheduler.plan.pacemaker.forgotten_parameters import to_restart_separately
+from tests.repair.tables import table
+
+from .test_drift import model
+
+TEXT = "primitive ip ocf:heartbeat:IPaddr2 params ip=192.0.2.1 op monitor interval=10s\n"
+NEW_ADDRESS = "192.0.2.1", "192.0.2.2"
+
+
+def entry(operation, code=0, kind="last", restart=None):
+    more = "" if restart is None else f' op-force-restart="{restart}"'
+    return f'<lrm_rsc_op id="ip_{kind}_0" operation="{operation}" interval="0" rc-code="{code}"{more}/>'
+
+
+FOUND = entry("monitor", kind="last_failure")
+
+
+@table(
+    "history, edit, is_stopped_first",
+    {
+        "a probe has found it": (entry("monitor") + FOUND, NEW_ADDRESS, True),
+        "as a primary": (entry("monitor", 8), NEW_ADDRESS, True),
+        "and it was promoted since": (entry("promote") + FOUND, NEW_ADDRESS, True),
+        "it was started": (entry("start"), NEW_ADDRESS, False),
+        "and promoted": (entry("promote"), NEW_ADDRESS, False),
+        "it was restarted since": (entry("start") + FOUND, NEW_ADDRESS, False),
+        "it was stopped since": (entry("stop") + FOUND, NEW_ADDRESS, False),
+        "the probe has found nothing": (entry("monitor", 7), NEW_ADDRESS, False),
+        "only a monitor changes": (entry("monitor"), ("10s", "20s"), False),
+        "a reload is enough": (entry("monitor", restart=" nic "), NEW_ADDRESS, False),
+        "a reload is not enough": (entry("monitor", restart=" ip nic "), NEW_ADDRESS, True),
+    },
+)
+def test_which_resources_are_stopped_first(history, edit, is_stopped_first):
+    cib = fromstring(f'<cib><status><lrm_resource id="ip">{history}</lrm_resource></status></cib>')
+    names = to_restart_separately(cib, model(TEXT), model(TEXT.replace(*edit)))
+    assert names == ("ip",) * is_stopped_first
