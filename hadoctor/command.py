@@ -33,6 +33,8 @@ class Instruction(NamedTuple):
     """Where to run the commands: the name of a node, or words such as `each node`."""
     needs_ssh: bool = False
     """Whether it only helps if hadoctor can log in to the other nodes."""
+    is_repair: bool = False
+    """Whether it only runs `diagnose --fix`, and asks for no other work."""
 
     @property
     def heading(self) -> str:

@@ -109,7 +109,7 @@ class Fix(NamedTuple):
     cleanup: str = ""
     """The last command of `title`, if that is the cleanup of a resource."""
     is_repair: bool = False
-    """Whether `title` only refers to `diagnose --fix`, with nothing for a person to correct before it."""
+    """Whether `title` leaves the change to `diagnose --fix`, with nothing for a person to correct first."""
 
     @property
     def alternatives(self) -> tuple[str, ...]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from hadoctor.command import Instructions, instruction, sh
+from hadoctor.command import Command, Instruction, Instructions, from_steps, instruction, sh
 
 REJECTED = "corosync rejects the whole file"
 IGNORED = "corosync accepts the key but ignores it"
@@ -25,6 +25,25 @@ PREDICTION_HEADING = "Pacemaker's scheduler predicts:"
 """The heading of the scheduler's prediction for a repair."""
 IF_WANTED = "If it should run, on this node:"
 """The heading of the commands that undo a state which may be intentional, such as a masked unit."""
+
+
+def repair_step(text: str) -> Instructions:
+    """Returns the step that runs `FIX_COMMAND` after a correction, such as `and reload it with`.
+
+    The output of that command leaves out this step and all later ones, so the correction needs its own."""
+    return from_steps([Instruction(text, (FIX_COMMAND,), is_repair=True)])
+
+
+def drain_command(node: str, options: Sequence[str] = ()) -> Command:
+    """Returns the command that moves all services off a node. Unlike a bare standby, it first checks that
+    they can move, and fails unless they work afterwards."""
+    return sh("{} -- {}", sh("hadoctor drill --keep-standby {}", options), node)
+
+
+def stop_question(nodes: Sequence[str], options: Sequence[str]) -> Command:
+    """Returns the command that makes all requests, and fails unless the nodes may be stopped."""
+    stops = [f"--stop={name}" for name in nodes]
+    return sh("hadoctor plan {} {} --fail-on unsafe", stops, options)
 
 
 def after_plan(text: str) -> Instructions:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -16,7 +17,7 @@ from hadoctor.facts.node.action_failures import FailedOn, timed_out
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import Pmxcfs
 from hadoctor.facts.node.proxmox_ve import HaManager
-from hadoctor.finding import Reported, cure_and_cleanup, guided
+from hadoctor.finding import Fix, Reported, cure_and_cleanup, guided
 from hadoctor.phrase import FIX_COMMAND, LIVE_CIB, listed
 from hadoctor.source import Evidence
 from hadoctor.thing import Thing, ThingKind
@@ -85,15 +86,18 @@ def before_repair(reported: Reported) -> Reported:
     fix = reported.finding.fix
     if fix is None or FIX_COMMAND not in commands_in(fix.title):
         return reported
-    ways = (takewhile(_has_manual_work, in_order(way).steps) for way in fix.alternatives)
+    is_manual = partial(_is_manual, fix=fix)
+    ways = (takewhile(is_manual, in_order(way).steps) for way in fix.alternatives)
     kept = [way for way in (from_steps(list(steps)) for steps in ways) if way]
-    fix = fix._replace(title=one_of(*kept)) if kept and not fix.is_repair else None
+    fix = fix._replace(title=one_of(*kept)) if kept else None
     return reported._replace(finding=reported.finding._replace(fix=fix))
 
 
-def _has_manual_work(step: Instruction | Choice) -> bool:
-    """Most steps with that command first ask for a correction, which must stay."""
-    return step not in [Instruction(text, (FIX_COMMAND,)) for text in ("", "then")]
+def _is_manual(step: Instruction | Choice, fix: Fix) -> bool:
+    """A step with that command may also ask for a correction, or be meant for another node. It then stays."""
+    if isinstance(step, Choice) or FIX_COMMAND not in step.commands:
+        return True
+    return not (fix.is_repair or step.is_repair or step.heading in ("", "then"))
 
 
 def cure_with_steps(cause: Cause) -> Cure | None:

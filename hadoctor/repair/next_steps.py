@@ -49,7 +49,7 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
 from hadoctor.facts.unreachable import ConnectionFailure
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import FIX_COMMAND, PLAN_STOP, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Risk
@@ -641,7 +641,7 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         # Nothing can be run on a node that is off.
         step = cure_of(cause.finding, diagnosis) or step
     if isinstance(step, Cure) and end.lacks_promised_repair:
-        step = _instead_of_repair(cause, remaining, outcome) or _MANUAL_CHANGE
+        step = _instead_of_repair(cause, remaining, outcome) or _manual_change(cause)
     if isinstance(step, Cure):
         yield NextStep(
             step.label, in_order(step.advice, "then run this again") if step.then else step.advice
@@ -654,12 +654,13 @@ def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
         yield _new_diagnosis(end)
 
 
-_MANUAL_CHANGE = Cure(
-    instruction(
-        "hadoctor cannot make this change now. Before you restart a node yourself, see what its stop needs",
-        sh("hadoctor plan --stop NODE"),
-    )
-)
+def _manual_change(cause: Cause) -> Cure:
+    """Returns the first step towards a start or restart that hadoctor has not planned."""
+    if causal_role(cause.finding).shows & (Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN):
+        text = "hadoctor cannot start it now. Before you start it yourself, see why it has stopped"
+        return Cure(instruction(text, sh("journalctl -u corosync -u pacemaker -n 50")))
+    text = "hadoctor cannot make this change now. Before you restart a node yourself, see what its stop needs"
+    return Cure(instruction(text, PLAN_STOP))
 
 
 def _instead_of_repair(

@@ -52,7 +52,7 @@ from hadoctor.model.pacemaker.fencing import watchdog_nodes
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
@@ -62,9 +62,8 @@ from hadoctor.thing import daemon, option
     severity=Severity.ERROR,
     causes=Condition.COROSYNC_DOWN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice=in_order(
-        "set up SBD on all nodes with a matching timeout, or delete the property; for steps"
-        " that work while Pacemaker is down",
-        FIX_COMMAND,
+        "set up SBD on all nodes with a matching timeout, or delete the property",
+        repair_step("for steps that work while Pacemaker is down"),
     ),
 )
 def watchdog_timeout_mismatch(

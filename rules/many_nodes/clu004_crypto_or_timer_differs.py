@@ -40,11 +40,10 @@ During an upgrade, if the file sets the transport and the cipher.
 * the daemon: exec/totemconfig.c
 """
 
-from hadoctor.command import in_order
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.finding import Finding, Fix, Severity, by_repair, guided
+from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.rule import Condition, Findings, rule
 
 from ._effective import (
@@ -106,12 +105,12 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 if name in SPLITTING_SETTINGS
                 else "one node may declare a peer lost while the other nodes are still waiting",
                 severity=None if name in SPLITTING_SETTINGS else Severity.WARNING,
-                fix=guided(_remedy(name, list(by_peer))),
+                fix=_fix(name, list(by_peer)),
                 about=minority_nodes(groups),
             )
 
 
-def _remedy(name: str, peers: list[Peer]) -> str:
+def _fix(name: str, peers: list[Peer]) -> Fix:
     sizes = {len(peer.corosync.nodes) for peer in peers}
     sizes |= {
         len(cmap.nodes)
@@ -119,13 +118,12 @@ def _remedy(name: str, peers: list[Peer]) -> str:
         if isinstance(cmap := peer.get(RunningMap), RunningMap) and cmap.nodes
     }
     if name not in SPLITTING_SETTINGS and len(sizes) > 1:
-        return in_order(
+        return guided(
             "the value grows with the number of nodes, and the nodelists differ. Give all nodes"
-            " the same nodelist,"
-            " and reload it with",
-            FIX_COMMAND,
+            " the same nodelist",
+            repair_step("and reload it with"),
         )
     if all(peer.corosync.entry(f"totem.{name}") for peer in peers):
         action = "restart" if name in SPLITTING_SETTINGS else "reload"
-        return in_order(f"apply the files on all nodes: {action} corosync with", FIX_COMMAND)
-    return in_order(f"set {name} in all files and reload them with", FIX_COMMAND)
+        return by_repair(f"apply the files on all nodes: {action} corosync with", FIX_COMMAND)
+    return guided(f"set {name} in all files", repair_step("and reload them with"))

@@ -53,7 +53,7 @@ from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -190,10 +190,12 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
     if group and (strangers := _hosts_outside_nodelist(peers, running)):
         return (
             f"hosts outside the nodelist have used the multicast address {group}: {listed(strangers)}",
-            instruction(
-                "give one of the two another mcastaddr with",
-                FIX_COMMAND,
-                condition="if they belong to another cluster",
+            in_order(
+                instruction(
+                    "give one of the two another mcastaddr",
+                    condition="if they belong to another cluster",
+                ),
+                repair_step("and apply it with"),
             ),
         )
     if answers and group:

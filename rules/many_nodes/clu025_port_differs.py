@@ -39,13 +39,13 @@ from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, by_repair, guided
 from hadoctor.model.links import DEFAULT_PORT
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import FIX_COMMAND, listed, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, option
 
 from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
-FIX = guided("set the same mcastport on all nodes, and apply it with", FIX_COMMAND)
+FIX = guided("set the same mcastport on all nodes", repair_step("and apply it with"))
 
 
 @rule(

@@ -56,7 +56,7 @@ from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, by_repair, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 
@@ -104,9 +104,8 @@ def running_key_differs(peers: Peers) -> Findings:
             else "the node that still uses the old ones"
         )
         fix = in_order(
-            "give all nodes the same key and settings, then restart the cluster services on"
-            f" {culprit} with",
-            FIX_COMMAND,
+            "give all nodes the same key and settings",
+            repair_step(f"then restart the cluster services on {culprit} with"),
         )
         yield Finding(
             f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"

@@ -6,7 +6,7 @@ from hadoctor.command import in_order, sh
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPath, PacketPaths
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed, repair_step
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node
 
@@ -14,7 +14,7 @@ COMPARE_FIX = guided(
     "compare corosync.conf on the nodes",
     sh("hadoctor diagnose --all"),
     with_all_nodes=in_order(
-        "give all nodes the same corosync.conf, and apply it with", FIX_COMMAND
+        "give all nodes the same corosync.conf", repair_step("and apply it with")
     ),
 )
 

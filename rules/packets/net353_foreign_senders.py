@@ -51,7 +51,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 
@@ -96,9 +96,8 @@ def foreign_senders(
             severity=None if is_disrupted else Severity.WARNING,
             fix=corrections.sender_fix(senders, absent)
             or guided(
-                "give one cluster another mcastaddr with",
-                FIX_COMMAND,
-                "if these hosts belong here, correct the nodelist",
+                "give one cluster another mcastaddr, or correct the nodelist if these hosts belong here",
+                repair_step("apply the change with"),
             ),
             causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if is_disrupted else Condition.NONE,
         )

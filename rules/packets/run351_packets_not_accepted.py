@@ -49,7 +49,7 @@ from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPath
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._shared import COMPARE_FIX, group_paths
@@ -111,8 +111,8 @@ def packets_not_accepted(
                 "compare the keys and corosync.conf of the nodes",
                 sh("hadoctor diagnose --all"),
                 with_all_nodes=in_order(
-                    "give all nodes the same authkey and corosync.conf, and apply them with",
-                    FIX_COMMAND,
+                    "give all nodes the same authkey and corosync.conf",
+                    repair_step("and apply them with"),
                 ),
             ),
             about=group.about,

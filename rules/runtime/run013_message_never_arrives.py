@@ -49,7 +49,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 MIN_REPEATS = 10
@@ -104,7 +104,9 @@ def message_never_arrives(
         + (f" ({mtus})" if mtus else "")
         + "; all later messages wait for it",
         fix=guided(
-            in_order(f"lower netmtu to {mtu} on all nodes, and restart corosync with", FIX_COMMAND)
+            in_order(
+                f"lower netmtu to {mtu} on all nodes", repair_step("and restart corosync with")
+            )
             if netmtu > mtu
             else test
         ),

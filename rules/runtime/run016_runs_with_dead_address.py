@@ -51,7 +51,7 @@ from hadoctor.finding import Finding, Severity, by_repair
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -64,8 +64,8 @@ from hadoctor.thing import links
     when=When.NOW,
     causes=Condition.CUT_OFF,
     advice=in_order(
-        "correct the address in /etc/hosts or corosync.conf, then restart corosync here with",
-        FIX_COMMAND,
+        "correct the address in /etc/hosts or corosync.conf",
+        repair_step("then restart corosync here with"),
     ),
 )
 def runs_with_dead_address(

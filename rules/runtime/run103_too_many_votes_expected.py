@@ -36,7 +36,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 VOTE_KEYS = ("quorum.expected_votes", "quorum.device.")
@@ -92,9 +92,8 @@ def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Finding
             why=f"quorum needs {quorum.quorum} votes: a removed node, or a quorum device that is"
             " not running, is still counted",
             fix=guided(
-                f"{first_step}take the removed node out of corosync.conf on all nodes, and reload it"
-                " with",
-                FIX_COMMAND,
+                f"{first_step}take the removed node out of corosync.conf on all nodes",
+                repair_step("and reload it with"),
             ),
             severity=Severity.ERROR if costs_quorum else None,
             causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if costs_quorum else Condition.NONE,

@@ -2,12 +2,19 @@
 
 import io
 
-from hadoctor.command import in_order, instruction, one_of, sh
+import pytest
+
+from hadoctor.command import commands_in, in_order, instruction, one_of, sh
+from hadoctor.diagnosis.cures import before_repair
+from hadoctor.engine.examples.run import run_example
+from hadoctor.engine.registry import all_rules, selection_of
 from hadoctor.finding import by_repair, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.report.diagnosis import render_diagnosis, short_cause
 from tests.repair.decisions.test_next_steps import cause, diagnosed
 from tests.repair.tables import table
+from tests.rules.cases import examples
+from tests.rules.records import read_records, record_path
 
 DUMP = sh("coredumpctl info corosync")
 AFTER_CRASH = in_order("keep the core dump", DUMP, "then", FIX_COMMAND)
@@ -16,6 +23,8 @@ AFTER_CRASH = in_order("keep the core dump", DUMP, "then", FIX_COMMAND)
 @table("fix, commands", {
     "it is the whole fix": (by_repair("start it", FIX_COMMAND), []),
     "a step precedes it": (guided(AFTER_CRASH), [DUMP]),
+    "that step corrects nothing": (by_repair(AFTER_CRASH), [DUMP]),
+    "a correction precedes it": (guided("correct it", DUMP, repair_step("and reload with")), [DUMP]),
     "its step has a correction": (guided("correct the file, and reload with", FIX_COMMAND), [FIX_COMMAND]),
     "it is one of two ways": (guided(one_of(in_order(FIX_COMMAND), in_order("look", DUMP))), [DUMP]),
     "it runs on another node": (guided(instruction("", FIX_COMMAND, node="n2")), [FIX_COMMAND]),
@@ -34,3 +43,21 @@ def test_the_whole_diagnosis(repairing):
     render_diagnosis(diagnosis, stream, repairing=repairing)
     assert DUMP in stream.getvalue()
     assert (FIX_COMMAND in stream.getvalue()) is not repairing
+
+
+def _uses_the_command(rule):
+    return "hadoctor diagnose --fix" in read_records(record_path(rule)).get(rule.code, "")
+
+
+@pytest.mark.parametrize("rule", filter(_uses_the_command, all_rules()), ids=lambda rule: rule.code)
+def test_no_rule_gives_the_command_as_its_fix(rule, tmp_path):
+    for example in examples(rule, "Bad"):
+        for reported in run_example(example, selection_of((rule,)), tmp_path).findings:
+            before, after = reported.finding.fix, before_repair(reported).finding.fix
+            if before is None or FIX_COMMAND not in commands_in(before.title):
+                continue
+            # RUN002 sends the user to another node, and RUN300 names the command for a correction.
+            assert rule.code in ("RUN002", "RUN300") or not (
+                after and FIX_COMMAND in commands_in(after.title)
+            )
+            assert after or before.is_repair, "a correction is lost"

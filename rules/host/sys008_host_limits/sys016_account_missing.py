@@ -36,7 +36,7 @@ from hadoctor.command import in_order
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import PACEMAKER_STATE_FOLDER
@@ -48,7 +48,7 @@ from . import PACEMAKER_STATE_FOLDER
     when=When.NOW,
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
     explains=Condition.ACCESS_DENIED,
-    advice=in_order("create them as Pacemaker's package does; for the commands", FIX_COMMAND),
+    advice=in_order("create them as Pacemaker's package does", repair_step("for the commands")),
 )
 def account_missing(files: ClusterFiles) -> Findings:
     # An account that is not in the local files may come from LDAP, so it is reported only if it owns none

@@ -7,7 +7,7 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 
 from collections.abc import Iterator
 
-from hadoctor.command import Command, in_order, instruction, sh
+from hadoctor.command import Command, commands_in, in_order, instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import STOP_INTENTS, FailedWhileCutOff
 from hadoctor.facts import Unknown
@@ -17,7 +17,7 @@ from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Retest, Service, Services
 from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, guided
+from hadoctor.finding import Finding, Fix, Note, by_repair, guided
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.thing import daemon
 
@@ -35,7 +35,7 @@ def not_running_finding(
     why: str,
     *,
     message_suffix: str = "",
-    remedy: str = "",
+    remedy: Fix | None = None,
     start: str = "",
     notes: tuple[Note, ...] = (),
     logged: tuple[str, ...] = (),
@@ -82,7 +82,7 @@ def not_running_finding(
         at=at,
         why=why,
         notes=notes,
-        fix=guided(remedy or _remedy(name, unit, start or name)),
+        fix=remedy or _remedy(name, unit, start or name),
         about=(daemon(name),),
         data=FailedWhileCutOff(name) if has_failed and was_cut_off else None,
         # A person may have stopped the daemon on purpose. The diagnosis then adds who did, and when.
@@ -156,23 +156,29 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     return in_order(first, "then", start_command(start))
 
 
-def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
+def _only_start(*parts: str) -> Fix:
+    """Returns the fix for a daemon that needs no correction before its start."""
+    return by_repair(*parts) if FIX_COMMAND in commands_in(in_order(*parts)) else guided(*parts)
+
+
+def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> Fix:
     """Returns the advice for a daemon whose logged reason was tested again."""
-    command = start_command(start)
+    commands: str = start_command(start)
     if unit.result == "start-limit-hit":
-        command = sh("systemctl reset-failed -- {} && {}", unit.name, command)
+        commands = in_order(sh("systemctl reset-failed -- {}", unit.name), "then", commands)
     if retest.holds is False:
-        return in_order("it only needs to be started", command)
+        return _only_start("it only needs to be started", commands)
     if retest.holds:
-        return in_order("correct that first, because a start would fail again; then", command)
-    return in_order("correct the logged error, if you have not done so yet; then", command)
+        return guided("correct that first, because a start would fail again", "then", commands)
+    return guided("correct the logged error, if you have not done so yet", "then", commands)
 
 
-def _remedy(name: str, unit: Service | None, start: str) -> str:
+def _remedy(name: str, unit: Service | None, start: str) -> Fix:
     log = sh("journalctl -u {} -n 20", name)
     first: str = instruction("see why it has failed", log)
+    then = instruction("then", start_command(start))
     if unit is None:
-        return in_order(first, "then", start_command(start))
+        return guided(first, then)
     if unit.has_bad_setting:
         first = unit.repair_advice
     elif unit.masked:
@@ -180,7 +186,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     elif unit.loader_error:
         first = "reinstall the package of that library"
     elif unit.blockers:
-        return _blocker_advice(unit.blockers[-1], start, queued=unit.queued)
+        return guided(_blocker_advice(unit.blockers[-1], start, queued=unit.queued))
     elif unit.unmet_condition:
         first = "meet the condition or remove it"
     elif unit.result == "start-limit-hit":
@@ -189,19 +195,19 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         )
     elif unit.crashed:
         program = "pacemakerd" if name == "pacemaker" else name
-        first = instruction("keep the core dump", sh("coredumpctl info -- {}", program))
+        return _only_start("keep the core dump", sh("coredumpctl info -- {}", program), then)
     elif unit.out_of_memory:
         first = "raise MemoryMax in its unit" if unit.memory_max else "find what used the memory"
     elif unit.active_state == "activating" and unit.sub_state != "auto-restart":
-        return instruction("wait, or see what it is doing", sh("systemctl status -- {}", name))
+        return guided("wait, or see what it is doing", sh("systemctl status -- {}", name))
     elif error_lines(unit.last_lines):
         first = instruction(
             "correct the logged error (hadoctor has not checked whether it persists); to see more",
             log,
         )
     elif unit.active_state == "inactive" and not unit.exited_fatally:
-        return instruction("start it", start_command(start))
-    return in_order(first, "then", start_command(start))
+        return _only_start("start it", start_command(start))
+    return guided(first, then)
 
 
 def _describe_state(unit: Service, *, cause_logged: bool) -> str:

@@ -63,7 +63,7 @@ from hadoctor.facts.node.services import Service, Services, unit_of
 from hadoctor.facts.node.unit_notes import log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
@@ -73,8 +73,8 @@ ALREADY_RUNNING = 18
 END_THE_OTHER = in_order(
     "find it",
     sh("pgrep -a corosync"),
-    "stop Pacemaker if it is running, and terminate that process; then",
-    FIX_COMMAND,
+    "stop Pacemaker if it is running, and terminate that process",
+    repair_step("then"),
 )
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
@@ -187,7 +187,8 @@ def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, star
                 common=finding.common or finding.message,
                 notes=(*finding.notes, Note(evidence(defaults.source.name, path), f"in {name}")),
                 fix=guided(
-                    f"correct {name} in {source}, or the file that it names; then",
+                    f"correct {name} in {source}, or the file that it names",
+                    "then",
                     start_command(start),
                 ),
             )

@@ -39,27 +39,26 @@ Never, while SBD is enabled.
 * the daemon, killed
 """
 
-from hadoctor.command import in_order, sh
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.sbd import SbdDisks
-from hadoctor.finding import Severity
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.finding import Severity, by_repair, guided
+from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running_finding
 
-RESTART = in_order(
+RESTART = by_repair(
     "sbd only starts together with corosync, so restart corosync and pacemaker with", FIX_COMMAND
 )
 """The unit of sbd refuses a manual start."""
-AFTER_FAILURE = in_order(
+AFTER_FAILURE = guided(
     "correct what made it exit; test each disk",
     sh("sbd -d DEVICE dump"),
     "then the watchdog",
     sh("sbd query-watchdog"),
-    "only then start the cluster here with",
-    FIX_COMMAND,
+    repair_step("only then start the cluster here with"),
 )
 """The advice if the disks and the watchdog could not be examined, so that no other rule reports them."""
 

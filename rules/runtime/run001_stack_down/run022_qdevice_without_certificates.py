@@ -66,11 +66,11 @@ quorum {
 * the daemon, started without its certificates
 """
 
-from hadoctor.command import in_order, sh
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import NSSDB, Stack, lacks_certificates
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Severity
+from hadoctor.finding import Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -96,7 +96,7 @@ def qdevice_without_certificates(
             services,
             "this node does not get the quorum device's vote",
             message_suffix=f"; there are no certificates in {NSSDB}",
-            remedy=in_order(
+            remedy=guided(
                 "get the certificates",
                 sh("corosync-qdevice-net-certutil -Q"),
                 "or copy the directory from another node",

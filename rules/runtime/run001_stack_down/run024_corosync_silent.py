@@ -45,7 +45,7 @@ from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -81,8 +81,7 @@ def corosync_silent(
             fix=guided(
                 "remove that line, and run",
                 sh("systemctl daemon-reload"),
-                "then restart corosync with",
-                FIX_COMMAND,
+                repair_step("then restart corosync with"),
             ),
             about=(daemon("corosync"),),
         )

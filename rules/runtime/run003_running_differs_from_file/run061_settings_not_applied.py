@@ -57,7 +57,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 from hadoctor.thing import node
@@ -173,9 +173,9 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
         if proxmox.present
         else "copy it to all nodes"
     )
-    reload = instruction(
-        f"{distribute}, then reload it with", FIX_COMMAND, condition="if the file is right"
-    )
+    condition = "if the file is right"
+    first = instruction(distribute, condition=condition)
+    reload = in_order(first, repair_step("then reload it with"))
     if required_action is Requires.DEVICE_RESTART:
         return in_order(reload, "and restart corosync-qdevice on each")
     if required_action < Requires.DEVICE_RESTART:
@@ -185,9 +185,9 @@ def _remedy(required_action: Requires, proxmox: Proxmox, ha_status: HaStatus | U
         if required_action is Requires.ROLLING_RESTART
         else "stop corosync on all nodes and start it again"
     )
-    step, condition = f"{distribute}, then {restart}", "if the file is right"
     if not proxmox.present:
-        return instruction(f"{step} with", FIX_COMMAND, condition=condition)
+        return in_order(first, repair_step(f"then {restart} with"))
+    step = f"{distribute}, then {restart}"
     if not may_use_ha(ha_status):
         return instruction(step, condition=condition)
     pause = ha_pause(condition=condition)

@@ -34,7 +34,7 @@ from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import CMAPCTL
@@ -62,7 +62,10 @@ def reload_rejected(running: RunningMap) -> Findings:
         at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
         why="corosync keeps its old settings, but will not start with this file",
         fix=guided(
-            "see what is wrong", sh("corosync -t"), "then correct it, and reload with", FIX_COMMAND
+            "see what is wrong",
+            sh("corosync -t"),
+            "then correct it",
+            repair_step("and reload with"),
         ),
         data=RefusedReload(),
     )

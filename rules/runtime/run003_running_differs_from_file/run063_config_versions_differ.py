@@ -36,7 +36,7 @@ While you roll out a change.
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import CMAPCTL
@@ -60,6 +60,6 @@ def config_versions_differ(running: RunningMap) -> Findings:
             at=evidence(CMAPCTL, "runtime.members.*.config_version"),
             why="a node with a lower version than the others will exit at its next start",
             fix=guided(
-                "copy the right corosync.conf to all nodes, then reload it with", FIX_COMMAND
+                "copy the right corosync.conf to all nodes", repair_step("then reload it with")
             ),
         )

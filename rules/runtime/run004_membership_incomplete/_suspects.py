@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from hadoctor.command import in_order, instruction, sh
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import repair_step
 
 from ._evidence import PeerEvidence
 
@@ -112,8 +112,8 @@ CAUSES = (
         "",
         "this node's nodeid has changed {own_id_change}, but not in the nodelist of {node}",
         in_order(
-            "give this node the same nodeid in corosync.conf on all nodes, and apply it with",
-            FIX_COMMAND,
+            "give this node the same nodeid in corosync.conf on all nodes",
+            repair_step("and apply it with"),
         ),
         lambda signs: signs.answers or signs.peer_down,
         lambda signs: 0 if not signs.own_id_change else 78 if signs.corosync_runs else 44,

@@ -59,7 +59,7 @@ from hadoctor.facts.node.votequorum import (
     Voter,
 )
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Severity, by_repair, guided
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port
@@ -149,7 +149,7 @@ def _as_cause_of_outage(finding: Finding) -> Finding:
     restart = in_order("restart corosync-qdevice with", FIX_COMMAND)
     return finding._replace(
         severity=Severity.ERROR,
-        fix=guided(
+        fix=by_repair(
             restart,
             under_condition("if that does not help", finding.fix.title if finding.fix else ADVICE),
         ),

@@ -2,6 +2,7 @@
 
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
 from hadoctor.engine import Cause
@@ -98,6 +99,7 @@ def last_lines(outcome, causes, consent=None):
 PORT = cause("RUN432", guided("accept tcp/80"), on=("n1",))
 PORT_ON_N2 = cause("RUN432", guided("accept tcp/80"), on=("n2",))
 BY_REPAIR = cause("RUN432", by_repair("restart it", FIX_COMMAND))
+NOT_STARTED = cause("RUN017", by_repair("start it", FIX_COMMAND), causes=Condition.COROSYNC_DOWN)
 OPEN = repair(code="RUN432")
 RETRY = repair(code="RUN044")
 RETRY = RETRY._replace(
@@ -149,6 +151,8 @@ def with_risk(job, **fields):
     ),
     "its fix is this command, which has no repair for it":
         (ended(), (BY_REPAIR,), "hadoctor plan --stop NODE"),
+    "and a stopped daemon has no stop to plan":
+        (ended(), (NOT_STARTED,), "journalctl -u corosync -u pacemaker -n 50"),
     "which a terminal would offer": (ended(needs_review=(OPEN,)), (BY_REPAIR,), "diagnose --fix"),
     "this command follows a correction":
         (ended(), (cause("RUN432", guided("correct it, and reload with", FIX_COMMAND)),), FIX_COMMAND),
