@@ -57,10 +57,10 @@ def test_a_name_is_not_an_option():
 
 
 def test_a_value_stays_with_its_option_of_pacemaker():
-    assert Shell.NONE.standby("-n1") == "crm_standby --node=-n1 --update on"
-    assert Shell.CRM.standby("-n1").endswith(
-        " && crm_standby --node=-n1 --lifetime reboot --delete"
-    )
+    assert [*Shell.CRM.standby_commands("-n1")] == [
+        "crm_standby --node=-n1 --update on",
+        "crm_attribute --node=-n1 --name standby --lifetime reboot --delete",
+    ]
     assert sh("crm_mon --one-shot; ifup --force {}", "-a") == "crm_mon --one-shot; ifup --force -a"
 
 

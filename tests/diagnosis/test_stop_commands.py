@@ -48,7 +48,8 @@ def test_the_way_back_ends_either_standby_and_empties_the_other_node(ask):
     assert move.split(" && ") == [
         "hadoctor plan --stop=n2 --all --fail-on unsafe",
         "crm_standby --node n2 --update on",
-        "crm_standby --node n2 --lifetime reboot --delete",
+        "crm_attribute --node n2 --name standby --lifetime reboot --delete",
+        """cibadmin --delete --xpath '//node_state[@uname="n2"]//nvpair[@name="standby"]'""",
     ]
     assert end == "crm_resource --wait --timeout=600s; crm_standby --node n2 --delete"
 

@@ -2,6 +2,8 @@
 
 import shlex
 
+import pytest
+
 from hadoctor.facts.node.shell import Shell
 from tests.repair.tables import table
 
@@ -18,7 +20,13 @@ def test_no_syntax_depends_on_the_version(command, start):
 
 
 def test_a_transient_standby_of_crmsh_is_also_deleted_from_the_cib():
-    attribute, cib = map(shlex.split, Shell.CRM.end_transient("n1", "standby").split("; "))
-    assert attribute == shlex.split(Shell.NONE.end_transient("n1", "standby"))
+    attribute, cib = map(shlex.split, Shell.CRM.end_transient("n1", "standby"))
+    assert [attribute] == [*map(shlex.split, Shell.NONE.end_transient("n1", "standby"))]
     xpath = '//node_state[@uname="n1"]//nvpair[@name="standby"]'
     assert cib == ["cibadmin", "--delete", "--xpath", xpath]
+
+
+@pytest.mark.parametrize("shell", Shell)
+def test_a_standby_removes_a_transient_value_that_would_override_it(shell):
+    _, *others = shell.standby_commands("n1")
+    assert others == [*shell.end_transient("n1", "standby")]

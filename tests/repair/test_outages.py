@@ -15,7 +15,10 @@ from tests.repair.gate.test_join_effects import accepting
 from tests.repair.tables import table
 
 FAILOVER = Approval(Disruption.FAILOVER)
-STANDBY = "crm_standby --node n2 --update on"
+STANDBY = [
+    "crm_standby --node n2 --update on",
+    "crm_attribute --node n2 --name standby --lifetime reboot --delete",
+]
 SERVER = RunningService("app", is_server=True, listeners=(Listener("tcp", "0.0.0.0", 80),))
 
 
@@ -25,7 +28,7 @@ def ways_back(baseline):
 
 @table("open_on, others, expected", {
     "both accept clients": ("n1 n2", [], []),
-    "the new node blocks them": ("n1", [], [STANDBY]),
+    "the new node blocks them": ("n1", [], STANDBY),
     "it also serves something else":
         ("n1", [Resource("mail", "2")], ["crm_resource --ban --resource app --node n2"]),
     "the old node blocked them too": ("", [], []),
@@ -62,7 +65,7 @@ def test_a_service_that_refuses_its_clients_after_a_move(before, after, is_outag
     baseline = Baseline(cluster.access, [].append)
     cluster.running(APP._replace(on="2"))
     assert bool(baseline.losses(FAILOVER)) is is_outage
-    assert ways_back(baseline) == [STANDBY] * is_outage
+    assert ways_back(baseline) == STANDBY * is_outage
 
 
 def test_a_failed_start_on_the_new_node():
@@ -70,7 +73,7 @@ def test_a_failed_start_on_the_new_node():
     baseline = Baseline(cluster.access, [].append)
     cluster.running(APP._replace(on="")).having(failures=(("app", "start", "n2"),))
     assert baseline.losses(FAILOVER)
-    assert ways_back(baseline) == [STANDBY, "crm_resource --cleanup --resource app --node n2"]
+    assert ways_back(baseline) == [*STANDBY, "crm_resource --cleanup --resource app --node n2"]
 
 
 def test_an_outage_that_was_accepted_still_has_its_way_back():

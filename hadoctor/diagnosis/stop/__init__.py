@@ -18,7 +18,7 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.probe.pacemaker import IDLE
-from hadoctor.command import Command
+from hadoctor.command import Command, joined
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.service_faults import service_faults
@@ -177,9 +177,9 @@ class ExaminedCluster(NamedTuple):
         """Returns --on with its value; nothing if hadoctor runs on a node."""
         return self.source_options if "--on" in self.source_options else ()
 
-    def typed(self, command: Command) -> Command:
-        """Returns a command for a node as the user types it, who may be on another computer."""
-        return self.route.typed(command) if self.route else command
+    def typed(self, *commands: Command) -> Command:
+        """Returns commands for a node as one line for the user, who may be on another computer."""
+        return joined(" && ", map(self.route.typed, commands) if self.route else commands)
 
     def service_faults(self) -> list[Unmet]:
         # The configuration is whole here, so even a pasted status shows what is missing.
@@ -191,7 +191,7 @@ class ExaminedCluster(NamedTuple):
     def has_transient_standby(self, node: str) -> bool:
         return cib_xml.STANDBY in cib_xml.attributes(self.situation.cib, node)
 
-    def end_of_standby(self, node: str) -> Command:
+    def end_of_standby(self, node: str) -> tuple[Command, ...]:
         if self.has_transient_standby(node):
             return self.shell.end_transient(node, cib_xml.STANDBY)
-        return self.shell.online(node)
+        return (self.shell.online(node),)

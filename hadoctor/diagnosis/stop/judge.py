@@ -383,9 +383,9 @@ class _StopJudge:
             yield f"do not restart {self.staying[0]} during the work, because it would wait for all nodes"
         for node in self.members:
             if node.name in self.leaving and node.standby:
-                command = self.cluster.end_of_standby(node.name)
+                commands = self.cluster.end_of_standby(node.name)
                 yield instruction(
-                    f"{node.name} is already in standby. To take it out of standby, run", command
+                    f"{node.name} is already in standby. To take it out of standby, run", *commands
                 )
             elif node.online and (node.standby or node.maintenance):
                 state = "in standby" if node.standby else "in maintenance"

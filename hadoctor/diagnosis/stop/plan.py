@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from hadoctor.command import sh
+from hadoctor.command import joined, sh
 from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.diagnosis.services import ServiceState, overview_of_status
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
@@ -21,6 +21,7 @@ from hadoctor.facts.node.readiness import Readiness
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import drain_command
 from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import on_standby, predict_handover, with_stopped_offline
 from hadoctor.scheduler.simulate import Scheduler
@@ -57,7 +58,7 @@ def _next_command(plan: StopPlan, cluster: ExaminedCluster) -> StopCommand | Non
         return drills[0]
     idle = on_standby(cluster.state, plan.nodes)
     if idle and any(map(is_seen, cluster.service_faults())):
-        return StopCommand(cluster.end_of_standby(idle[0]))
+        return StopCommand(joined(" && ", cluster.end_of_standby(idle[0])))
     helps = plan.down_now or _has_more_to_diagnose(cluster)
     return _diagnose(cluster) if cluster.live and helps else None
 
@@ -107,12 +108,11 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
 
 def _drills(plan: StopPlan, cluster: ExaminedCluster, *options: str) -> list[StopCommand]:
     """Returns the commands that empty the nodes; none if nothing has to move."""
-    words = ("--keep-standby", *options, *cluster.on_options, *cluster.config_options)
-    drill = sh("hadoctor drill {}", words)
+    words = (*options, *cluster.on_options, *cluster.config_options)
     commands = []
     for name in _nodes_to_empty(plan, cluster):
         place = "" if cluster.on_options else name
-        commands.append(StopCommand(sh("{} -- {}", drill, name), place))
+        commands.append(StopCommand(drain_command(name, words), place))
     return commands
 
 

@@ -13,6 +13,7 @@ from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
 from hadoctor.facts.node.request_targets import request_targets
 from hadoctor.facts.node.requests import RequestResult
 from hadoctor.model.pacemaker.services import ADDRESS, requests_without_resource
+from hadoctor.phrase import stop_question
 
 _HARMLESS_OPTIONS = {
     "psql": r"-[AXqtw]*[hpUdcv]?",
@@ -56,12 +57,6 @@ def request_commands(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
         options = (*cluster.source_options, *cluster.config_options)
         commands.append(stop_question(plan.nodes, options))
     return list(dict.fromkeys(commands))
-
-
-def stop_question(nodes: Sequence[str], options: Sequence[str]) -> Command:
-    """Returns the command that makes all requests, and fails unless the nodes may be stopped."""
-    stops = [f"--stop={name}" for name in nodes]
-    return sh("hadoctor plan {} {} --fail-on unsafe", stops, options)
 
 
 def _site_request(words: Sequence[str]) -> Iterator[Command]:

@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import Command, joined, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
-from hadoctor.diagnosis.stop.request_commands import request_commands, stop_question
+from hadoctor.diagnosis.stop.request_commands import request_commands
 from hadoctor.model.pacemaker.services import site_request_names
+from hadoctor.phrase import stop_question
 from hadoctor.scheduler.cib_xml import STANDBY
 
 WAIT_SECONDS = 600

@@ -246,13 +246,12 @@ class Shell(Enum):
 
     def standby_commands(self, node: str) -> Iterator[Command]:
         """Moves all resources away from a node. `crm node standby` and `crm node online` are not used,
-        because they succeed without doing anything if they cannot ping the node's name. The latter can
-        leave a transient `standby=off`, which would override the new value."""
+        because they succeed without doing anything if they cannot ping the node's name. A transient
+        `standby=off` would override the new value, so it is removed."""
         yield self._command(
             node, pcs="pcs node standby {}", tools="crm_standby --node {} --update on"
         )
-        if self is Shell.CRM:
-            yield sh("crm_standby --node {} --lifetime reboot --delete", node)
+        yield from self.end_transient(node, "standby")
 
     def online(self, node: str) -> Command:
         """Ends `standby`."""
@@ -262,15 +261,15 @@ class Shell(Enum):
             tools="crm_standby --node {} --delete",
         )
 
-    def end_transient(self, node: str, state: str) -> Command:
+    def end_transient(self, node: str, state: str) -> tuple[Command, ...]:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`
         and `crm node ready` succeed without ending it. crmsh writes its standby directly into the CIB, where
         pacemaker-attrd does not know it, so `crm_attribute` alone does not end that one."""
         command = sh("crm_attribute --node {} --name {} --lifetime reboot --delete", node, state)
         if self is not Shell.CRM or state != "standby" or not is_plain(node):
-            return command
+            return (command,)
         xpath = f'//node_state[@uname="{node}"]//nvpair[@name="standby"]'
-        return joined("; ", (command, sh("cibadmin --delete --xpath {}", xpath)))
+        return command, sh("cibadmin --delete --xpath {}", xpath)
 
     def forget_node(self, node: str) -> Command:
         """Removes a node that corosync no longer has from Pacemaker. In newer versions of crmsh,

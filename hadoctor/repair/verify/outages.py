@@ -112,7 +112,7 @@ class OutageFinder:
                 commands.append(self._shell.delete_constraint(ban.id))
         for member in cluster.nodes:
             if member.standby and member.name in origins:
-                commands.append(self._end_of_standby(member.name))
+                commands += self._end_of_standby(member.name)
         # The old node must be able to take the service before any other is closed to it.
         outage = Outage(resource, text, tuple(commands))
         for node in sorted(failed_on - origins):
@@ -120,21 +120,21 @@ class OutageFinder:
         cleanups = (self._shell.cleanup(resource, node) for node in sorted(failed_on))
         return outage._replace(way_back=(*outage.way_back, *cleanups))
 
-    def _end_of_standby(self, node: str) -> Command:
+    def _end_of_standby(self, node: str) -> tuple[Command, ...]:
         if cib_xml.STANDBY in cib_xml.attributes(self._state.cib, node):
             return self._shell.end_transient(node, cib_xml.STANDBY)
-        return self._shell.online(node)
+        return (self._shell.online(node),)
 
     def _kept_off(self, outage: Outage, node: str) -> Outage:
         """Adds the command that keeps a service off a node. A mere move can lose against a preference."""
         if any(node in origins for origins in self._origins.values()):
             top = self._state.pacemaker.resources[outage.resource].outermost.id
-            command = self._shell.ban(top, node)
+            commands = [self._shell.ban(top, node)]
             undo = self._shell.end_ban(top, node)
         else:
-            command = self._shell.standby(node)
+            commands = [*self._shell.standby_commands(node)]
             undo = self._shell.online(node)
-        return outage._replace(way_back=(*outage.way_back, command), later=(*outage.later, undo))
+        return outage._replace(way_back=(*outage.way_back, *commands), later=(*outage.later, undo))
 
 
 def _closed_ports(running: RunningServices, world: World) -> dict[str, int]:

@@ -76,7 +76,7 @@ def standby_until_restart(
             if not _is_in_state(node, state, cluster) or _is_configured(node, state, pacemaker):
                 continue
             command = (
-                shell_of(identity).end_transient(node.name, state)
+                in_order(*shell_of(identity).end_transient(node.name, state))
                 if has_config
                 else in_order(
                     sh("crm_attribute --node {} --name {} --delete", node.name, state),

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import Instruction, in_order, mentioned, sh
+from hadoctor.command import Command, Instruction, in_order, mentioned, sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
@@ -120,7 +120,7 @@ class StandbyOrMaintenance(_UnavailableNode):
                 )
             )
         if self.cluster.has_transient(self.node, self.name):
-            commands.append(shell.end_transient(self.node, self.name))
+            commands += shell.end_transient(self.node, self.name)
         text = f"take {self.node} out of {self.name}{self._ping_condition}"
         if self.kind is not FactorKind.STANDBY:
             text = after_probe(f"{text},")
@@ -205,12 +205,12 @@ class UnhealthyNode(Obstacle):
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         shell, node = self.cluster.shell, self.node
-        commands = (
-            shell.end_transient(node, name)
-            if self.cluster.has_transient(node, name)
-            else shell.node_attribute(node, name, None)
-            for name in self.symptoms
-        )
+        commands: list[Command] = []
+        for name in self.symptoms:
+            if self.cluster.has_transient(node, name):
+                commands += shell.end_transient(node, name)
+            else:
+                commands.append(shell.node_attribute(node, name, None))
         text = f"correct what {listed(self.symptoms)} reports on {node}, then reset it"
         yield self._lifting_option(text, *commands)
 
