@@ -57,7 +57,7 @@ def _notes(plan: DrillPlan) -> Iterator[str]:
     if targets := dict.fromkeys(address.target for address in plan.addresses):
         yield f"the drill will measure {listed(targets, len(targets))}"
     if _is_on_standby(plan):
-        command = cluster.typed(cluster.end_of_standby(plan.node))
+        command = cluster.typed(*cluster.end_of_standby(plan.node))
         yield instruction(
             f"'{plan.node}' is already in standby. To take it out of standby, run", command
         )

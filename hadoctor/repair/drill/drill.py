@@ -161,7 +161,7 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
     if refusals or outages:
         return (*refusals, *outages)[0]
     if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
-        removal = plan.end_of_standby
+        removal = examination.cluster.typed(*examination.cluster.end_of_standby(plan.node))
         return in_order(
             f"'{plan.node}' already has a transient attribute 'standby'", "to remove it", removal
         )

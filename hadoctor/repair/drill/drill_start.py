@@ -162,7 +162,7 @@ def start_drill(
             plan.node,
             unexamined=plan.examination.unexamined,
             untried=answer.untried,
-            end_of_standby=cluster.typed(cluster.end_of_standby(plan.node)),
+            end_of_standby=cluster.typed(*cluster.end_of_standby(plan.node)),
             doubts=open_doubts(plan.examination, answer),
         )
     if not request.yes and not operator.can_be_asked():

@@ -410,7 +410,7 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
                 *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
                 sh("crm_mon --one-shot --inactive"),
                 IF_HEALTHY,
-                instruction("", cluster.shell.end_transient(node, name)),
+                instruction("", *cluster.shell.end_transient(node, name)),
                 cures=(cure,),
             )
         else:
