@@ -17,7 +17,7 @@ _REMOTE_KEY = "/etc/pacemaker/authkey"
 _LOGIND = "/etc/systemd/logind.conf.d"
 _WATCHDOG = "crm_attribute --name stonith-watchdog-timeout"
 _REJOINED = (
-    "until ssh -o ConnectTimeout=2 root@n2 crm_mon -1 | grep 'n2: standby$'; do sleep 1; done"
+    "until ssh -o ConnectTimeout=2 root@n2 crm_mon -1 | grep 'Online:.* n1 n2'; do sleep 1; done"
 )
 """Asks n2 itself: just after the reboot, n1 may still show its old state."""
 _NO_DEVICES = (
@@ -131,16 +131,16 @@ CASES = (
             "plan.planners.fencing.set_up_fencing",
             "set up fencing",
             f"{system}; {_NO_DEVICES}",
-            (f"  {shell} {create}", "pcmk_delay", "--reboot n2", end_of_standby, "stonith-enabled"),
-            {"AGENT": "fence_lab", "PARAMETERS": "pcmk_delay_max=1"},
+            (f"  {shell} {create}", "pcmk_delay", "--keep-standby n2 && ", "stonith-enabled"),
+            {"AGENT": "fence_lab", "PARAMETERS": "pcmk_delay_max=1", "drill": "drill --yes"},
             told={"n2 has rejoined": _REJOINED},
             peers=("processes",),
             options=("--select", "FEN,QUO"),
             clear=clear,
         )
-        for shell, create, end_of_standby, system, clear in (
-            ("crm", "configure primitive", "--node n2 --delete", "true", "true"),
-            ("pcs", "stonith create", "unstandby n2", AS_RHEL, AS_BEFORE),
+        for shell, create, system, clear in (
+            ("crm", "configure primitive", "true", "true"),
+            ("pcs", "stonith create", AS_RHEL, AS_BEFORE),
         )
     ),
 )
