@@ -154,8 +154,8 @@ def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> It
         yield _line(0, title, "note")
         if remedy.conditions:
             yield _line(2, f"{remedy.warning}:", "warning")
-        for step in remedy.steps:
-            if remedy.conditions:
+        for step in remedy.all_steps:
+            if remedy.conditions or remedy.check:
                 # Under its text, a command has no `$`, which would say that it is safe without a condition.
                 yield from instruction_lines([from_steps([step])], indent=4)
             else:
@@ -211,7 +211,9 @@ def _claim_object(explained_claim: ExplainedClaim) -> dict[str, Any]:
             {
                 **remedy._asdict(),
                 "assumed": [*remedy.assumed, *remedy.conditions],
-                "steps": [{"text": step.text, "commands": step.commands} for step in remedy.steps],
+                "steps": [
+                    {"text": step.text, "commands": step.commands} for step in remedy.all_steps
+                ],
             }
             for remedy in remedies
         ],

@@ -115,6 +115,12 @@ def test_clear(typed, shell):
     assert typed(shell.clear_move("a")) == settings(CIB.replace(BAN, ""))
 
 
+def test_an_undo_only_sets_a_standby_after_a_check():
+    before, after = CIB.encode(), CIB.replace(STANDBY, "").encode()
+    *_, undo = patch_instructions(patch_steps(before, after)[0], before, after, Shell.CRM)
+    assert undo.startswith("hadoctor plan --stop=n1 --all --fail-on unsafe && crm_standby")
+
+
 @pytest.mark.parametrize("change", [("sesame", "other"), ("cli-ban-a-on-n1", "never")])
 def test_passwords_and_replacements_need_the_editor(change):
     before, after = CIB.encode(), CIB.replace(*change).encode()

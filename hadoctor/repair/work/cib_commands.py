@@ -5,8 +5,9 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 
-from hadoctor.command import Command, instruction, sh
+from hadoctor.command import Command, instruction, joined, sh
 from hadoctor.facts.node.shell import Shell
+from hadoctor.phrase import stop_question
 from hadoctor.repair.work.cib_patch import changes_of, patch_diff
 from hadoctor.repair.work.step import Argv, Run
 from hadoctor.util.secrets import mask_named_secrets
@@ -28,7 +29,15 @@ def patch_instructions(patch: Run, before: bytes, after: bytes, shell: Shell) ->
     yield from (instruction("", command) for command in forward)
     if backward:
         yield "To undo it:"
-        yield from (instruction("", command) for command in backward)
+        yield from (instruction("", _after_check(command, after)) for command in backward)
+
+
+def _after_check(command: Command, cib: bytes) -> Command:
+    """Returns a command of an undo. A standby first needs a check, because the node may have services now."""
+    for node in ET.fromstring(cib).iterfind("configuration/nodes/node"):
+        if command == Shell.NONE.standby(name := node.get("uname", "")):
+            return joined(" && ", (stop_question([name], ["--all"]), command))
+    return command
 
 
 def shell_commands(patch: Argv, cib: bytes, shell: Shell) -> list[Command]:

@@ -123,6 +123,12 @@ class Remedy(NamedTuple):
     """The assumptions on which the result depends."""
     conditions: tuple[str, ...] = ()
     """What a person must check first, because the steps would otherwise do lasting harm."""
+    check: Instruction | None = None
+    """If the steps move a running service, how to check first that its new node can run it."""
+
+    @property
+    def all_steps(self) -> tuple[Instruction, ...]:
+        return (self.check, *self.steps) if self.check else self.steps
 
     @property
     def warning(self) -> str:

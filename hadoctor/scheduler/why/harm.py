@@ -1,16 +1,19 @@
-"""Finds the conditions under which a remedy loses no writes and starts no second instance.
+"""Finds the conditions under which a remedy loses no writes, starts no second instance, and stops no service.
 
-The scheduler knows neither the age of a replica's data, nor what is running on an offline node."""
+The scheduler knows neither the age of a replica's data, nor what is running on an offline node. It also
+assumes that each start succeeds."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.command import Instruction, sh
 from hadoctor.facts.node.replication import Replications
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import either, quoted
 from hadoctor.scheduler.outcome import NodesByResource, TransitionOutcome
+from hadoctor.scheduler.why.answer import Aim, Goal
 from hadoctor.scheduler.why.goals import nodes_of
 
 
@@ -40,6 +43,30 @@ def conditions_against_harm(
             f"no instance of {quoted(started)} is running on {either(offline)}"
             " (otherwise a second instance will start)"
         )
+
+
+def check_before_move(
+    goal: Goal, pacemaker: Pacemaker, now: NodesByResource, remedied: TransitionOutcome
+) -> Instruction | None:
+    """Returns how to check the goal's node, if a remedy moves a running resource or its promoted role there.
+
+    `plan --stop` checks the node that the scheduler would choose, which is only certain in a pair."""
+    resource = pacemaker.resources.get(goal.resource)
+    if resource is None or not goal.node or goal.aim not in (Aim.RUNS, Aim.PROMOTED):
+        return None
+    promoted = goal.aim is Aim.PROMOTED
+    old, new = (nodes_of(resource, places, promoted=promoted) for places in (now, remedied.after))
+    left = [node for node in old if node not in new]
+    if not left or all(primitive.is_fencing for primitive in resource.primitives()):
+        return None
+    members = [node.name for node in remedied.state.nodes if node.type == "member"]
+    is_pair = len(remedied.state.nodes) == 2 and {*members} == {*left, goal.node}
+    command = (
+        sh("hadoctor plan --stop {} --all", left) if is_pair else sh("hadoctor diagnose --all")
+    )
+    return Instruction(
+        f"continue only if this shows no reason why {goal.node} cannot take over", (command,)
+    )
 
 
 def _unverified_successors(

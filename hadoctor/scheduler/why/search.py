@@ -23,7 +23,7 @@ from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.why.answer import Aim, FactorKind, Goal, GoalExplanation, Remedy
 from hadoctor.scheduler.why.failed_fencing import with_failed_fencing
 from hadoctor.scheduler.why.goals import describe_placement, is_reached, nodes_of
-from hadoctor.scheduler.why.harm import conditions_against_harm
+from hadoctor.scheduler.why.harm import check_before_move, conditions_against_harm
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibEdit
 from hadoctor.scheduler.why.obstacles.dependencies import dependency_obstacles
@@ -349,7 +349,8 @@ class _GoalSearch:
             self.pacemaker, cluster.replications, cluster.outcome.now, last
         )
         assumed = self.simulator.assumptions_for(last)
-        return Remedy(steps, result, tuple(self._effects(first)), assumed, tuple(conditions))
+        check = check_before_move(goal, self.pacemaker, cluster.outcome.now, last)
+        return Remedy(steps, result, tuple(self._effects(first)), assumed, tuple(conditions), check)
 
     def _started_resources(self, outcome: TransitionOutcome) -> list[Resource]:
         """Returns up to two other resources of the reasons that now start, followed by the resource of the

@@ -4,7 +4,8 @@ from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.repair.observe.health import resource_health
 from hadoctor.scheduler.outcome import TransitionOutcome
-from hadoctor.scheduler.why.harm import conditions_against_harm
+from hadoctor.scheduler.why.answer import Aim, Goal
+from hadoctor.scheduler.why.harm import check_before_move, conditions_against_harm
 from tests.repair.fake_cluster import Cluster, Resource
 from tests.repair.tables import table
 
@@ -29,3 +30,30 @@ def test_the_conditions_of_a_remedy(now, after, is_n2_online, expected):
     conditions = list(conditions_against_harm(pacemaker, Replications({}), now, outcome))
     assert len(conditions) == len(expected)
     assert all(part in text for part, text in zip(expected, conditions, strict=True))
+
+
+ON_N1, ON_N2, PLAN = {"app": {"n1": False}}, {"app": {"n2": False}}, "hadoctor plan --stop n1 --all"
+TO_N2 = Goal(Aim.RUNS, "app", "n2")
+
+
+@table("goal, now, after, count, command", {
+    "a move in a pair": (TO_N2, ON_N1, ON_N2, 2, PLAN),
+    "the scheduler may prefer a third node": (TO_N2, ON_N1, ON_N2, 3, "hadoctor diagnose --all"),
+    "a switchover": (
+        Goal(Aim.PROMOTED, "db", "n2"),
+        {"db": {"n1": True, "n2": False}}, {"db": {"n1": False, "n2": True}}, 2, PLAN,
+    ),
+    "the service is down": (TO_N2, {}, ON_N2, 2, None),
+    "a further replica": (
+        Goal(Aim.RUNS, "db", "n2"), {"db": {"n1": True}}, {"db": {"n1": True, "n2": False}}, 2, None,
+    ),
+})  # fmt: skip
+def test_a_move_begins_with_a_check(goal, now, after, count, command):
+    cluster = Cluster("12").running(Resource("db", "", promoted=""), Resource("app", ""))
+    pacemaker = resource_health(cluster.access, cluster.status).pacemaker
+    nodes = tuple(NodeState(f"n{number + 1}", True) for number in range(count))
+    outcome = TransitionOutcome(
+        ClusterState("")._replace(nodes=nodes), now, after, frozenset(), frozenset(), (), 1
+    )
+    check = check_before_move(goal, pacemaker, now, outcome)
+    assert (check and check.commands) == (command and (command,))
