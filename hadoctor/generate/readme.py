@@ -7,6 +7,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from hadoctor.command import mentioned, sh
+from hadoctor.facts.node.fencing_setup import fence_test
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.generate.choices import Choice
@@ -16,6 +17,7 @@ from hadoctor.generate.floating_ips import cloud_preparations
 from hadoctor.generate.pacemaker_config import primitives
 from hadoctor.generate.site_requests import services_toml
 from hadoctor.model.pacemaker.services import catalogue_entry
+from hadoctor.phrase import drain_command
 
 NATIVE_TOOLS = Shell.NONE
 """Builds commands that use neither crmsh nor pcs, but Pacemaker's own tools. Every node has those tools,
@@ -247,32 +249,28 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[
     yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
     first, last = cluster.nodes[0].name, cluster.nodes[-1].name
     tests = ["hadoctor diagnose"]
+    ignore = ("--ignore", ",".join(expected_codes)) if expected_codes else ()
     if services_toml(cluster):
         yield "To have it log in to the database as a client does, follow the comments in services.toml."
     if cluster.workload:
         yield from _wrap(cluster.workload.takeover_advice)
-        yield f"`{mentioned(NATIVE_TOOLS.standby('NODE'))}` moves everything off a node,"
-        yield f"`{mentioned(NATIVE_TOOLS.online('NODE'))}` brings it back online."
+        yield from _wrap(
+            f"`{mentioned(drain_command('NODE', ignore))}` moves everything off a node, if the other"
+            " nodes can take over. It prints the command that brings the node back online."
+        )
     elif cluster.floating_ips:
         yield "The drill puts a node on standby, measures the outage, and brings it back online."
-        ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
         # With several addresses, which may be on different nodes, `hadoctor drill` has to be told the node.
-        node_argument = f" {first}" if len(cluster.floating_ips) > 1 else ""
-        tests.append(f"hadoctor drill{node_argument}{ignored}")
+        node = [first] if len(cluster.floating_ips) > 1 else []
+        tests.append(sh("hadoctor drill {} {}", node, ignore))
     yield from _commands(f"On {first}", *tests)
     if cluster.has_fencing:
-        yield f"Test the fencing. **This reboots {last}.**"
-        yield from _commands(
-            f"On {first}",
-            NATIVE_TOOLS.standby(last),
-            _WAIT_UNTIL_IDLE,
-            sh("stonith_admin --reboot {}", last),
-            # The status can show the node as a member for some seconds after its fencing.
-            f"{_wait_for_nodes(len(cluster.nodes) - 1)}  # until it is gone",
-            f"{_wait_for_nodes(len(cluster.nodes))}  # until it is back",
-            NATIVE_TOOLS.online(last),
-        )
+        yield f"Test the fencing. **This reboots {last},** once its services work on another node."
+        yield from _commands(f"On {first}", fence_test(last, ignore))
+        (online,) = NATIVE_TOOLS.end_transient(last, "standby")
         yield "Check: the right machine reboots, and comes back online. Repeat this for each node."
+        yield f"If {last} does not reboot, take it out of standby:"
+        yield f"`{mentioned(online)}`"
 
 
 def _choices_section(

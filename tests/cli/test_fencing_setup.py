@@ -39,13 +39,12 @@ def test_each_node_is_emptied_and_fenced_from_the_other_before_fencing_is_enable
     rows = fix(nodes(2) + WEB + OFF)
     assert created(rows) == ["fence-n1", "fence-n2"]
     assert "crm resource param fence-n1 set pcmk_delay_base 10s" in rows
-    first = rows.index(
-        "crm_standby --node n1 --update on && crm_resource --wait && stonith_admin --reboot n1"
-    )
-    assert rows[first - 1] == "crm_standby --node n1 --lifetime reboot --delete"
-    assert "really reboots" in rows[first - 2]
-    assert rows[first - 2].endswith("on n2:")
-    assert rows[first + 2 : first + 4] == ["crm_standby --node n1 --delete", "Reboot n2, on n1:"]
+    first = rows.index("hadoctor drill --keep-standby n1 && stonith_admin --reboot n1")
+    assert "really reboots" in rows[first - 1]
+    assert rows[first - 1].endswith("on n2:")
+    assert rows[first + 2] == "crm_attribute --node n1 --name standby --lifetime reboot --delete"
+    assert rows[first + 3].endswith("Reboot n2, on n1:")
+    assert rows[first + 4] == "hadoctor drill --keep-standby n2 && stonith_admin --reboot n2"
     assert rows[-1] == ENABLE
 
 
@@ -60,7 +59,9 @@ def test_a_node_with_a_replica_is_only_emptied_after_a_check(fix):
     database = "primitive db ocf:pacemaker:Stateful\nclone dbs db meta promotable=true\n"
     rows = fix(nodes(2) + database + OFF)
     reboot = next(number for number, row in enumerate(rows) if row.endswith("--reboot n2"))
-    assert rows[reboot - 3] == "hadoctor plan --stop n2 --all"
+    assert rows[reboot].startswith(
+        "hadoctor plan --stop=n2 --all --fail-on unsafe && hadoctor drill"
+    )
     assert not any("plan --stop" in row for row in fix(nodes(2) + WEB + OFF))
 
 
@@ -100,7 +101,8 @@ def test_only_missing_devices_are_created(fix, device, wanted):
 def test_a_remote_node_is_tested_from_a_member(fix):
     rows = fix(f"{nodes(2)}primitive far ocf:pacemaker:remote params server=10.0.0.9\n{OFF}")
     assert created(rows) == ["fence-n1", "fence-n2", "fence-far"]
-    assert "Reboot far, on n2:" in rows
+    assert any(row.endswith("reboot far, on n2:") for row in rows)
+    assert "&& hadoctor diagnose --wait 120 && stonith_admin --reboot far" in "\n".join(rows)
     assert not any(row.endswith("on far:") for row in rows)
 
 

@@ -11,6 +11,7 @@ _OPTION = re.compile(r"[\w-]+ --?[a-zA-Z][\w-]*|: hadoctor [a-z]+ ")
 MENTIONS = {
     # An option for a command that the user knows already.
     "with --full",
+    "with --on",
     "or -VV",
     "with -o",
     "and -o",

@@ -71,3 +71,10 @@ def test_later_changes_say_what_a_new_node_needs() -> None:
     later = steps(GOOD).partition("## Later changes")[2]
     needs = ("firewalls of all nodes", "fence device", "disabled", "docs/nodes.md")
     assert [words for words in needs if words not in later] == []
+
+
+def test_a_node_is_only_fenced_after_its_drill() -> None:
+    said = steps(GOOD.replace('"none"', '"fence_xvm"'))
+    (line,) = (row.strip() for row in said.splitlines() if "stonith_admin --reboot" in row)
+    assert re.fullmatch(r"hadoctor drill --keep-standby (\S+) && stonith_admin --reboot \1", line)
+    assert "crm_standby" not in said

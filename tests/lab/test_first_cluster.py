@@ -117,7 +117,7 @@ def test_from_the_questions_to_a_client(lab: Lab, agent: str, shell: str) -> Non
         for name, line in commands(first.read("/root/nginx/README.md"), cluster.plan.names):
             logins[name].type(line.rpartition("# with pcs: ")[2] if shell == "pcs" else line)
         assert second.pid != boot, "the last step fences it"
-        assert "with quorum" in second.run("crm_mon", "-1").out, "and waits until it is back"
+        cluster.wait_sound(120)
 
         user.type("cmp /root/generated-key /etc/corosync/authkey")
         assert "node1" not in first.run("crm_mon", "-1", check=True).out

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import partial
 
 import pytest
 
@@ -64,11 +65,20 @@ class Reader:
     def _follow(self, words: str, command: str) -> None:
         place = re.search(r", on (\S+):$", words)
         node = self.nodes[place[1]] if place else self.cluster.nodes[0]
-        if returning := re.search(r"When (\S+) has rejoined", words):
-            rejoined = f"Node {returning[1]}: standby\n"
-            assert rejoined in until(
-                lambda: _status_if_up(node), lambda out: rejoined in out, LIMIT
-            )
+        if "has not rebooted" in words:
+            return
+        if re.search(r"Wait until \S+ has rejoined", words):
+            online = f"Online: [ {' '.join(sorted(self.nodes))} ]"
+            for machine in self.cluster.nodes:
+                assert online in until(
+                    partial(_status_if_up, machine), lambda out: online in out, LIMIT
+                )
+        if command.startswith("hadoctor drill"):
+            # As the page says for nodes without hadoctor.
+            drill, _, command = command.partition(" && ")
+            ((_, diagnosis),) = self.recipe.commands(2)
+            on = re.search(r"--on \S+", diagnosis)[0]
+            assert type_in(self.cluster, f"{drill} {on}").code == 0
         if target := re.search(r"pcmk_host_list=(\S+)", command):
             command = command.replace("PARAMETERS", f"plug={self.nodes[target[1]].name}")
         if fenced := re.search(r"--reboot (\S+)", command):

@@ -297,7 +297,9 @@ def check_the_new_node(cluster: Cluster) -> None:
     assert cluster.sound() == []
     recipe.type(2, may_find=True)
     boot = cluster["n3"].pid
-    recipe.type(3, 4, 5)
+    ((_, drill),) = recipe.commands(3)
+    assert type_in(cluster, drill).code == 0
+    recipe.type(4, 5)
     assert cluster["n3"].pid not in (boot, None)
     assert cluster.sound() == []
 

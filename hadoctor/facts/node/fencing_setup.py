@@ -6,14 +6,14 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import Command, Instructions, in_order, instruction, sh
+from hadoctor.command import Command, Instructions, in_order, instruction, joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing import fence_devices, has_two_nodes
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import listed
+from hadoctor.phrase import drain_command, listed, stop_question
 
 _ANY_NODE = "NODE"
 _MOST_DEVICES, _MOST_TESTS = 8, 3
@@ -84,32 +84,62 @@ class FencingSetup(NamedTuple):
         which = "each device" if self.members else "each NODE in turn"
         return (
             f"When all nodes are online, test {which}. A test interrupts the node's services while they"
-            " move, and then really reboots the node, or another machine if the PARAMETERS are wrong."
+            " move. If they work on another node, it really reboots the node, or another machine if the"
+            " PARAMETERS are wrong. If the nodes do not have hadoctor, run its part on your workstation with"
+            " --on, and continue only if that succeeds."
         )
 
     def _test(self, node: str) -> Instructions:
         """Returns the test of one node. It runs on the node that was tested before, and so cannot begin
-        while that node is still down, when a standby would stop all services."""
-        is_remote = node in self.remote_nodes
-        position = 0 if is_remote else self._nodes.index(node)
-        tester = self.members[position - 1] if self.members[1:] else "another node"
+        while that node is still down.
+
+        The checks and the reboot are one line, so that pasting all steps at once cannot skip a check."""
+        if node in self.remote_nodes:
+            return self._test_of_remote_node(node)
+        # A drill accepts a replica whose state is unknown.
+        checks = [stop_question([node], ["--all"])] if self.has_replicas else []
+        return in_order(
+            instruction(
+                f"Reboot {node}",
+                joined(" && ", (*checks, fence_test(node))),
+                node=self._tester(self._nodes.index(node)),
+            ),
+            instruction(
+                f"take {node} out of standby",
+                *Shell.NONE.end_transient(node, "standby"),
+                condition=f"If {node} has not rebooted",
+                node=node,
+            ),
+            f"Wait until {node} has rejoined.",
+        )
+
+    def _test_of_remote_node(self, node: str) -> Instructions:
+        """Neither a drill nor `plan --stop` supports a remote node, so hadoctor only checks the result."""
         standby, *preparations = self.shell.standby_commands(node)
-        fence = sh("{} && crm_resource --wait && stonith_admin --reboot {}", standby, node)
-        # The node that was tested before may not have caught up yet.
-        check = instruction(
-            "Check that another replica is current, and continue only if the answer is yes",
-            sh("hadoctor plan --stop {} --all", node),
+        test = sh(
+            "{} && crm_resource --wait && hadoctor diagnose --wait 120 && stonith_admin --reboot {}",
+            standby,
+            node,
         )
         return in_order(
-            check if self.has_replicas and not is_remote else "",
-            instruction(f"Reboot {node}", *preparations, fence, node=tester),
+            f"hadoctor cannot predict whether the services of the remote node {node} can move.",
+            instruction(
+                f"reboot {node}",
+                *preparations,
+                test,
+                condition="If another node can run them",
+                node=self._tester(0),
+            ),
             instruction(
                 f"take {node} out of standby",
                 self.shell.online(node),
                 condition=f"When {node} has rejoined, or if the test has failed",
-                node=tester if is_remote else node,
+                node=self._tester(0),
             ),
         )
+
+    def _tester(self, position: int) -> str:
+        return self.members[position - 1] if self.members[1:] else "another node"
 
     def _enabling(self) -> Iterator[str]:
         if self.disabled_by:
@@ -118,6 +148,13 @@ class FencingSetup(NamedTuple):
                 self.shell.set_property(self.disabled_by, "true"),
                 condition="If each test has rebooted the right machine",
             )
+
+
+def fence_test(node: str, options: Sequence[str] = ()) -> Command:
+    """Returns the command that reboots a member, but only after its services have moved and work.
+
+    The standby ends with the reboot. `options` are for the drill."""
+    return sh("{} && stonith_admin --reboot {}", drain_command(node, options), node)
 
 
 def _for_each(nodes: Sequence[str], most: int, steps_for: Callable[[str], str]) -> Iterator[str]:

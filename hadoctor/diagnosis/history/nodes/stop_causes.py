@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.command import in_order
+from hadoctor.command import in_order, instruction
 from hadoctor.diagnosis.correlation import COMMAND_DELAY, Effect, last_command
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR, NodeEvent
 from hadoctor.diagnosis.history.nodes.absence_case import AbsenceCase, AbsenceCause
@@ -12,7 +12,7 @@ from hadoctor.diagnosis.history.nodes.absences import DEATH_KINDS, STOP_KINDS
 from hadoctor.diagnosis.history.nodes.event_index import INF
 from hadoctor.diagnosis.history.nodes.splits import SAME_CHANGE_WINDOW
 from hadoctor.facts.logs.incidents import Trigger
-from hadoctor.phrase import FIX_COMMAND
+from hadoctor.phrase import FIX_COMMAND, drain_command
 
 _CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
 """The signals that mean a crash and not a kill, by number and by name."""
@@ -91,7 +91,10 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     host_stop, restart = absence.first("host-stopping", "ha-shutdown"), case.restart
     # A start within 30 seconds of the last sign of the stop makes it a restart.
     restarted_soon = restart and restart.time - absence.find(*STOP_KINDS)[-1].time < 30
-    advice = f"put {node} in standby, or use maintenance mode, before restarts and upgrades"
+    advice: str = instruction(
+        f"before restarts and upgrades, use maintenance mode, or put {node} in standby with",
+        drain_command(node),
+    )
     if case.early_events("corosync-lost") and first.kind == "corosync-ending":
         text = f"corosync {case.where} was stopped while Pacemaker was running"
         advice = "stop Pacemaker before corosync"
