@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.command import instruction
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.phrase import listed
+from hadoctor.phrase import listed, quoted
 from hadoctor.repair.drill.drill_permission import DrillPlan
 from hadoctor.repair.work.step import Harm
 from hadoctor.report.change import Change
@@ -78,6 +78,11 @@ def _safeguards(plan: DrillPlan) -> Iterator[str]:
         yield f"if the services work, '{plan.node}' will stay in standby until Pacemaker stops there"
     if cluster.route:
         yield f"if this computer is cut off during the test, '{plan.runs_on}' will end the standby on its own"
+    if plan.guard_route and cluster.state.fencing_enabled and not plan.primaries:
+        yield (
+            f"if '{plan.runs_on}' fails during the test and is fenced, '{plan.node}' will end the"
+            " standby on its own"
+        )
 
 
 def _effects(plan: DrillPlan) -> Iterator[str]:
@@ -142,8 +147,22 @@ def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Harm]]:
     else:
         yield "if a resource doesn't stop in time, it will be blocked and stay down", Harm.OUTAGE
     if plan.runs_on != plan.node:
-        text = (
-            f"if '{plan.runs_on}' fails during the test, '{plan.node}' will stay in standby until"
-            f" you bring it online. To avoid this, run the drill on '{plan.node}'"
+        yield from ((text, Harm.OTHER) for text in _lasting_standby(plan))
+
+
+def _lasting_standby(plan: DrillPlan) -> Iterator[str]:
+    """Yields why the standby would stay if the node that runs the drill failed."""
+    node = plan.node
+    stays = f"if '{plan.runs_on}' fails during the test, '{node}' will stay in standby"
+    if not plan.guard_route:
+        yield (
+            f"{stays} until you bring it online, because hadoctor cannot start a guard there without"
+            f" SSH. To avoid this, run the drill on '{node}'"
         )
-        yield text, Harm.OTHER
+    elif not plan.examination.cluster.state.fencing_enabled:
+        yield f"{stays}, because fencing is disabled and the services could run twice"
+    elif plan.primaries:
+        yield (
+            f"{stays} until another node is the primary of {quoted(plan.primaries)}, because the"
+            f" data on '{node}' will lack the latest writes"
+        )

@@ -10,8 +10,8 @@ A pass covers only the requests that were made, from the nodes, at that moment. 
 later, such as a folder in which Redis cannot save. It compares no data either: a Redis replica whose
 `maxmemory` was lowered at run time may evict keys as soon as it is promoted.
 
-The rollback timer of the node that runs the drill ends the standby if hadoctor is gone. If that node fails
-while it tests another one, the other stays on standby until it restarts."""
+The rollback timer of the node that runs the drill ends the standby if hadoctor is gone. If it tests another
+node, a guard on that node covers the failure of the first."""
 
 from __future__ import annotations
 
@@ -51,6 +51,7 @@ from hadoctor.repair.drill.drill_failures import (
     restart_commands,
     still_down,
 )
+from hadoctor.repair.drill.drill_guard import DrillGuard
 from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.repair.drill.drill_permission import (
     DrillPlan,
@@ -93,10 +94,6 @@ from hadoctor.scheduler.stopped import (
     find_stopped,
 )
 
-TIMER_MARGIN = 60
-"""Seconds after `DrillPlan.limit` until the node's rollback timer ends the standby on its own."""
-JUDGING_TIME = 900
-"""Further seconds for a standby that may be kept: the nodes are examined, and a person may try a service."""
 END_REASON = "the drill is over"
 MAX_RETRIES = 6
 RETRY_PAUSE = 5.0
@@ -118,15 +115,19 @@ def local_node_name(world: World) -> str | Unknown:
 
 def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notify) -> DrillOutcome:
     """Runs the drill. The node is back online at the end, unless `stuck` or `end_of_standby` is set."""
-    before = _start_state(world, plan)
+    guard = DrillGuard(plan)
+    # A login can be slow, so it comes before the last check.
+    before = guard.log_in() or _start_state(world, plan)
     if isinstance(before, str):
+        guard.release()
         return DrillOutcome(plan.node, refused=before)
     with DeferSignals() as signals, contextlib.ExitStack() as stack:
+        stack.callback(guard.release)
         run = _Drill(world, session, plan, before, notify, stack)
         try:
             start_remotely = partial(RemotePoller, session.connection) if world.route else None
             run.meter = OutageMeter(plan.addresses, stack, start_remotely)
-            run.outcome = run.run(signals)
+            run.outcome = run.run(guard, signals)
             run.outcome = run.check_new_nodes(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is over, was kept, or never began.
@@ -203,21 +204,27 @@ class _Drill:
         self._not_serving: set[str] = set()
         """The resources that were seen to refuse their clients, or to be silent, after the standby."""
 
-    def run(self, signals: DeferSignals) -> DrillOutcome:
+    def run(self, guard: DrillGuard, signals: DeferSignals) -> DrillOutcome:
         node = self.plan.node
         self._check_actions("")
+        if why := guard.arm():
+            return self.outcome._replace(refused=why)
         self._began_at = self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
             with signals.deferring():
                 result = self._begin(standby_repair(node))
+                if result.status in (Status.UNCHANGED, Status.UNDONE):
+                    guard.disarm()  # If the node is in standby now, somebody else has set that.
             abort = self._run_standby() if result.status is Status.WAITING else result.why
             if not abort and self.plan.kind is StopKind.DRAIN and self._may_stay():
                 with signals.deferring(check=False):
-                    result = self.session.decide("")
+                    # The guard goes first, or it could end a standby that was reported as kept.
+                    if not (abort := guard.disarm()):
+                        result = self.session.decide("")
                     if result.status is Status.KEPT:
                         return self._left_on_standby()
-                abort = result.why or "the standby could not be kept"
+                abort = abort or result.why or "the standby could not be kept"
         except StoppedError as error:
             abort = str(error)
         if result.status is Status.UNCHANGED:
@@ -227,7 +234,9 @@ class _Drill:
                 self.notify(f"bringing '{node}' back online")
             self._changed_at = time.monotonic()
             by_hand = self.plan.end_of_standby
-            if stuck := self._roll_back(result, abort or END_REASON, by_hand):
+            stuck = self._roll_back(result, abort or END_REASON, by_hand)
+            guard.release()
+            if stuck:
                 return self.outcome._replace(stuck=stuck)
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
@@ -241,8 +250,7 @@ class _Drill:
     def _begin(self, repair: Repair) -> Result:
         here = self.plan.runs_on
         prediction = Gate(self._access, [here]).preconditions_of_steps(here, repair.steps)
-        margin = TIMER_MARGIN + (JUDGING_TIME if self.plan.kind is StopKind.DRAIN else 0)
-        return self.session.begin(repair, prediction, int(self.plan.limit) + margin)
+        return self.session.begin(repair, prediction, self.plan.timer_seconds)
 
     def check_new_nodes(self, signals: DeferSignals) -> DrillOutcome:
         """Returns the outcome with what does not work on the nodes that have taken over. If that is safe,

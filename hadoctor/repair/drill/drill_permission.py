@@ -8,7 +8,7 @@ Only the requests and ports then show whether that node works."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -16,6 +16,7 @@ from hadoctor.collect.probe.outage.meter import ProbedAddress
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.examined_nodes import examined_nodes
+from hadoctor.diagnosis.member_view import pacemaker_name
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
@@ -43,6 +44,10 @@ from hadoctor.scheduler.situation import Situation
 from hadoctor.target import Targets
 
 PREVIEW_TIMEOUT = 60.0
+TIMER_MARGIN = 60
+"""Seconds after `DrillPlan.limit` until the node's rollback timer ends the standby on its own."""
+JUDGING_TIME = 900
+"""Further seconds for a standby that may be kept: the nodes are examined, and a person may try a service."""
 _NEVER_ALLOWED = (Risk.NOT_READY, Risk.TRANSITION, Risk.UNMANAGED, Risk.REPLICA)
 _REPORTING_LAYERS = {
     Risk.QUORUM: ("quorum",),
@@ -64,6 +69,8 @@ class Examination(NamedTuple):
     """What the services answer to the node that runs the drill."""
     unloaded: tuple[str, ...] = ()
     """Why the site's requests may be missing."""
+    routes: Mapping[str, SshRoute] = {}
+    """How each node was reached, by Pacemaker's names."""
 
     def faults(self, kind: StopKind) -> Iterator[Objection]:
         """Yields what would keep a drill from passing, whatever it does. A test answers only for the requests
@@ -123,6 +130,19 @@ class DrillPlan(NamedTuple):
     """With DRAIN, the node stays on standby if the services work."""
     confirm_working: Callable[[tuple[str, ...]], bool] | None = None
     """Asks a person about the services that are untried or in doubt."""
+    guard_route: SshRoute | None = None
+    """The route to `node`, if another node runs the drill and SSH reaches it."""
+
+    @property
+    def timer_seconds(self) -> int:
+        """Returns the time after which the rollback timer undoes a change of the drill."""
+        return int(self.limit) + TIMER_MARGIN + (JUDGING_TIME if self.kind is StopKind.DRAIN else 0)
+
+    @property
+    def primaries(self) -> tuple[str, ...]:
+        """Returns the primitives that are promoted before or during the standby."""
+        places = (*self.handover.before.items(), *self.handover.after.items())
+        return tuple(sorted({id_ for id_, place in places if place.promoted}))
 
     @property
     def pacemaker(self) -> Pacemaker:
@@ -193,7 +213,13 @@ def read_examination(
     if route:
         cluster = cluster._replace(route=route, source_options=diagnosis.node_options)
     unloaded = tuple(unloaded_requests(diagnosis))
-    return Examination(cluster, member.targets, ignored, requests, unloaded)
+    reached = {result.name: result.route for result in snapshots.ssh_results}
+    routes = {
+        pacemaker_name(node, status.cluster): reached[node.name]
+        for node in snapshots.members
+        if node.name in reached
+    }
+    return Examination(cluster, member.targets, ignored, requests, unloaded, routes)
 
 
 def _overridden(

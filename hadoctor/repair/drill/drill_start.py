@@ -257,6 +257,7 @@ def _plan(
         examine=examine,
         allow_down=request.allow_down,
         kind=kind,
+        guard_route=None if node == local_node else examination.routes.get(node),
     )
 
 

@@ -7,4 +7,5 @@
 * `waiting` waits until Pacemaker has finished its actions.
 * `system_log` gets a line for each change.
 * `rollback` and `rollback_timer` undo it, within its `reversibility`.
+* `standby_guard` ends a drill's standby if the node with the rollback timer fails.
 * `store` has the files of rollouts, and `saved_cibs` the CIBs. `fallback` acts if hadoctor is gone."""

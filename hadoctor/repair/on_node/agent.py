@@ -41,6 +41,7 @@ from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, u
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
 from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.on_node.standby_guard import StandbyGuard
 from hadoctor.repair.on_node.store import Store, staged_path
 from hadoctor.repair.on_node.system_log import RolloutLog
 from hadoctor.repair.on_node.unmask import (
@@ -218,6 +219,7 @@ _runner = RepairRunner(Journal())
 _store = Store()
 _rollout_log = RolloutLog()
 _key_receiver = KeyReceiver()
+_guard = StandbyGuard()
 _writing = threading.Lock()
 
 
@@ -340,6 +342,7 @@ _WRITE_STEPS: list[Callable[..., None]] = [
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
 _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib, cibs_of_change]
 _STEPS += [_rollout_log.note_change, _rollout_log.log_result]
+_STEPS += [_guard.arm_guard, _guard.disarm_guard]
 _STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]

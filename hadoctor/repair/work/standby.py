@@ -33,12 +33,17 @@ def online_command(node: str) -> Argv:
     return _standby_attribute(node, "--delete")
 
 
+def standby_query(node: str) -> Argv:
+    """Returns the command that succeeds only while the node has the attribute."""
+    return _standby_attribute(node, "--query")
+
+
 def standby_repair(node: str) -> Repair:
     step = Run(
         standby_command(node),
         EDITS_CIB,
         online_command(node),
-        _standby_attribute(node, "--query"),
+        standby_query(node),
         limit=STANDBY_TIMEOUT,
         undo_is_harmless=True,
     )

@@ -7,10 +7,11 @@ from hadoctor.collect.remote.plug_caller import PLUG_AGENT
 from hadoctor.collect.remote.simulator import SIMULATION_AGENT
 from hadoctor.repair.apply.sessions import AGENT
 from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
+from hadoctor.repair.on_node.standby_guard import GUARD_MODULE
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROBE_AGENT, PLUG_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE)
+    agents = (PROBE_AGENT, PLUG_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE, GUARD_MODULE)
     for name in {LOADER}.union(*map(module_sources, agents)):
         for node in ast.walk(ast.parse(module_source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)
