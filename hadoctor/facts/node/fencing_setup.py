@@ -83,8 +83,9 @@ class FencingSetup(NamedTuple):
     def _warning(self) -> str:
         which = "each device" if self.members else "each NODE in turn"
         return (
-            f"When all nodes are online, test {which}. A test interrupts the node's services while they"
-            " move. If they work on another node, it really reboots the node, or another machine if the"
+            f"When all nodes are online and none is in standby, test {which}. A test interrupts the node's"
+            " services while they move."
+            " If they work on another node, it really reboots the node, or another machine if the"
             " PARAMETERS are wrong. If the nodes do not have hadoctor, run its part on your workstation with"
             " --on, and continue only if that succeeds."
         )
