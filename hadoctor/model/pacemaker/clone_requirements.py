@@ -25,9 +25,12 @@ class UnmetRequirement(NamedTuple):
     """The effective value: the value of the setting, or the default."""
 
 
-def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[UnmetRequirement]:
-    """Yields the requirements of the resource's agent that its clone does not meet."""
-    clone = resource.clone
+def unmet_requirements(
+    pacemaker: Pacemaker, resource: Resource, *, with_parameters_of: Resource | None = None
+) -> Iterator[UnmetRequirement]:
+    """Yields the requirements of the resource's agent that its clone does not meet. With
+    `with_parameters_of`, a waiver only counts if that version of the resource has it too."""
+    clone, versions = resource.clone, (resource, with_parameters_of or resource)
     if clone is None or clone.kind == "bundle":
         return
     for requirement in resource.agent_traits.clone_requirements:
@@ -35,7 +38,8 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
             continue
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
-        waived = values.boolean(setting_text(resource.param(requirement.waiver_parameter)))
+        waivers = (setting_text(item.param(requirement.waiver_parameter)) for item in versions)
+        waived = all(map(values.boolean, waivers))
         if (
             waived
             or resource.own_params.depends_on_rule(requirement.waiver_parameter)

@@ -218,18 +218,31 @@ def rejected_clones(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
     their stops, so every node that has an instance is fenced."""
     for before in old.primitives:
         after = new.resources.get(before.id)
-        if after is None or after.kind != "primitive" or before.is_left_inactive:
+        role = state_kind(TARGET_ROLE, setting_text(before.meta(TARGET_ROLE)))
+        if after is None or after.kind != "primitive" or role is StateKind.STOPPED:
             continue
-        known = {unmet.requirement for unmet in unmet_requirements(old, before)}
-        for requirement, _, value in unmet_requirements(new, after):
-            if requirement not in known and not requirement.malfunction:
-                text = (
-                    f"the agent of '{after.id}' rejects {requirement.name}={value}, so its stop would"
-                    " fail, which can get each of its nodes fenced"
-                )
-                way = f"Set {requirement.name}={requirement.allowed_values[0]} in the file."
-                at = original_span((after.clone or after).span)
-                yield FileRefusal(Obstacle.UNSAFE, text, at, (way,))
+        for rejected, way in _rejected_settings(old, before, new, after):
+            text = (
+                f"the agent of '{after.id}' rejects {rejected}, so its stop would fail, which can get"
+                " each of its nodes fenced"
+            )
+            at = original_span((after.clone or after).span)
+            yield FileRefusal(Obstacle.UNSAFE, text, at, (way,))
+
+
+def _rejected_settings(
+    old: Pacemaker, before: Resource, new: Pacemaker, after: Resource
+) -> Iterator[tuple[str, str]]:
+    """Yields what an agent rejects only in the new configuration, with the way around it."""
+    needs_roles = after.agent_traits.required_clone_kind == "promotable clone"
+    if needs_roles and before.promotable and after.promotable is False:
+        yield "running outside a promotable clone", "Keep that clone, or stop the resource first."
+    known = {unmet.requirement for unmet in unmet_requirements(old, before)}
+    # The stop has the old parameters, so a new waiver comes too late.
+    for requirement, _, value in unmet_requirements(new, after, with_parameters_of=before):
+        if requirement not in known and not requirement.malfunction:
+            way = f"Set {requirement.name}={requirement.allowed_values[0]} in the file."
+            yield f"{requirement.name}={value}", way
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

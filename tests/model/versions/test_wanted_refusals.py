@@ -263,6 +263,13 @@ def test_other_ways_to_a_second_primary(cluster, file, expected):
     {
         "PAF": ("ocf:heartbeat:pgsqlms", "notify=true", "", ["unsafe"]),
         "DRBD": ("ocf:linbit:drbd", "notify=true", "notify=true clone-node-max=2", ["unsafe"]),
+        "PAF in maintenance": (
+            "ocf:heartbeat:pgsqlms",
+            "notify=true maintenance=true",
+            "",
+            ["unsafe"],
+        ),
+        "a stopped PAF": ("ocf:heartbeat:pgsqlms", "notify=true target-role=Stopped", "", []),
         "the cluster has that fault": ("ocf:heartbeat:pgsqlms", "", "priority=1", []),
         "an agent that does not check": ("ocf:heartbeat:redis", "notify=true", "", []),
     },
@@ -273,3 +280,31 @@ def test_a_running_clone_gets_no_attribute_that_its_agent_rejects(agent, before,
         for attributes in (before, after)
     )
     assert obstacles(build(cluster, file)) == expected
+
+
+@table(
+    "agent, edits",
+    {
+        "no longer promotable": (
+            "heartbeat:pgsqlms",
+            ["notify=true promotable=true => notify=true"],
+        ),
+        "no clone": (
+            "heartbeat:pgsqlms",
+            ["clone stores store meta notify=true promotable=true =>"],
+        ),
+        "a waiver in the same edit": (
+            "linbit:drbd",
+            [
+                "store meta notify=true => store meta",
+                "drbd += params ignore_missing_notifications=true",
+            ],
+        ),
+    },
+)
+def test_other_ways_to_make_an_agent_reject_its_clone(agent, edits):
+    cluster = [
+        f"primitive store ocf:{agent}",
+        "clone stores store meta notify=true promotable=true",
+    ]
+    assert obstacles(build(edited(*cluster), edited(*cluster, *edits))) == ["unsafe"]
