@@ -9,10 +9,13 @@ from hadoctor.command import Command, from_steps, in_order, instruction, sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.versions.states import StateKind, describe_state
 from hadoctor.model.versions.wanted_refusals import FileRefusal
+from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.observe.kept_states import KeptState
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
+from hadoctor.repair.work.step import commit_of
 from hadoctor.report.ending import Ending, with_outages
 from hadoctor.report.predicted import action_sentences, pending_lines
 from hadoctor.report.text import Piece
@@ -79,12 +82,24 @@ def ending_of(result: ApplyResult) -> Ending:
         *(f"not compared: {text}" for text in result.not_compared),
         *(f"not applied: {job.title}" for job in result.remaining if outcome.results),
         *map(refusal_line, result.refusals),
+        *_possible_stops(outcome),
     )
     ending = Ending(
         state=tuple(_state(result)), remarks=remarks, undo=undo, steps=tuple(_steps(result))
     )
     outages = [outage for item in outcome.results for outage in item.outages]
     return with_outages(ending, outages)._replace(later=()) if outages else ending
+
+
+def _possible_stops(outcome: RepairOutcome) -> Iterator[str]:
+    """Only the node that commits takes its temporary stop back, and it may have failed."""
+    for item in outcome.results:
+        commit = commit_of(item.job.work)
+        if item.state is Status.LOST and commit and commit.stop_patch:
+            yield (
+                f"hadoctor's temporary stop may still keep {listed(commit.to_stop)} down. To end it, run"
+                " the same command again, on another node if this one has failed"
+            )
 
 
 def refusal_line(refusal: FileRefusal) -> str:

@@ -276,7 +276,7 @@ def test_a_standby_ends_only_after_the_node_has_joined() -> None:
     node = '<node online="true" pending="%s" type="member"/>\\n'
     stand_ins = (
         "sleep() { echo sleep; slept=1; }; crm_resource() { echo idle; };"
-        ' pcs() { echo "$2"; }; systemctl() { :; };'
+        ' pcs() { echo "$2"; }; systemctl() { :; }; crm_attribute() { :; };'
         f" crm_mon() {{ printf '{node}' false $( ((slept)) && echo false || echo true); }};"
     )
     ran = subprocess.run(["bash", "-c", stand_ins + line], capture_output=True, text=True)

@@ -242,6 +242,8 @@ class Simulation(SimulatedResources):
             cib = commits.patched_cib(cib, patch)
             self._react_to(model_of(cib, self._access.targets[live.node]))
         assert self._latest is not None
+        if commit.stop_patch:
+            self._check_handover_since(first)
         postponed = commits.postponed_actions(self._scheduler, first, self._latest.pacemaker)
         effects = commits.lasting_effects(first, self._latest, self.result(), postponed)
         actions = (*self._reactions, *effects.postponed)
@@ -249,6 +251,13 @@ class Simulation(SimulatedResources):
             self._access, self._status, first.pacemaker, self._latest.pacemaker, actions
         )
         self._further = self._further.plus(effects).plus(starts)
+
+    def _check_handover_since(self, before: ResourceHealth) -> None:
+        """A resource that has stopped may start on another node, which neither stage shows as a move."""
+        assert self._latest is not None
+        self._check_takeover(before)
+        for objection in handover_objections(before, self._latest, (), StopKind.RECOVERY, None):
+            self._object(objection.text, Harm.WRITES, objection.subject)
 
     def _react_to(self, new: Pacemaker) -> None:
         """Lets the cluster react to a new configuration, with the same simulation as `plan`."""

@@ -3,12 +3,14 @@
 import pytest
 
 from hadoctor.facts import Unknown
-from hadoctor.repair.gate import commits
+from hadoctor.repair.gate import commits, simulation
 from hadoctor.repair.gate.commits import modes_lost_with_restarts
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind, ResourceHealth
+from hadoctor.repair.plan import commit as planned_commit
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
 from hadoctor.repair.work.step import Disruption, Harm
+from hadoctor.scheduler.moves import find_moves
 from hadoctor.util.formats import TEMPORARY_STOP
 from tests.repair.fake_cluster import Resource
 from tests.repair.gate.answers import assert_answer
@@ -227,3 +229,18 @@ def test_a_replica_that_is_meant_to_stop_need_not_stay_promotable(make_site):
     stop = LiveLoss(LossKind.INSTANCE, "db", "db stops on n2")
     effects = commits.lasting_effects(state, state, Prediction(lasting_losses=(stop,)), ())
     assert effects.final_approval(Disruption.NONE).covers(LiveLoss(LossKind.REPLICA, "db", ""))
+
+
+def test_a_start_on_another_node_after_the_temporary_stop_is_a_takeover(make_site, monkeypatch):
+    monkeypatch.setattr(planned_commit, "to_restart_separately", lambda *_: ("app",))
+    moves = []
+
+    def predict_takeover(before, after, _diagnosis):
+        moves.extend(find_moves(before.cluster, after.cluster, before.pacemaker))
+        return Prediction()
+
+    monkeypatch.setattr(simulation, "predict_takeover", predict_takeover)
+    stop = react(containing(TEMPORARY_STOP), APP._replace(on=""))
+    site = make_site(script=[stop, react(containing('"two"'), APP._replace(on="2"))])
+    predict(site, "fake=one => fake=two")
+    assert [move.resource for move in moves if move.origin] == ["app"]

@@ -39,3 +39,17 @@ def test_which_resources_are_stopped_first(history, edit, is_stopped_first):
     cib = fromstring(f'<cib><status><lrm_resource id="ip">{history}</lrm_resource></status></cib>')
     names = to_restart_separately(cib, model(TEXT), model(TEXT.replace(*edit)))
     assert names == ("ip",) * is_stopped_first
+
+
+@table(
+    "nodes, expected",
+    {"they are swapped": (("n2", "n1"), ("ip",)), "they stay": (("n1", "n2"), ())},
+)
+def test_addresses_that_a_rule_chooses(nodes, expected):
+    text = "primitive ip IPaddr2 params rule #uname eq {} ip=a params rule #uname eq {} ip=b\n"
+    history = f'<lrm_resource id="ip">{entry("monitor")}</lrm_resource>'
+    cib = fromstring(f"<cib><status>{history}</status></cib>")
+    assert (
+        to_restart_separately(cib, model(text.format("n1", "n2")), model(text.format(*nodes)))
+        == expected
+    )

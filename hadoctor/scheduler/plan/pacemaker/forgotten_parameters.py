@@ -11,6 +11,8 @@ from xml.etree.ElementTree import Element
 
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.versions.parts import comparable_content
 from hadoctor.scheduler.history import is_failure_entry
 from hadoctor.scheduler.plan.pacemaker.reaction import instance_parameters
 
@@ -25,11 +27,23 @@ def to_restart_separately(cib: Element, old: Pacemaker, new: Pacemaker) -> tuple
         if not (before and after) or after.kind != "primitive" or before.is_fencing:
             continue
         changed = instance_parameters(before, old) ^ instance_parameters(after, new)
+        if _sets_with_rules(before) != _sets_with_rules(after):
+            changed |= instance_parameters(before, old)
         # Without this list, the agent cannot reload any parameter.
         needs_restart = last.get("op-force-restart")
         if any(needs_restart is None or key in needs_restart.split() for key, _ in changed):
             names[name] = None
     return tuple(sorted(names))
+
+
+def _sets_with_rules(resource: Resource) -> list[object]:
+    """Returns its sets of parameters if a rule chooses among them. Values can then change places."""
+    owners = filter(
+        None, (resource.template, *(item.element for item in resource.self_and_ancestors))
+    )
+    sets = [nvset for owner in owners for nvset in owner.all("instance_attributes")]
+    has_rules = any(nvset.first("rule") is not None for nvset in sets)
+    return list(map(comparable_content, sets)) if has_rules else []
 
 
 def _found_by_probes(cib: Element) -> Iterator[tuple[str, Element]]:
