@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import subprocess
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -21,8 +22,9 @@ __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.harm(alternates=True)]
 FILE, ON = "/root/files/cluster.crm", "--on=n1,n2"
 APPLY = ("apply", FILE, ON, "--yes", "--allow=failover")
+STOP_SECONDS = 8
 SLOW = (
-    "slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=8"
+    f"slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay={STOP_SECONDS}"
     " op stop interval=0s timeout=30s"
 )
 STOP = "hadoctor-stop-slow"
@@ -59,6 +61,17 @@ def interrupt(cluster: Cluster, process: subprocess.Popen, how: str) -> None:
         assert any(killed)
     else:
         sh(cluster.desk, "kill -9 $(cat /root/hadoctor.pid)")
+
+
+def test_a_resource_without_a_monitor_leaves_only_after_its_stop(cluster: Cluster) -> None:
+    first = cluster.nodes[0]
+    sh(first, f"crm --force configure primitive {SLOW}", "crm_resource --wait")
+    with ThreadPoolExecutor() as pool:
+        applied = pool.submit(in_a_script, cluster.desk, *APPLY)
+        moments = [f"until {test}; do sleep 0.2; done; date +%s" for test in MOMENTS.values()]
+        stopped, removed = first.sh("; ".join(moments), timeout=LIMIT, check=True).out.split()
+    assert applied.result().code == 0
+    assert int(removed) - int(stopped) >= STOP_SECONDS / 2
 
 
 @pytest.mark.parametrize(

@@ -207,13 +207,20 @@ def saved_cibs(journal: Journal, identity: str, key: str) -> tuple[bytes, bytes]
 
 
 def _running(names: tuple[str, ...], status: ET.Element) -> list[str]:
-    """Returns those of the primitives and bundles that crm_mon shows on a node."""
+    """Returns those of the primitives and bundles that have not finished stopping."""
     active = {
         element.get("id", "").partition(":")[0]
         for element in status.findall("resources//*")
-        if element.tag in ("resource", "bundle") and element.find(".//node") is not None
+        if element.tag in ("resource", "bundle")
+        if not all(map(_is_stopped, element.iter("resource")))
     }
     return [name for name in names if name in active]
+
+
+def _is_stopped(resource: ET.Element) -> bool:
+    """A stop that is under way replaces the record of the start. If no monitor has been recorded, crm_mon
+    then shows the resource on no node, and only the role "Stopping" tells the difference."""
+    return resource.get("role") == "Stopped" and resource.find("node") is None
 
 
 def _version(cib: bytes) -> dict[str, str]:

@@ -163,6 +163,24 @@ def test_the_temporary_stop_is_taken_back(make_site, call, number, event):
     assert "web" in site.pacemaker.resources
 
 
+@table(
+    "shown",
+    {
+        "without a monitor": '<resource id="web" role="Stopping"/>',
+        "an instance of a clone": '<clone><resource id="web:1" role="Demoting"/></clone>',
+        "in a bundle": '<bundle id="web"><replica><resource id="c" role="Stopping"/></replica></bundle>',
+    },
+)
+def test_a_resource_stays_in_the_cib_until_its_stop_has_ended(make_site, shown):
+    site, present = make_site(), []
+    stopping = CommandResult(0, f"<crm_mon><resources>{shown}</resources></crm_mon>", "")
+    site.before("crm_mon", lambda: stopping)
+    site.before("crm_mon", lambda: stopping, 2)
+    site.before("crm_mon", lambda: present.append("web" in site.pacemaker.resources), 3)
+    assert run(site, WITHOUT_WEB).kept
+    assert (present, "web" in site.pacemaker.resources) == ([True], False)
+
+
 def test_the_stop_stays_if_an_operator_has_stopped_the_resource_too(make_site):
     site = make_site()
 
