@@ -178,6 +178,13 @@ NOTHING, RESTART, FAILOVER = Approval(), Approval(Disruption.RESTART), Approval(
 SHOWN = Approval(losses=frozenset({OUTAGE}))
 
 
+def stop_on(*nodes):
+    return LiveLoss(LossKind.INSTANCE, "db", "stops", nodes=frozenset(nodes))
+
+
+ONE_STOP = Approval(losses=frozenset({stop_on("n3")}))
+
+
 @table("approval, loss, is_covered", {
     "a restart covers no move": (RESTART, MOVE, False),
     "a failover covers any move": (FAILOVER, MOVE, True),
@@ -186,6 +193,10 @@ SHOWN = Approval(losses=frozenset({OUTAGE}))
     "the same outage in other words": (SHOWN, OUTAGE._replace(text="stops"), True),
     "the outage of another resource": (SHOWN, OUTAGE._replace(subject="db"), False),
     "another loss of the same resource": (SHOWN, MOVE, False),
+    "another instance instead": (ONE_STOP, stop_on("n2"), True),
+    "a second instance too": (ONE_STOP, stop_on("n2", "n3"), False),
+    "each of two was shown":
+        (Approval(losses=frozenset({stop_on("n2"), stop_on("n3")})), stop_on("n2", "n3"), True),
 })  # fmt: skip
 def test_what_an_approval_covers(approval, loss, is_covered):
     assert approval.covers(loss) is is_covered

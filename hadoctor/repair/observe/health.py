@@ -77,6 +77,8 @@ class LiveLoss(NamedTuple):
     text: str
     way_back: str = ""
     """The command that makes up for it on the node `subject`, if there is one."""
+    nodes: frozenset[str] = frozenset()
+    """Where a clone loses instances or replicas, if that is known."""
 
 
 class Approval(NamedTuple):
@@ -103,7 +105,11 @@ class Approval(NamedTuple):
             return True
         if loss.kind is LossKind.MOVE and self.disruption >= Disruption.FAILOVER:
             return True
-        return any(loss[:2] == shown[:2] for shown in self.losses)  # same kind and subject
+        shown = [other.nodes for other in self.losses if other[:2] == loss[:2]]  # kind and subject
+        if shown and all(shown):
+            # Pacemaker may choose other instances than in the simulation, but not more of them.
+            return len(loss.nodes) <= len(frozenset().union(*shown))
+        return bool(shown)
 
 
 class NodeHealth(NamedTuple):
@@ -244,8 +250,9 @@ def resource_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
     for resource, old_place in active_nodes(old, model).items():
         nodes = places[resource].nodes if resource in places else ()
         if model.resources[resource].clone and 0 < len(nodes) < len(old_place.nodes):
-            text = f"{resource} stops on {listed(sorted({*old_place.nodes} - {*nodes}))}"
-            yield LiveLoss(LossKind.INSTANCE, resource, text)
+            lost = frozenset(old_place.nodes).difference(nodes)
+            text = f"{resource} stops on {listed(sorted(lost))}"
+            yield LiveLoss(LossKind.INSTANCE, resource, text, nodes=lost)
     yield from _replica_losses(before, after)
     for ticket in sorted(cib_xml.tickets(before.cib) - cib_xml.tickets(after.cib)):
         yield LiveLoss(LossKind.TICKET, ticket, f"the ticket {ticket} is lost")
@@ -283,8 +290,8 @@ def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
             }
             old, new = old & running, new & running
         if len(new) < len(old):
-            nodes = listed(sorted(old - new))
-            yield LiveLoss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
+            text = f"{resource} cannot be promoted on {listed(sorted(old - new))}"
+            yield LiveLoss(LossKind.REPLICA, resource, text, nodes=frozenset(old - new))
 
 
 def promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:

@@ -223,12 +223,14 @@ def test_a_path_that_the_change_itself_may_create(make_site, edits, started):
     assert "disk" not in prediction.subjects_of(Harm.OUTAGE)
 
 
-def test_a_replica_that_is_meant_to_stop_need_not_stay_promotable(make_site):
+@pytest.mark.parametrize(("lost", "is_covered"), [({"n2"}, True), ({"n2", "n3"}, False)])
+def test_only_a_replica_that_is_meant_to_stop_need_not_stay_promotable(make_site, lost, is_covered):
     site = make_site(*PROMOTABLE)
     state = ResourceHealth(site.live_cib().cluster, b"", site.pacemaker)
-    stop = LiveLoss(LossKind.INSTANCE, "db", "db stops on n2")
+    stop = LiveLoss(LossKind.INSTANCE, "db", "db stops on n2", nodes=frozenset({"n2"}))
     effects = commits.lasting_effects(state, state, Prediction(lasting_losses=(stop,)), ())
-    assert effects.final_approval(Disruption.NONE).covers(LiveLoss(LossKind.REPLICA, "db", ""))
+    loss = LiveLoss(LossKind.REPLICA, "db", "", nodes=frozenset(lost))
+    assert effects.final_approval(Disruption.NONE).covers(loss) is is_covered
 
 
 def test_a_start_on_another_node_after_the_temporary_stop_is_a_takeover(make_site, monkeypatch):
