@@ -49,7 +49,9 @@ def _uses_the_command(rule):
     return "hadoctor diagnose --fix" in read_records(record_path(rule)).get(rule.code, "")
 
 
-@pytest.mark.parametrize("rule", filter(_uses_the_command, all_rules()), ids=lambda rule: rule.code)
+@pytest.mark.parametrize(
+    "rule", [*filter(_uses_the_command, all_rules())], ids=lambda rule: rule.code
+)
 def test_no_rule_gives_the_command_as_its_fix(rule, tmp_path):
     for example in examples(rule, "Bad"):
         for reported in run_example(example, selection_of((rule,)), tmp_path).findings:

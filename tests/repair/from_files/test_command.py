@@ -9,6 +9,8 @@ from jsonschema import validate
 from hadoctor.cli import apply_run
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts.node.shell import Shell
+from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.util.formats import TEMPORARY_STOP
 from tests.model.versions.building import value_of
 from tests.repair.decisions.fakes import OUTAGE
 from tests.repair.decisions.test_approval import schema
@@ -16,7 +18,7 @@ from tests.repair.gate.scripted_scheduler import after_maintenance, containing, 
 from tests.repair.tables import table
 
 from .command import apply, write_files
-from .site import EDIT, MAINTENANCE, OTHER_EDIT, SECRET, STANDBY, STOPPED, WITHOUT_WEB
+from .site import EDIT, MAINTENANCE, OTHER_EDIT, SECRET, STANDBY, STOPPED, WITHOUT_WEB, SiteAgents
 
 JSON = "--all --yes --format json"
 
@@ -236,3 +238,15 @@ def test_the_documents_follow_their_schemas(make_site):
     validate(apply(site, JSON).document, schema("report"))
     write_files("node 3: n3")
     validate(apply(site, JSON).document, schema("report"))
+
+
+@table("edit, is_named", {"a removal": (WITHOUT_WEB, True), "no stop": (OTHER_EDIT, False)})
+def test_after_a_lost_connection_the_ending_names_what_may_stay_stopped(
+    make_site, monkeypatch, edit, is_named
+):
+    write_files(edit)
+    site = make_site(script=[react(containing(TEMPORARY_STOP), "stop web n1")])
+    monkeypatch.setattr(SiteAgents, "_commit", lambda *_: Result(Status.LOST, "no route"))
+    applied = apply(site, "--all --yes --allow failover")
+    ending = applied.out.partition("no route")[2]
+    assert (applied.code, bool(ending), "web" in ending) == (5, True, is_named)
