@@ -87,7 +87,7 @@ def undo_ending(
         step = NextStep("next", "find out what is wrong now", (diagnose_command,))
         return ending._replace(steps=(step,))
     if any(other.state is UndoState.UNDONE for other in (*earlier, outcome)):
-        return ending._replace(later=(in_order("to see what is wrong now", diagnose_command),))
+        return ending._replace(later=(in_order("to check the cluster", diagnose_command),))
     return ending
 
 

@@ -104,7 +104,7 @@ def test_kept_listed_and_undone(cluster):
         f"Undo {identity}: close the key on n2",
         "undone: close the key on n2",
         "hadoctor did not see any service stop or move",
-        "to see what is wrong now:",
+        "to check the cluster:",
         "  hadoctor diagnose --on n1",
     ]
 

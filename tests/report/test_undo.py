@@ -40,7 +40,7 @@ MOVED = UNDONE._replace(may_have_interrupted=True)
 DOWN = MOVED._replace(outages=(Outage("web", "web is down now", ("start web",)),))
 AS_BEFORE = "hadoctor did not see any service stop or move"
 NONE_DOWN = "services may have moved or restarted, but hadoctor did not see any stay down"
-LATER = "to see what is wrong now: diagnose"
+LATER = "to check the cluster: diagnose"
 LOOK = ["next: find out what is wrong now:", "  $ diagnose"]
 
 
