@@ -216,10 +216,10 @@ def rejected_clones(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
 
     Unlike parameters, these apply to the running instances at once. The agent then fails their monitors and
     their stops, so every node that has an instance is fenced."""
+    stopped = _surely_stopped(old)
     for before in old.primitives:
         after = new.resources.get(before.id)
-        role = state_kind(TARGET_ROLE, setting_text(before.meta(TARGET_ROLE)))
-        if after is None or after.kind != "primitive" or role is StateKind.STOPPED:
+        if after is None or after.kind != "primitive" or before.id in stopped:
             continue
         for rejected, way in _rejected_settings(old, before, new, after):
             text = (
@@ -228,6 +228,21 @@ def rejected_clones(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             )
             at = original_span((after.clone or after).span)
             yield FileRefusal(Obstacle.UNSAFE, text, at, (way,))
+
+
+def _surely_stopped(cluster: Pacemaker) -> set[str]:
+    """Returns the primitives whose target role is Stopped, and that Pacemaker is free to stop."""
+    if any(
+        setting.kind is StateKind.MAINTENANCE
+        and setting.key.owner.section in ("nodes", "crm_config")
+        for setting in state_settings(cluster.configuration)
+    ):
+        return set()
+    return {
+        name
+        for name, states in _states_by_primitive(cluster, ()).items()
+        if {kind for kind, _ in states} - {StateKind.MOVE} == {StateKind.STOPPED}
+    }
 
 
 def _rejected_settings(

@@ -283,6 +283,22 @@ def test_a_running_clone_gets_no_attribute_that_its_agent_rejects(agent, before,
 
 
 @table(
+    "pause",
+    {
+        "its maintenance": "target-role=Stopped += maintenance=true",
+        "it is unmanaged": "target-role=Stopped += is-managed=false",
+        "the cluster's maintenance": MAINTENANCE,
+        "a node's maintenance": "node 2: n2 += attributes maintenance=on",
+    },
+)
+def test_a_clone_may_still_run_if_it_was_stopped_during_a_pause(pause):
+    clone = "clone stores store meta notify=true promotable=true target-role=Stopped"
+    cluster = ["primitive store ocf:heartbeat:pgsqlms", clone, pause]
+    file = [*cluster, "store meta notify=true => store meta"]
+    assert obstacles(build(edited(*cluster), edited(*file))) == ["unsafe"]
+
+
+@table(
     "agent, edits",
     {
         "no longer promotable": (
