@@ -53,3 +53,33 @@ def test_addresses_that_a_rule_chooses(nodes, expected):
         to_restart_separately(cib, model(text.format("n1", "n2")), model(text.format(*nodes)))
         == expected
     )
+
+
+TWO_SETS = """<configuration><resources>
+<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
+<instance_attributes id="first" score="2">RULE<nvpair id="a" name="ip" value="a"/></instance_attributes>
+<instance_attributes id="second" score="1"><nvpair id="b" name="ip" value="b"/>
+<nvpair id="c" name="nic" value="eth0"/></instance_attributes>
+</primitive></resources><constraints><rsc_location id="place" rsc="ip"><rule id="shared" score="1">
+<expression id="node" attribute="#uname" operation="eq" value="n1"/></rule></rsc_location>
+</constraints></configuration>"""
+OWN_RULE = (
+    '<rule id="own" score="0" boolean-op="and">'
+    '<expression id="test" attribute="site" operation="defined"/></rule>'
+)
+
+
+@table(
+    "rule, edit, expected",
+    {
+        "the other set comes first": ("", ('score="2"', 'score="0"'), ("ip",)),
+        "a shared rule changes": ('<rule id-ref="shared"/>', ("n1", "n2"), ("ip",)),
+        "a default is left out": (OWN_RULE, (' boolean-op="and"', ""), ()),
+        "a reloadable parameter changes": (OWN_RULE, ("eth0", "eth1"), ()),
+    },
+)
+def test_addresses_in_two_sets(rule, edit, expected):
+    history = f'<lrm_resource id="ip">{entry("monitor", restart=" ip ")}</lrm_resource>'
+    cib, text = fromstring(f"<cib><status>{history}</status></cib>"), TWO_SETS.replace("RULE", rule)
+    old, new = model(text, "cib"), model(text.replace(*edit), "cib")
+    assert to_restart_separately(cib, old, new) == expected

@@ -6,15 +6,17 @@ look for the new address or mount, find nothing to stop, and report success."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
 from xml.etree.ElementTree import Element
 
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.versions.parts import comparable_content
+from hadoctor.model.versions.normal_form import normalize, resolved_copy
+from hadoctor.model.versions.parts import comparable_content, config_objects
 from hadoctor.scheduler.history import is_failure_entry
 from hadoctor.scheduler.plan.pacemaker.reaction import instance_parameters
+from hadoctor.syntax.element import Element as ConfigElement
 
 _RUNNING_CODES = ("0", "8")
 
@@ -26,24 +28,47 @@ def to_restart_separately(cib: Element, old: Pacemaker, new: Pacemaker) -> tuple
         before, after = old.resources.get(name), new.resources.get(name)
         if not (before and after) or after.kind != "primitive" or before.is_fencing:
             continue
-        changed = instance_parameters(before, old) ^ instance_parameters(after, new)
-        if _sets_with_rules(before) != _sets_with_rules(after):
-            changed |= instance_parameters(before, old)
+        pairs = instance_parameters(before, old) ^ instance_parameters(after, new)
+        changed = {key for key, _ in (*pairs, *(_choices(before, old) ^ _choices(after, new)))}
         # Without this list, the agent cannot reload any parameter.
         needs_restart = last.get("op-force-restart")
-        if any(needs_restart is None or key in needs_restart.split() for key, _ in changed):
+        if any(needs_restart is None or key in needs_restart.split() for key in changed):
             names[name] = None
     return tuple(sorted(names))
 
 
-def _sets_with_rules(resource: Resource) -> list[object]:
-    """Returns its sets of parameters if a rule chooses among them. Values can then change places."""
-    owners = filter(
-        None, (resource.template, *(item.element for item in resource.self_and_ancestors))
-    )
-    sets = [nvset for owner in owners for nvset in owner.all("instance_attributes")]
-    has_rules = any(nvset.first("rule") is not None for nvset in sets)
-    return list(map(comparable_content, sets)) if has_rules else []
+def _choices(resource: Resource, pacemaker: Pacemaker) -> set[tuple[str | None, Hashable]]:
+    """Returns each parameter whose value depends on a rule or on the precedence of sets, with all that
+    decides it. Its value can change although all pairs stay the same."""
+    elements = pacemaker.cached(_normal_elements)
+    owners = (resource.template, *(item.element for item in resource.self_and_ancestors))
+    candidates: dict[str | None, list[Hashable]] = {}
+    with_rules: set[str | None] = set()
+    for owner in filter(None, owners):
+        for nvset in elements[owner.id].all("instance_attributes"):
+            rules = tuple(map(comparable_content, nvset.all("rule")))
+            for pair in nvset.all("nvpair"):
+                name = pair.get("name")
+                candidates.setdefault(name, []).append(
+                    (pair.get("value"), nvset.get("score"), rules)
+                )
+                with_rules.update([name] if rules else [])
+    return {
+        (name, tuple(found))
+        for name, found in candidates.items()
+        if found[1:] or name in with_rules
+    }
+
+
+def _normal_elements(pacemaker: Pacemaker) -> dict[str, ConfigElement]:
+    """Returns the resources and templates by ID, without references and differences in spelling."""
+    configuration = resolved_copy(pacemaker.configuration, pacemaker.configuration)
+    normalize(configuration, pacemaker.target)
+    return {
+        key.name: element
+        for key, element in config_objects(configuration).items()
+        if key.section == "resources"
+    }
 
 
 def _found_by_probes(cib: Element) -> Iterator[tuple[str, Element]]:
