@@ -32,6 +32,7 @@ _PATCH = "patch.xml"
 _COMMITTED = "committed"
 """An empty file that is written once Pacemaker has accepted the patch."""
 _VERSION = ("admin_epoch", "epoch", "num_updates")
+_PENDING = "lrm_rsc_op[@op-status='-1'][@interval='0']"
 _POLL_SECONDS = 0.3
 """Pacemaker's tools can only wait for the whole cluster, so the stop of some resources is polled."""
 _IDLE_PATIENCE = 15.0
@@ -99,7 +100,7 @@ class Committer:
         for _ in range(ATTEMPTS):
             cib = self._unchanged_cib(step)
             # If one starts after this, the CIB's version changes, and the patch fails.
-            if inactive and _running(inactive, self._status()):
+            if inactive and (_running(inactive, self._status()) or self._unprobed(inactive, cib)):
                 raise RefusedError(f"{CHANGED}: a resource that must be stopped for it is running")
             result = self._patch(step, patch, cib)
             if result.ok:
@@ -112,7 +113,7 @@ class Committer:
         start = last_busy = time.monotonic()
         while True:
             status = self._status()
-            running = _running(step.to_stop, status)
+            running = _running(step.to_stop, status) or self._unprobed(step.to_stop, self._query())
             if not running:
                 return
             for failure in status.findall("failures/failure[@task='stop']"):
@@ -125,6 +126,13 @@ class Committer:
             if now > min(start + STOP_LIMIT, last_busy + _IDLE_PATIENCE):
                 raise RefusedError(f"{running[0]} has not stopped")
             time.sleep(_POLL_SECONDS)
+
+    def _unprobed(self, names: tuple[str, ...], cib: bytes) -> list[str]:
+        """Returns the resources whose history somebody has erased since the change began. They look stopped
+        until their probes have ended."""
+        before, now = _recorded(self._journal.fetch(self._identity, BEFORE)), _recorded(cib)
+        erased = {name for node in now for name in before.get(node, set()) - now[node]}
+        return [name for name in names if name in erased]
 
     def _status(self) -> ET.Element:
         result = self._run("crm_mon", "--output-as=xml")
@@ -221,6 +229,18 @@ def _is_stopped(resource: ET.Element) -> bool:
     """A stop that is under way replaces the record of the start. If no monitor has been recorded, crm_mon
     then shows the resource on no node, and only the role "Stopping" tells the difference."""
     return resource.get("role") == "Stopped" and resource.find("node") is None
+
+
+def _recorded(cib: bytes) -> dict[str, set[str]]:
+    """Returns for each member the resources that have a result on record, and no action under way."""
+    return {
+        state.get("id", ""): {
+            history.get("id", "").partition(":")[0]
+            for history in state.iter("lrm_resource")
+            if len(history) and history.find(_PENDING) is None
+        }
+        for state in ET.fromstring(cib).findall("status/node_state[@join='member']")
+    }
 
 
 def _version(cib: bytes) -> dict[str, str]:

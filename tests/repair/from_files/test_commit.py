@@ -18,7 +18,7 @@ from hadoctor.util.formats import TEMPORARY_ROLE, TEMPORARY_STOP
 from tests.model.versions.building import value_of
 from tests.repair.tables import table
 
-from .site import EDIT, OTHER_EDIT, RECORD, SECRET, STANDBY, STOPPED, WITHOUT_WEB
+from .site import EDIT, OTHER_EDIT, RECORD, SECRET, STANDBY, STOPPED, WITHOUT_WEB, SiteNode
 
 KEPT, UNDONE = EntryState.KEPT, EntryState.UNDONE
 REJECTED = CommandResult(78, "", "Call failed: Update does not conform to the configured schema")
@@ -128,7 +128,8 @@ def test_what_leaves_in_one_commit(make_site, cluster, edit):
 def test_a_slow_stop_is_awaited_while_the_cluster_is_busy(make_site, monkeypatch, clock):
     site = make_site().having(ignores_stops=True)
     monkeypatch.setattr(commit, "is_controller_idle", lambda: False)
-    clock.after(300, lambda: site.having(resources=site.resources[::2]))
+    stopped = tuple(item._replace(on="") if item.id == "web" else item for item in site.resources)
+    clock.after(300, lambda: site.having(resources=stopped))
     assert run(site, WITHOUT_WEB).kept
     assert clock.elapsed >= 300
 
@@ -177,6 +178,29 @@ def test_a_resource_stays_in_the_cib_until_its_stop_has_ended(make_site, shown):
     site.before("crm_mon", lambda: stopping)
     site.before("crm_mon", lambda: stopping, 2)
     site.before("crm_mon", lambda: present.append("web" in site.pacemaker.resources), 3)
+    assert run(site, WITHOUT_WEB).kept
+    assert (present, "web" in site.pacemaker.resources) == ([True], False)
+
+
+HISTORY = '<lrm_resource id="web"><lrm_rsc_op op-status="{}" interval="0"/></lrm_resource>'
+
+
+@table("history", {"it is erased": "", "a probe is under way": HISTORY.format(-1)})
+def test_a_resource_stays_in_the_cib_while_a_refresh_hides_it(make_site, monkeypatch, history):
+    site, present = make_site(), []
+    shown, cib = [HISTORY.format(0)], SiteNode.cib
+
+    def with_history(node):
+        state = f'<node_state id="9" join="member">{shown[-1]}</node_state>'
+        return cib(node).replace("</status>", f"{state}</status>")
+
+    def end_probe():
+        present.append("web" in site.pacemaker.resources)
+        shown.append(shown[0])
+
+    monkeypatch.setattr(SiteNode, "cib", with_history)
+    site.before("crm_mon", lambda: shown.append(history))
+    site.before("crm_mon", end_probe, 3)
     assert run(site, WITHOUT_WEB).kept
     assert (present, "web" in site.pacemaker.resources) == ([True], False)
 
