@@ -12,10 +12,14 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.versions.removal import continued_primitives, removed_resources
+from hadoctor.model.versions.removal import (
+    continued_primitives,
+    removed_resources,
+    renamed_primitives,
+)
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Prediction, Risk
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import LossKind, ResourceHealth
 from hadoctor.repair.observe.live_cib import LiveCib
 from hadoctor.repair.observe.status import ClusterStatus
@@ -24,7 +28,7 @@ from hadoctor.repair.work.actions import PACEMAKER, Action, WhileStopped, flatte
 from hadoctor.repair.work.refusal import Unmet, or_from_a_workstation
 from hadoctor.repair.work.step import Commit, Harm
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import active_nodes
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.scheduler.plan.pacemaker import PredictedAction
 from hadoctor.scheduler.plan.pacemaker.reaction import simulate_reaction
 from hadoctor.scheduler.plan.pacemaker.simulated_cluster import without_maintenance_settings
@@ -166,6 +170,7 @@ def lasting_effects(
         ),
         promoted=frozenset(name for name in with_action("promote") if places[name].promoted),
         postponed=later,
+        unchecked=tuple(_moves_by_rename(before, after)),
         # An agent may keep the score of a stopped replica for a while, so the simulation shows no loss.
         lasting_losses=tuple(
             loss._replace(kind=LossKind.REPLICA)
@@ -173,6 +178,19 @@ def lasting_effects(
             if loss.kind is LossKind.INSTANCE and old.resources[loss.subject].promotable
         ),
     ).with_risks(risks)
+
+
+def _moves_by_rename(before: ResourceHealth, after: ResourceHealth) -> Iterator[Unchecked]:
+    """A new name has no stickiness, so it may start elsewhere. The checks of a takeover go by the name."""
+    earlier, later = (active_nodes(side.cluster, side.pacemaker) for side in (before, after))
+    for old, successors in renamed_primitives(before.pacemaker, after.pacemaker):
+        had = earlier.get(old.id, ActiveNodes()).nodes
+        gets = {node for new in successors for node in later.get(new.id, ActiveNodes()).nodes}
+        if had and gets and gets.isdisjoint(had) and not old.is_fencing:
+            yield Unchecked(
+                f"not checked: whether {listed(sorted(gets))} can take over from {old.id}, which runs"
+                f" on {listed(had)}"
+            )
 
 
 def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:

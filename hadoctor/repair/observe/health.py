@@ -106,10 +106,13 @@ class Approval(NamedTuple):
         if loss.kind is LossKind.MOVE and self.disruption >= Disruption.FAILOVER:
             return True
         shown = [other.nodes for other in self.losses if other[:2] == loss[:2]]  # kind and subject
-        if shown and all(shown):
-            # Pacemaker may choose other instances than in the simulation, but not more of them.
-            return len(loss.nodes) <= len(frozenset().union(*shown))
-        return bool(shown)
+        if not (shown and all(shown)):
+            return bool(shown)
+        nodes = frozenset().union(*shown)
+        if loss.kind is LossKind.REPLICA:
+            return loss.nodes <= nodes  # Another replica may be the only one with all the data.
+        # Pacemaker may stop other instances than in the simulation, but not more of them.
+        return len(loss.nodes) <= len(nodes)
 
 
 class NodeHealth(NamedTuple):

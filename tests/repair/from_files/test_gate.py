@@ -223,7 +223,9 @@ def test_a_path_that_the_change_itself_may_create(make_site, edits, started):
     assert "disk" not in prediction.subjects_of(Harm.OUTAGE)
 
 
-@pytest.mark.parametrize(("lost", "is_covered"), [({"n2"}, True), ({"n2", "n3"}, False)])
+@pytest.mark.parametrize(
+    ("lost", "is_covered"), [({"n2"}, True), ({"n3"}, False), ({"n2", "n3"}, False)]
+)
 def test_only_a_replica_that_is_meant_to_stop_need_not_stay_promotable(make_site, lost, is_covered):
     site = make_site(*PROMOTABLE)
     state = ResourceHealth(site.live_cib().cluster, b"", site.pacemaker)
@@ -246,3 +248,11 @@ def test_a_start_on_another_node_after_the_temporary_stop_is_a_takeover(make_sit
     site = make_site(script=[stop, react(containing('"two"'), APP._replace(on="2"))])
     predict(site, "fake=one => fake=two")
     assert [move.resource for move in moves if move.origin] == ["app"]
+
+
+@pytest.mark.parametrize(("node", "gaps"), [("1", 0), ("2", 1)])
+def test_a_renamed_resource_that_starts_elsewhere_is_not_checked(make_site, node, gaps):
+    stop = react(containing(TEMPORARY_STOP), APP._replace(on=""))
+    start = react(containing('id="shop"'), APP._replace(id="shop", on=node))
+    site = make_site(script=[stop, start])
+    assert len(predict(site, "primitive app => primitive shop").unchecked) == gaps
