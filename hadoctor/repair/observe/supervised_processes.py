@@ -41,7 +41,8 @@ class SupervisedProcess(NamedTuple):
     """In seconds since the epoch; 0 if that is unknown."""
     unit: str
     is_in_pid_file: bool
-    """Whether the agent takes it for the resource. Otherwise it may be another instance of the program."""
+    """Whether its PID is in the agent's PID file, so that the agent treats this process as the resource.
+    Otherwise it may be another instance of the program."""
 
 
 def supervised_processes(world: World, pacemaker: Pacemaker) -> Iterator[SupervisedProcess]:
