@@ -14,6 +14,7 @@ from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.probe.tasks.cib_secrets import STAND_IN, values_by_stand_in, with_stand_ins
 from hadoctor.collect.probe.world import ENVIRONMENT, CommandResult
 from hadoctor.facts import Unknown
+from hadoctor.repair.on_node.crm_mon import read_status
 from hadoctor.repair.on_node.journal import EntryState, Journal
 from hadoctor.repair.on_node.records import CommitRecord
 from hadoctor.repair.on_node.waiting import is_controller_idle
@@ -135,12 +136,10 @@ class Committer:
         return [name for name in names if name in erased]
 
     def _status(self) -> ET.Element:
-        result = self._run("crm_mon", "--output-as=xml")
-        if not result.ok:
-            result = self._run("crm_mon", "--as-xml")  # Pacemaker 2.0
-        if not result.ok:
-            raise RefusedError(f"crm_mon has failed: {self._error(result)}")
-        return ET.fromstring(result.out)
+        status = read_status()
+        if isinstance(status, Unknown):
+            raise RefusedError(status.why)
+        return status
 
     def _unchanged_cib(self, step: Commit) -> bytes:
         cib = self._query()

@@ -12,12 +12,12 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from hadoctor.collect.compared_cib import CibReader
-from hadoctor.collect.probe.world import CommandResult
+from hadoctor.collect.probe.world import ENVIRONMENT, CommandResult
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.versions.wanted import wanted_from_file
 from hadoctor.repair.gate import commits, later_harm, simulation
 from hadoctor.repair.observe.live_cib import read_live_cib
-from hadoctor.repair.on_node import commit, system_log
+from hadoctor.repair.on_node import commit, crm_mon, system_log
 from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.apply import apply
 from hadoctor.repair.on_node.journal import EntryState
@@ -129,7 +129,7 @@ class Site(Model):
         old = known.get(primitive.id) or Resource(primitive.id, agent=agent)
         return old._replace(on="" if is_stopped and not self.ignores_stops else old.on or "1")
 
-    def run_program(self, command, _timeout, environment):
+    def run_program(self, command, _timeout, environment=ENVIRONMENT):
         """Stands for the programs that a commit runs."""
         self.calls.append(command)
         node = self.nodes["n1"]
@@ -172,8 +172,9 @@ class Site(Model):
         for module in (simulation, commits):
             monkeypatch.setattr(module, "simulate_reaction", _scripted_reaction)
         monkeypatch.setattr(later_harm, "simulate_losses", lambda *_, **__: Verdict(""))
-        monkeypatch.setattr(commit, "find_program", lambda name: name)
-        monkeypatch.setattr(commit, "run_program", self.run_program)
+        for module in (commit, crm_mon):
+            monkeypatch.setattr(module, "find_program", lambda name: name)
+            monkeypatch.setattr(module, "run_program", self.run_program)
         monkeypatch.setattr(commit, "is_controller_idle", lambda: True)
         monkeypatch.setattr(system_log, "_send", self.logged.append)
         return self
