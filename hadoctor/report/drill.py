@@ -12,6 +12,7 @@ from hadoctor.command import commands_in, in_order, sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.repair.next_steps import NextStep
+from hadoctor.repair.on_node.standby_end import PATIENCE
 from hadoctor.report.ending import Ending
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
@@ -111,13 +112,30 @@ def _next_steps(outcome: DrillOutcome) -> Iterator[NextStep]:
         yield NextStep(label, commands=(command,), has_condition=bool(outcome.way_back))
     if outcome.doubts:
         yield NextStep(advice="check what is in doubt before you stop the node")
-    if outcome.bring_back:
+    if outcome.is_held:
+        yield from _steps_while_held(outcome)
+    elif outcome.bring_back:
         yield NextStep("to restore the service", commands=(" && ".join(outcome.bring_back),))
     elif outcome.stuck:
         advice = f"make sure that {outcome.node} is no longer in standby"
         yield NextStep(advice=in_order(advice, *commands_in(outcome.stuck)))
     elif outcome.problems:
         yield NextStep(advice="correct each problem above; then run the drill again")
+
+
+def _steps_while_held(outcome: DrillOutcome) -> Iterator[NextStep]:
+    node = outcome.node
+    yield NextStep(
+        advice=f"bring back the node or the primary that has failed. If that succeeds within"
+        f" {PATIENCE / 60:.0f} minutes, {node} will leave standby on its own."
+    )
+    yield NextStep(
+        "if that is not possible",
+        f"make sure that each lost node is powered off. A replica on {node} will lack the writes"
+        " since the drill began. If you accept that, run",
+        commands=(sh("hadoctor diagnose {}", [*outcome.on_options, "--fix"]),),
+        has_condition=True,
+    )
 
 
 def _format_failure(failure: OwnFailure) -> str:
@@ -223,6 +241,8 @@ def _all_names(names: Iterable[str]) -> str:
 
 def _verdict(outcome: DrillOutcome) -> Piece:
     node = outcome.node
+    if outcome.is_held:
+        return "error", f"FAILED, and {node} will stay in standby for now: {outcome.stuck}"
     if outcome.stuck:
         return "error", f"FAILED, and {node} may still be in standby: {outcome.stuck}"
     if outcome.aborted:

@@ -146,15 +146,15 @@ def _risks_of_standby(plan: DrillPlan) -> Iterator[tuple[str, Harm]]:
         yield "if a resource doesn't stop in time, its node will be fenced", Harm.FENCING
     else:
         yield "if a resource doesn't stop in time, it will be blocked and stay down", Harm.OUTAGE
-    if plan.runs_on != plan.node:
-        yield from ((text, Harm.OTHER) for text in _lasting_standby(plan))
+    yield from ((text, Harm.OTHER) for text in _lasting_standby(plan))
 
 
 def _lasting_standby(plan: DrillPlan) -> Iterator[str]:
-    """Yields why the standby would stay if the node that runs the drill failed."""
-    node = plan.node
-    stays = f"if '{plan.runs_on}' fails during the test, '{node}' will stay in standby"
-    if not plan.guard_route:
+    """Yields why the standby would stay if another node failed."""
+    node, is_elsewhere = plan.node, plan.runs_on != plan.node
+    other = f"'{plan.runs_on}'" if is_elsewhere else "another node"
+    stays = f"if {other} fails during the test, '{node}' will stay in standby"
+    if is_elsewhere and not plan.guard_route:
         yield (
             f"{stays} until you bring it online, because hadoctor cannot start a guard there without"
             f" SSH. To avoid this, run the drill on '{node}'"
@@ -163,6 +163,6 @@ def _lasting_standby(plan: DrillPlan) -> Iterator[str]:
         yield f"{stays}, because fencing is disabled and the services could run twice"
     elif plan.primaries:
         yield (
-            f"{stays} until another node is the primary of {quoted(plan.primaries)}, because the"
-            f" data on '{node}' will lack the latest writes"
+            f"{stays} until there is a primary of {quoted(plan.primaries)} again, because the data on"
+            f" '{node}' will lack the latest writes"
         )

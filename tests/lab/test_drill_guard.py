@@ -1,10 +1,12 @@
-"""The node that runs a drill fails while another node is in standby. The guard on that node ends the standby,
-unless a service could then run twice or lose writes."""
+"""A node fails while another is in standby for a drill. The standby ends by itself, unless a service could
+then run twice or lose writes."""
 
 from __future__ import annotations
 
+import json
 import shutil
 import time
+from collections.abc import Iterator
 
 import pytest
 
@@ -37,14 +39,16 @@ def stay_off_after_fencing(cluster: Cluster) -> None:
     cluster.nodes[0].sh("crm_attribute -n stonith-action -v off; crm_resource --wait", timeout=60)
 
 
-def begin_drill(runner: Node, drilled: Node, *options: str) -> None:
-    """Returns when the runner has the address. The start of `app` then hangs, which keeps the drill going."""
-    runner.sh(f"sed -i 's/^dummy_start() {{/&\\n    sleep 15/' {DUMMY}", check=True)
+def begin_drill(runner: Node, drilled: Node, *options: str, peer: Node | None = None) -> None:
+    """Returns when the address has moved to `peer`, or else to the runner. The start of `app` then hangs,
+    which keeps the drill going."""
+    peer = peer or runner
+    peer.sh(f"sed -i 's/^dummy_start() {{/&\\n    sleep 15/' {DUMMY}", check=True)
     command = f"{runner.python} -B -m hadoctor drill --yes {drilled.name} {' '.join(options)}"
     runner.sh(
         f"PYTHONPATH={CHECKOUT} setsid {command} >/run/drill.out 2>&1 & echo $! >/run/drill.pid"
     )
-    assert until(lambda: has_address(runner), bool, 90), runner.read("/run/drill.out")
+    assert until(lambda: has_address(peer), bool, 90), runner.read("/run/drill.out")
     assert standby(drilled)
 
 
@@ -102,28 +106,64 @@ def test_the_guard_ends_with_the_standby_of_a_killed_drill(lab: Lab) -> None:
         assert not standby(drilled)
 
 
-def test_the_standby_stays_until_the_primary_is_back(lab: Lab) -> None:
+@pytest.fixture
+def with_redis(lab: Lab) -> Iterator[Cluster]:
     required.require(None if shutil.which("redis-server") else "needs redis-server")
     with lab.cluster(links=2, pacemaker=True, ssh=True) as cluster:
-        if cluster.nodes[0].sh("command -v redis-server").code:
+        first = cluster.nodes[0]
+        if first.sh("command -v redis-server").code:
             pytest.skip("this stack has no redis-server")
         for node in cluster.nodes:
             node.write("/etc/redis/redis.conf", f"{CONF}appendonly yes\nappendfsync always\n")
-        drilled, runner = holder(cluster)
-        runner.run("cibadmin", "--create", "--scope", "resources", "--xml-text", CLONE, check=True)
+        first.run("cibadmin", "--create", "--scope", "resources", "--xml-text", CLONE, check=True)
         assert until(
             lambda: any("link_status:up" in redis(node, "info") for node in cluster.nodes), bool, 60
         )
         stay_off_after_fencing(cluster)
-        begin_drill(runner, drilled)
-        assert until(lambda: "role:master" in redis(runner, "info"), bool)
-        assert not until(lambda: redis(drilled, "ping"), lambda answer: not answer)
-        assert redis(runner, "set order 4711").strip() == "OK"
-        assert standby(drilled)
-        runner.power("off")
+        yield cluster
+
+
+def lose_the_primary(primary: Node, drilled: Node) -> None:
+    """Powers the primary off after a write that the node in standby lacks."""
+    assert until(lambda: "role:master" in redis(primary, "info"), bool)
+    assert not until(lambda: redis(drilled, "ping"), lambda answer: not answer)
+    assert redis(primary, "set order 4711").strip() == "OK"
+    assert standby(drilled)
+    primary.power("off")
+    time.sleep(WATCHED)
+    assert f"OFFLINE: [ {primary.name} ]" in drilled.run("crm_mon", "-1").out
+    assert (standby(drilled), redis(drilled, "ping")) == (True, "")
+
+
+def regain_the_primary(primary: Node, drilled: Node) -> None:
+    primary.power("on")
+    assert not until(lambda: standby(drilled), lambda is_on: not is_on, 120)
+    assert until(lambda: "4711" in redis(drilled, "get order"), bool, 60)
+
+
+def test_the_standby_stays_until_the_primary_is_back(with_redis: Cluster) -> None:
+    drilled, runner = holder(with_redis)
+    begin_drill(runner, drilled)
+    lose_the_primary(runner, drilled)
+    regain_the_primary(runner, drilled)
+
+
+@pytest.mark.parametrize("is_killed", [False, pytest.param(True, marks=pytest.mark.exhaustive)])
+def test_it_also_stays_if_the_drill_runs_on_the_node_in_standby(
+    with_redis: Cluster, is_killed: bool
+) -> None:
+    drilled, peer = holder(with_redis)
+    begin_drill(drilled, drilled, "--format json", peer=peer)
+    if is_killed:
+        # While it is frozen, only the rollback timer can end the standby.
+        drilled.sh("kill -STOP $(cat /run/drill.pid)", check=True)
+    lose_the_primary(peer, drilled)
+    if is_killed:
+        drilled.sh("pid=$(cat /run/drill.pid); kill -KILL $(pgrep -P $pid) $pid", check=True)
         time.sleep(WATCHED)
-        assert f"OFFLINE: [ {runner.name} ]" in drilled.run("crm_mon", "-1").out
-        assert (standby(drilled), redis(drilled, "ping")) == (True, "")
-        runner.power("on")
-        assert not until(lambda: standby(drilled), lambda is_on: not is_on, 120)
-        assert until(lambda: "4711" in redis(drilled, "get order"), bool, 60)
+    else:
+        said = until(lambda: drilled.read("/run/drill.out"), lambda text: "on_standby" in text, 60)
+        told, _ = json.JSONDecoder().raw_decode(said[said.index("{") :])
+        assert (told["passed"], told["on_standby"], told["bring_back"]) == (False, True, []), said
+    assert (standby(drilled), redis(drilled, "ping")) == (True, "")
+    regain_the_primary(peer, drilled)

@@ -109,6 +109,10 @@ class NodeSession:
         """Undoes a repair. The status is UNCHANGED if refused; a partial undo is UNDONE with a `why`."""
         return self._result("undo", identity, limit=UNDO_LIMIT)
 
+    def roll_back(self, identity: str, why: str, unchanged: tuple[str, ...]) -> Result:
+        """Repeats a rollback that was STUCK or HELD. `unchanged` is for `why_standby_stays`."""
+        return self._result("roll_back", identity, why, unchanged, limit=UNDO_LIMIT)
+
     def end_drill(self, result: DrillResult) -> None:
         """Lets the node log the drill's changes. A node that is out of reach logs them as aborted."""
         with suppress(ConnectionLostError):

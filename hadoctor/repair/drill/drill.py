@@ -11,7 +11,8 @@ later, such as a folder in which Redis cannot save. It compares no data either: 
 `maxmemory` was lowered at run time may evict keys as soon as it is promoted.
 
 The rollback timer of the node that runs the drill ends the standby if hadoctor is gone. If it tests another
-node, a guard on that node covers the failure of the first."""
+node, a guard on that node covers the failure of the first. Like hadoctor itself, both leave the standby in
+place while its end could do harm (`on_node/standby_end.py`)."""
 
 from __future__ import annotations
 
@@ -69,7 +70,7 @@ from hadoctor.repair.drill.drill_return import (
     unpin_command,
     with_addresses,
 )
-from hadoctor.repair.drill.drill_wait import SettledState, wait_settled
+from hadoctor.repair.drill.drill_wait import Arrival, SettledState, wait_settled
 from hadoctor.repair.drill.remote_poller import RemotePoller
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.health import Approval, ResourceHealth, resource_health
@@ -83,7 +84,7 @@ from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.standby import standby_repair
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import active_nodes, find_moves
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
@@ -192,6 +193,8 @@ class _Drill:
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
         self._away: SettledState | None = None
+        self._seen: set[Arrival] = set()
+        """Where resources were seen during the standby, even if the cluster never settled."""
         self._access = NodeAccess(
             lambda _: world, {plan.runs_on: world.route}, {plan.runs_on: plan.examination.targets}
         )
@@ -213,7 +216,7 @@ class _Drill:
         result = Result(Status.UNCHANGED)
         try:
             with signals.deferring():
-                result = self._begin(standby_repair(node))
+                result = self._begin(standby_repair(self.plan.standby))
                 if result.status in (Status.UNCHANGED, Status.UNDONE):
                     guard.disarm()  # If the node is in standby now, somebody else has set that.
             abort = self._run_standby() if result.status is Status.WAITING else result.why
@@ -233,10 +236,13 @@ class _Drill:
             if not abort:
                 self.notify(f"bringing '{node}' back online")
             self._changed_at = time.monotonic()
-            by_hand = self.plan.end_of_standby
-            stuck = self._roll_back(result, abort or END_REASON, by_hand)
+            result = self._roll_back(result, abort or END_REASON, self._unchanged_primaries())
             guard.release()
-            if stuck:
+            if result.status is Status.HELD:
+                if abort:
+                    self.notify(f"aborted: {abort}")
+                return self.outcome._replace(stuck=result.why, is_held=True)
+            if stuck := self._why_stuck(result, self.plan.end_of_standby):
                 return self.outcome._replace(stuck=stuck)
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
@@ -319,7 +325,8 @@ class _Drill:
         down = list(still_down(plan, self.before.cluster, state))
         if down and self.outcome.passed and not self.outcome.end_of_standby:
             self._note_problem(f"'{down[0].resource}' is down at the end: {down[0].why}")
-        commands = self._start_commands(failures) if down else []
+        # These commands would end the standby without any check.
+        commands = self._start_commands(failures) if down and not self.outcome.is_held else []
         places = active_nodes(state, plan.pacemaker)
         for id_ in stranded(plan.handover, places, sorted(self._not_serving)):
             nodes = places[id_].promoted or places[id_].nodes
@@ -435,7 +442,7 @@ class _Drill:
             unpins = [sh("{}", unpin_command(resource)) for resource in pins]
             by_hand = joined("; ", map(self.plan.typed, unpins))
             with signals.deferring(check=False):
-                if stuck := self._roll_back(result, why or END_REASON, by_hand):
+                if stuck := self._why_stuck(self._roll_back(result, why or END_REASON), by_hand):
                     return f"the temporary constraint is still there: {stuck}"
         return why
 
@@ -492,7 +499,9 @@ class _Drill:
         node, start, cluster = self.plan.node, self._changed_at, self.before.cluster
         self.notify(f"'{node}' is in standby")
         try:
-            away = wait_settled(self.world, node, cluster, self.plan.limit, start, standby=True)
+            away = wait_settled(
+                self.world, node, cluster, self.plan.limit, start, standby=True, seen=self._seen
+            )
             ended = self.meter.wait_for_ports(self._stopped(away.cluster))
         except RefusedError as error:
             return str(error)
@@ -554,20 +563,41 @@ class _Drill:
         )
         return self.outcome
 
-    def _roll_back(self, result: Result, why: str, by_hand: Command) -> str:
-        """Ends the standby or removes the constraints, with retries. Returns why that failed, or nothing."""
+    def _unchanged_primaries(self) -> tuple[str, ...]:
+        """Returns the primaries that no other node has taken over, for example because that has failed."""
+        own, before = ActiveNodes(promoted=(self.plan.node,)), self.plan.handover.before
+        return tuple(
+            id_
+            for id_ in self.plan.primaries
+            if before.get(id_, own).promoted == own.promoted and may_restart(id_, own, self._seen)
+        )
+
+    def _roll_back(self, result: Result, why: str, unchanged: tuple[str, ...] = ()) -> Result:
+        """Ends the standby or removes the constraints, with retries."""
         result = self.session.decide(why) if result.status is Status.WAITING else result
+        if result.status is Status.HELD and unchanged:
+            # Only this once, because hadoctor is no longer watching for promotions.
+            result = self.session.roll_back(result.entry, why, unchanged)
+        announced = ""
         for _ in range(MAX_RETRIES):
-            if result.status is not Status.STUCK:
+            if result.status is Status.STUCK:
+                self.notify(f"trying again to undo the change: {result.why}")
+            elif result.status is not Status.HELD:
                 break
-            self.notify(f"trying again to undo the change: {result.why}")
+            elif result.why != announced:
+                self.notify(f"waiting to take '{self.plan.node}' out of standby: {result.why}")
+                announced = result.why
             time.sleep(RETRY_PAUSE)
-            result = self.session.undo(result.entry)
+            result = self.session.roll_back(result.entry, why, ())
+        return result
+
+    def _why_stuck(self, result: Result, by_hand: Command) -> str:
+        """Returns why a rollback has failed, or nothing."""
         if result.status is Status.LOST and self.world.route:
             node = self.plan.runs_on
             return in_order(
-                f"{node} is out of reach ({result.why}), and will end the drill on its own. If it"
-                " does not, run",
+                f"{node} is out of reach ({result.why}), and will end the drill on its own when"
+                " that is safe. If it does not, and all nodes are online, run",
                 by_hand,
             )
         return (

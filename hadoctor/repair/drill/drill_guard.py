@@ -9,23 +9,15 @@ from hadoctor.repair.apply.sessions import AGENT, ask_node
 from hadoctor.repair.drill.drill_permission import DrillPlan
 from hadoctor.repair.on_node.standby_guard import GUARD_MODULE, GuardOrder
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.standby import online_command, standby_query
+from hadoctor.repair.work.standby import online_command
 
 GUARD_MARGIN = 60
-"""Seconds for the rollback timer to do its work, before the guard takes it for dead."""
+"""Seconds for the rollback timer to do its work. After that, the guard assumes that the timer has failed."""
 
 
 def guard_order(plan: DrillPlan) -> GuardOrder:
-    nodes = plan.examination.cluster.state.nodes
-    return GuardOrder(
-        node=plan.node,
-        runs_on=plan.runs_on,
-        members=tuple(node.name for node in nodes if node.type == "member" and node.online),
-        primaries=plan.primaries,
-        seconds=plan.timer_seconds + GUARD_MARGIN,
-        query=(*standby_query(plan.node), "--quiet"),
-        end=online_command(plan.node),
-    )
+    seconds = plan.timer_seconds + GUARD_MARGIN
+    return GuardOrder(plan.standby, plan.runs_on, seconds, online_command(plan.node))
 
 
 class DrillGuard:

@@ -67,6 +67,8 @@ class DrillOutcome(NamedTuple):
     """The commands that bring it back, in their order."""
     on_options: tuple[str, ...] = ()
     """--on with its value, for the commands that the report suggests."""
+    is_held: bool = False
+    """Whether the standby was left on purpose, because its end could do harm. `stuck` says why."""
     consequences: frozenset[str] = frozenset()
     """Those of the problems that only repeat what a failed action has taken down."""
 

@@ -35,7 +35,8 @@ from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.status import PacemakerStatus
-from hadoctor.repair.work.standby import online_command
+from hadoctor.repair.work.standby import drill_standby, online_command
+from hadoctor.repair.work.step import DrillStandby
 from hadoctor.scheduler.objection import RISKS_OF_LEAVING, Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import Handover, predict_handover, with_stopped_offline
 from hadoctor.scheduler.preview import BusyError, require_idle
@@ -143,6 +144,12 @@ class DrillPlan(NamedTuple):
         """Returns the primitives that are promoted before or during the standby."""
         places = (*self.handover.before.items(), *self.handover.after.items())
         return tuple(sorted({id_ for id_, place in places if place.promoted}))
+
+    @property
+    def standby(self) -> DrillStandby:
+        nodes = self.examination.cluster.state.nodes
+        members = tuple(node.name for node in nodes if node.type == "member" and node.online)
+        return drill_standby(self.node, members, self.primaries)
 
     @property
     def pacemaker(self) -> Pacemaker:

@@ -56,10 +56,12 @@ def wait_settled(
     start: float,
     *,
     standby: bool,
+    seen: set[Arrival] | None = None,
 ) -> SettledState:
     """Waits from the change at `start` (time.monotonic) until the node is on standby, or back
     online, and the cluster has settled. Raises RefusedError after `limit` seconds, or if a node
-    is lost that was up `before`. If `before` is None, any node may come and go."""
+    is lost that was up `before`. If `before` is None, any node may come and go. `seen` collects the
+    arrivals, also if the wait fails."""
     arrivals: dict[Arrival, float] = {}
     settled = SettledState(0.0, ClusterState(""), arrivals, 0.0)
 
@@ -75,6 +77,8 @@ def wait_settled(
             check_members(before, polled, node)
         for arrival in _arrivals(polled.cluster.resources):
             arrivals.setdefault(arrival, elapsed)
+        if seen is not None:
+            seen.update(arrivals)
         state = _waiting_reason(polled, node, standby=standby) or _idle_state(world)
         if isinstance(state, str):
             settled = settled._replace(seconds=0.0)

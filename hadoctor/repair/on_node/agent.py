@@ -37,7 +37,8 @@ from hadoctor.repair.on_node.records import (
     Record,
     RunRecord,
 )
-from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo
+from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo, undo_or_stuck
+from hadoctor.repair.on_node.rollback_timer import remove_timer
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
 from hadoctor.repair.on_node.signals import StoppedError
@@ -58,7 +59,11 @@ KEY_SIZE = 256
 TIMEOUT = 20.0
 LOCK_WAIT = 2.0
 """Seconds to wait for the journal's lock, which an interrupted run holds until its rollback ends."""
-_STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
+_STATUS = {
+    EntryState.KEPT: Status.KEPT,
+    EntryState.UNDONE: Status.UNDONE,
+    EntryState.APPLIED: Status.HELD,
+}
 
 
 class RepairRunner:
@@ -156,6 +161,20 @@ class RepairRunner:
                 return self._result(undo(self.journal, entry))
             except RefusedError as error:
                 return Result(Status.UNCHANGED, _masked(str(error)), identity)
+
+    def roll_back(self, identity: str, why: str, unchanged: list[str]) -> Result:
+        """Repeats a rollback that was STUCK or HELD. `unchanged` is for `why_standby_stays`."""
+        if self._journal_lock is None or self._waiting:
+            return Result(Status.UNCHANGED, "the node is not ready for a rollback")
+        with self._busy:
+            entry = self.journal.get(identity)
+            if entry is None:
+                return Result(Status.UNCHANGED, f"unknown repair {identity!r}")
+            if entry.state not in (EntryState.UNDONE, EntryState.KEPT):
+                entry = undo_or_stuck(self.journal, entry, why, unchanged)
+            if not entry.state.is_unfinished:
+                remove_timer(identity, self.journal)
+            return self._result(entry)
 
     def end_drill(self, result: str) -> None:
         self.journal.system_log.end_drill(result)
@@ -351,6 +370,7 @@ _REPAIRS += [
     _runner.withdraw,
     _runner.undo_commands,
     _runner.undo,
+    _runner.roll_back,
     _runner.end_drill,
 ]
 # The remote calls, by name. `sessions.py` makes them.

@@ -14,6 +14,8 @@ class Status(Enum):
     UNCHANGED = "unchanged"
     UNDONE = "undone"
     STUCK = "stuck"  # the rollback or the undo has failed
+    HELD = "held"
+    """A drill's standby stays, because its end could do harm. The rollback timer waits for a safe state."""
     LOST = "lost"
     """The connection ended before the node had reported the result."""
 

@@ -44,6 +44,7 @@ def apply(
     except RefusedError as error:
         return ApplyResult(None, str(error))
     rollback_timer = RollbackTimer(entry.identity, journal, timer_script)
+    is_held = False
     with DeferSignals() as signals:
         try:
             try:
@@ -61,14 +62,26 @@ def apply(
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
             with signals.deferring(check=False):
-                return ApplyResult(_roll_back(journal, entry.identity, why, failed=failed), why)
+                ended = _roll_back(journal, entry.identity, why, failed=failed)
+                is_held = _note_if_held(journal, ended)
+                return ApplyResult(ended, why)
         except BaseException as error:
             with signals.deferring(check=False):
-                _roll_back(journal, entry.identity, f"{type(error).__name__}: {error}")
+                ended = _roll_back(journal, entry.identity, f"{type(error).__name__}: {error}")
+                is_held = _note_if_held(journal, ended)
             raise
         finally:
             # Stopped last: if this process is killed during the rollback, the timer finishes the rollback.
-            rollback_timer.stop()
+            if not is_held:
+                rollback_timer.stop()
+
+
+def _note_if_held(journal: Journal, entry: JournalEntry | None) -> bool:
+    """Returns whether a drill's standby stays for now, and logs why. The timer must then end it later."""
+    if entry is None or not entry.state.is_unfinished:
+        return False
+    journal.system_log.write(entry.identity, entry.title, "waiting", entry.why)
+    return True
 
 
 def _run_steps(

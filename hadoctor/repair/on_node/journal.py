@@ -19,7 +19,7 @@ from hadoctor.repair.on_node.disk import FileAttributes, os_errors, put_file
 from hadoctor.repair.on_node.records import Record
 from hadoctor.repair.on_node.system_log import ChangeLog
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import CuredSymptom, Repair
+from hadoctor.repair.work.step import CuredSymptom, DrillStandby, Repair
 from hadoctor.util.formats import JOURNAL
 
 STATE_DIR = "/var/lib/hadoctor"
@@ -57,6 +57,7 @@ class JournalEntry(NamedTuple):
     failed: bool = False
     """Whether it did not help, or one of its steps failed."""
     members_before: int = 0  # see `Repair.members_before`
+    standby: DrillStandby | None = None  # see `Repair.standby`
 
 
 class Unreadable(NamedTuple):
@@ -89,6 +90,7 @@ class Journal:
             repair.cures,
             EntryState.APPLYING,
             members_before=repair.members_before,
+            standby=repair.standby,
         )
         self.save_file(identity, _FORMAT_FILE, f"{JOURNAL.mark}\n".encode())
         self.save(entry)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from hadoctor.collect.probe.programs import find_program, run_program
@@ -14,6 +14,7 @@ from hadoctor.repair.on_node.executor import Executor
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.records import Record
 from hadoctor.repair.on_node.reversibility import Reversibility, current_reversibility
+from hadoctor.repair.on_node.standby_end import why_standby_stays
 from hadoctor.repair.work.refusal import RefusedError
 
 _QUERY_TIMEOUT = 5.0
@@ -97,8 +98,16 @@ def _try_save(journal: Journal, entry: JournalEntry) -> JournalEntry:
     return entry
 
 
-def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEntry:
-    """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
+def undo_or_stuck(
+    journal: Journal, entry: JournalEntry, why: str, unchanged: Collection[str] = ()
+) -> JournalEntry:
+    """Undoes a repair when nobody can read an error message: a refusal is saved in the entry.
+
+    If a drill's standby must stay for now, nothing is saved, and the returned entry is unfinished and has
+    the reason. `unchanged` is for `why_standby_stays`."""
+    held = why_held(entry, unchanged)
+    if held:
+        return entry._replace(state=EntryState.APPLIED, why=held)
     is_committed = Executor(journal, entry.identity).has_committed(entry.records)
     if is_committed or (entry.state is not EntryState.UNDOING and _has_gained_members(entry)):
         why = why if is_committed else f"{why}; not rolled back, as that would cut the node off"
@@ -110,6 +119,11 @@ def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEnt
     except RefusedError as error:
         stuck = entry._replace(state=EntryState.STUCK, why=f"{why}; {error}")
         return _end(journal, stuck, "could not be rolled back")
+
+
+def why_held(entry: JournalEntry, unchanged: Collection[str] = ()) -> str:
+    """Returns why the entry's standby must stay for now; nothing if it may end, or if there is none."""
+    return why_standby_stays(entry.standby, unchanged) if entry.standby and entry.records else ""
 
 
 def _has_gained_members(entry: JournalEntry) -> bool:
@@ -125,7 +139,8 @@ def _has_gained_members(entry: JournalEntry) -> bool:
 
 
 def recover(journal: Journal) -> list[JournalEntry]:
-    """Undoes what killed runs have left half done, newest first."""
+    """Undoes what killed runs have left half done, newest first. A standby that must stay is not
+    returned, so that it does not block the repair of the cluster."""
     stale = [entry for entry in journal.entries() if entry.state.is_unfinished]
     ended = [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
-    return [entry for entry in ended if entry.state is not EntryState.KEPT]
+    return [entry for entry in ended if entry.state in (EntryState.UNDONE, EntryState.STUCK)]

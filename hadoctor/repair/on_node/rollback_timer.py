@@ -9,12 +9,14 @@ import select
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 
 from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.probe.world import ENVIRONMENT
 from hadoctor.facts import Unknown
-from hadoctor.repair.on_node.journal import EntryState, Journal
-from hadoctor.repair.on_node.rollback import undo_or_stuck
+from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry
+from hadoctor.repair.on_node.rollback import undo_or_stuck, why_held
+from hadoctor.repair.on_node.standby_end import PAUSE, StandbyWait
 from hadoctor.repair.on_node.system_log import acting_user
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.util.processes import end_programs
@@ -112,14 +114,49 @@ def main(identity: str, seconds: str, state_dir: str, *watched: str) -> None:
     else:
         time.sleep(float(seconds))
     journal = Journal(state_dir)
+    try:
+        roll_back_when_safe(journal, identity, why)
+    finally:
+        remove_timer(identity, journal)
+
+
+def roll_back_when_safe(journal: Journal, identity: str, why: str) -> None:
+    """Waits while a drill's standby must stay, and finally leaves it to a person. It does not hold the
+    lock meanwhile, because that person may need to repair the cluster."""
+    entry = journal.get(identity)
+    wait = StandbyWait(identity, entry.title if entry else "")
+    while entry is not None and entry.state.is_unfinished:
+        held = why_held(entry) or _roll_back(journal, identity, why)
+        if not held:
+            return
+        if not wait.goes_on(held):
+            with _unfinished_entry(journal, identity) as entry:
+                if entry is not None:
+                    why = f"{why}; not rolled back, because {held}"
+                    journal.save(entry._replace(state=EntryState.KEPT, why=why))
+            return
+        time.sleep(PAUSE)
+        entry = journal.get(identity)
+
+
+def _roll_back(journal: Journal, identity: str, why: str) -> str:
+    """Returns why a drill's standby must stay after all, or nothing."""
+    with _unfinished_entry(journal, identity) as entry:
+        if entry is None:
+            return ""
+        for _ in range(MAX_ATTEMPTS):
+            ended = undo_or_stuck(journal, entry, why)
+            if ended.state is not EntryState.STUCK:
+                return ended.why if ended.state.is_unfinished else ""
+            time.sleep(RETRY_PAUSE)
+    return ""
+
+
+@contextlib.contextmanager
+def _unfinished_entry(journal: Journal, identity: str) -> Iterator[JournalEntry | None]:
+    """Locks the journal if possible. Gives None if another process has finished the entry."""
     with contextlib.ExitStack() as stack:
-        stack.callback(remove_timer, identity, journal)
         with contextlib.suppress(RefusedError):
             stack.enter_context(journal.lock(LOCK_TIMEOUT))
         entry = journal.get(identity)
-        if entry is None or not entry.state.is_unfinished:
-            return
-        for _ in range(MAX_ATTEMPTS):
-            if undo_or_stuck(journal, entry, why).state is not EntryState.STUCK:
-                return
-            time.sleep(RETRY_PAUSE)
+        yield entry if entry is not None and entry.state.is_unfinished else None

@@ -4,6 +4,7 @@ That command can wait for an action that never comes, such as the stop of an unm
 
 from __future__ import annotations
 
+import re
 import time
 
 from hadoctor.collect.probe.programs import find_program, run_program
@@ -35,7 +36,13 @@ def is_controller_idle() -> bool:
     if delay.strip() not in ("0", "0s"):
         return False
     coordinator = _output("crmadmin", "--dc_lookup").split()[-1:]
-    return bool(coordinator) and "S_IDLE" in _output("crmadmin", f"--status={coordinator[0]}")
+    return bool(coordinator) and controller_state(coordinator[0]) == "S_IDLE"
+
+
+def controller_state(node: str) -> str:
+    """Returns the state of a node's controller, such as S_IDLE; nothing if it does not answer."""
+    states = re.findall(r"\bS_[A-Z_]+\b", _output("crmadmin", f"--status={node}"))
+    return states[-1] if states else ""
 
 
 def _output(name: str, *options: str) -> str:

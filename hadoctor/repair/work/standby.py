@@ -12,6 +12,7 @@ from hadoctor.repair.work.step import (
     EDITS_CIB,
     Argv,
     Disruption,
+    DrillStandby,
     Repair,
     Run,
 )
@@ -38,7 +39,12 @@ def standby_query(node: str) -> Argv:
     return _standby_attribute(node, "--query")
 
 
-def standby_repair(node: str) -> Repair:
+def drill_standby(node: str, members: tuple[str, ...], primaries: tuple[str, ...]) -> DrillStandby:
+    return DrillStandby(node, members, primaries, (*standby_query(node), "--quiet"))
+
+
+def standby_repair(standby: DrillStandby) -> Repair:
+    node = standby.node
     step = Run(
         standby_command(node),
         EDITS_CIB,
@@ -53,4 +59,5 @@ def standby_repair(node: str) -> Repair:
         (step,),
         disruption=Disruption.FAILOVER,
         may_disconnect=True,  # starts the rollback timer, which ends the standby if hadoctor is gone
+        standby=standby,
     )

@@ -198,6 +198,18 @@ class CuredSymptom(NamedTuple):
         return self.code, self.about
 
 
+class DrillStandby(NamedTuple):
+    """What a node must know to decide whether a drill's standby may end. See `on_node/standby_end.py`."""
+
+    node: str
+    members: tuple[str, ...]
+    """The nodes that were online before the drill."""
+    primaries: tuple[str, ...]
+    """The primitives that have a promoted instance. The standby stops their replicas on `node`."""
+    query: Argv
+    """The command that prints the value of the transient attribute."""
+
+
 class Repair(NamedTuple):
     title: str
     """What it does, in the imperative: `set the mode of /etc/corosync/authkey to 0400`."""
@@ -229,6 +241,8 @@ class Repair(NamedTuple):
     """What a screen calls it, if not its title. JSON, journals and saved plans keep the title."""
     cleared_nodes: tuple[str, ...] = ()
     """For a cleanup whose command names no node: those on which its resource has failed."""
+    standby: DrillStandby | None = None
+    """For a drill. The node only rolls this standby back while that is safe."""
 
 
 def commit_of(work: object) -> Commit | None:

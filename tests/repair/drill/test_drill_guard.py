@@ -117,5 +117,8 @@ def test_the_preview_says_if_the_standby_could_stay(run, node, changes, route, m
     assert (plan.guard_route, risks) == (route, may_stay)
     assert notes == (node == "n2" and not may_stay)
     order = guard_order(plan)
-    assert (order.members, order.primaries) == (("n1", "n2"), ("ip0",) * ("preview" in changes))
+    assert (order.standby.members, order.standby.primaries) == (
+        ("n1", "n2"),
+        ("ip0",) * ("preview" in changes),
+    )
     assert order.seconds > plan.timer_seconds

@@ -8,23 +8,24 @@ import pytest
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.collect.remote.agent_source import standalone_script
 from hadoctor.facts.serialize import dump
-from hadoctor.repair.on_node import standby_guard, system_log
+from hadoctor.repair.on_node import crm_mon, standby_end, standby_guard, system_log, waiting
+from hadoctor.repair.on_node.standby_end import PATIENCE, obstacles
 from hadoctor.repair.on_node.standby_guard import (
     GUARD_MODULE,
-    PATIENCE,
     GuardOrder,
     StandbyGuard,
-    obstacles,
     refusal,
     watch,
 )
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import DrillStandby
 from tests import old_python
 from tests.repair.fake_clock import Clock
 from tests.repair.tables import assert_objects, assert_reason, table
 
 QUERY, END = ("crm_attribute", "--query"), ("crm_attribute", "--delete")
-ORDER = GuardOrder("n2", "n1", ("n1", "n2", "n3"), (), 240, QUERY, END)
+STANDBY = DrillStandby("n2", ("n1", "n2", "n3"), (), QUERY)
+ORDER = GuardOrder(STANDBY, "n1", 240, END)
 ONLINE = 'online="true" unclean="false" expected_up="true"'
 FENCED = 'online="false" unclean="false" expected_up="false"'
 UNCLEAN = 'online="false" unclean="true" expected_up="true"'
@@ -57,7 +58,7 @@ def copy(node, role="Promoted", id_="db", failed="false"):
     "somebody is at work": ({"options": 'maintenance-mode="true"'}, "maintenance"),
 })  # fmt: skip
 def test_no_service_may_run_twice(state, expected):
-    assert_objects(obstacles(ORDER, ET.fromstring(status(**state))), expected)
+    assert_objects(obstacles(STANDBY, ET.fromstring(status(**state))), expected)
 
 
 @table("state, expected", {
@@ -72,8 +73,8 @@ def test_no_service_may_run_twice(state, expected):
     "n1 is the primary again": ({"n1": ONLINE, "db": copy("n1")}, ""),
 })  # fmt: skip
 def test_no_stale_replica_may_be_promoted(state, expected):
-    order = ORDER._replace(primaries=("db",))
-    assert_objects(obstacles(order, ET.fromstring(status(**state))), expected)
+    standby = STANDBY._replace(primaries=("db",))
+    assert_objects(obstacles(standby, ET.fromstring(status(**state))), expected)
 
 
 class Node:
@@ -85,16 +86,23 @@ class Node:
         self.ended_at, self.lines, self.clock = None, [], Clock()
         for seconds, changes in dict(events).items():
             self.clock.after(seconds, lambda changes=changes: vars(self).update(changes))
-        monkeypatch.setattr(standby_guard, "time", self.clock)
-        monkeypatch.setattr(standby_guard, "_run", self.run)
-        monkeypatch.setattr(standby_guard, "is_controller_idle", lambda: self.is_idle)
+        self.silent = ()
+        for module in (standby_guard, standby_end):
+            monkeypatch.setattr(module, "time", self.clock)
+        for module in (standby_end, crm_mon, waiting):
+            monkeypatch.setattr(module, "find_program", lambda name: name)
+            monkeypatch.setattr(module, "run_program", self.run)
+        monkeypatch.setattr(standby_end, "is_controller_idle", lambda: self.is_idle)
         monkeypatch.setattr(system_log, "_send", self.lines.append)
 
-    def run(self, command):
+    def run(self, command, _limit):
         if command[0] == "crm_node":
             return CommandResult(0, self.name, "")
         if not self.answers:
             return CommandResult(102, "", "")
+        if command[0] == "crmadmin":
+            is_silent = command[1].removeprefix("--status=") in self.silent
+            return CommandResult(124, "", "") if is_silent else CommandResult(0, "S_NOT_DC", "")
         if command == END:
             self.standby, self.ended_at = "", self.clock.elapsed
         if command == QUERY:
@@ -188,7 +196,7 @@ def test_the_real_process(tmp_path, monkeypatch, is_old, is_kept):
 
     guard = StandbyGuard()
     with pytest.raises(RefusedError, match="n3"):
-        guard.arm_guard(script, dump(ORDER._replace(node="n3")))
+        guard.arm_guard(script, dump(ORDER._replace(standby=STANDBY._replace(node="n3"))))
     guard.arm_guard(script, dump(ORDER))
     process = guard._process
     (tmp_path / "on").touch()

@@ -73,6 +73,7 @@ class Drill:
         self.unpinning = Result(Status.UNDONE)
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
         self.calls: list[str] = []
+        self.unchanged: list[tuple[str, ...]] = []
         monkeypatch.setattr(drill, "preview_standby", self._predict)
         monkeypatch.setattr(drill_return, "predict_return", lambda *_: self.way_back)
         monkeypatch.setattr(drill_wait, "require_idle", self._idle_state)
@@ -126,8 +127,9 @@ class Drill:
         assert objection, "without an objection, the node would keep the standby"
         return self._end("decide")
 
-    def undo(self, entry: str) -> Result:
+    def roll_back(self, entry: str, why: str, unchanged: tuple[str, ...]) -> Result:
         assert entry == STUCK.entry
+        self.unchanged.append(unchanged)
         return self._end("undo")
 
     def _end(self, call: str) -> Result:
