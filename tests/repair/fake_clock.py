@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.collect.probe.outage import meter, pollers
-from hadoctor.repair.drill import drill, drill_wait
+from hadoctor.repair.drill import drill, drill_rollback, drill_wait
 from hadoctor.repair.observe import status, waiting
 from hadoctor.repair.verify import client_requests, new_starts, verification
 
@@ -50,6 +50,7 @@ def stop_time(monkeypatch: pytest.MonkeyPatch) -> Clock:
         client_requests,
         new_starts,
         drill,
+        drill_rollback,
         drill_wait,
         meter,
         pollers,

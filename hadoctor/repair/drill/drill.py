@@ -28,7 +28,7 @@ from hadoctor.collect.probe.log.failed_actions import with_failure_logs
 from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.command import Command, in_order, joined, mentioned, sh
+from hadoctor.command import in_order, joined, mentioned, sh
 from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -70,6 +70,12 @@ from hadoctor.repair.drill.drill_return import (
     unpin_command,
     with_addresses,
 )
+from hadoctor.repair.drill.drill_rollback import (
+    RETRY_PAUSE,
+    roll_back,
+    unchanged_primaries,
+    why_stuck,
+)
 from hadoctor.repair.drill.drill_wait import Arrival, SettledState, wait_settled
 from hadoctor.repair.drill.remote_poller import RemotePoller
 from hadoctor.repair.gate.gate import Gate
@@ -84,7 +90,7 @@ from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.standby import standby_repair
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
+from hadoctor.scheduler.moves import active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
@@ -96,8 +102,6 @@ from hadoctor.scheduler.stopped import (
 )
 
 END_REASON = "the drill is over"
-MAX_RETRIES = 6
-RETRY_PAUSE = 5.0
 ABORT_TIMEOUT = 30.0
 """Seconds to wait for the node to come back online after the drill was aborted."""
 
@@ -188,6 +192,7 @@ class _Drill:
         self.outcome = DrillOutcome(
             plan.node, unexamined=plan.examination.unexamined, on_options=plan.on_options
         )
+        self._remote_node = plan.runs_on if world.route else ""
         self._began_at = 0.0
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
@@ -236,13 +241,14 @@ class _Drill:
             if not abort:
                 self.notify(f"bringing '{node}' back online")
             self._changed_at = time.monotonic()
-            result = self._roll_back(result, abort or END_REASON, self._unchanged_primaries())
+            unchanged = unchanged_primaries(self.plan, self._seen)
+            result = roll_back(self.session, result, abort or END_REASON, self.notify, unchanged)
             guard.release()
             if result.status is Status.HELD:
                 if abort:
                     self.notify(f"aborted: {abort}")
                 return self.outcome._replace(stuck=result.why, is_held=True)
-            if stuck := self._why_stuck(result, self.plan.end_of_standby):
+            if stuck := why_stuck(result, self.plan.end_of_standby, self._remote_node):
                 return self.outcome._replace(stuck=stuck)
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
@@ -442,7 +448,8 @@ class _Drill:
             unpins = [sh("{}", unpin_command(resource)) for resource in pins]
             by_hand = joined("; ", map(self.plan.typed, unpins))
             with signals.deferring(check=False):
-                if stuck := self._why_stuck(self._roll_back(result, why or END_REASON), by_hand):
+                result = roll_back(self.session, result, why or END_REASON, self.notify)
+                if stuck := why_stuck(result, by_hand, self._remote_node):
                     return f"the temporary constraint is still there: {stuck}"
         return why
 
@@ -562,49 +569,6 @@ class _Drill:
             doubts=open_doubts(plan.examination, plan.expected.answer),
         )
         return self.outcome
-
-    def _unchanged_primaries(self) -> tuple[str, ...]:
-        """Returns the primaries that no other node has taken over, for example because that has failed."""
-        own, before = ActiveNodes(promoted=(self.plan.node,)), self.plan.handover.before
-        return tuple(
-            id_
-            for id_ in self.plan.primaries
-            if before.get(id_, own).promoted == own.promoted and may_restart(id_, own, self._seen)
-        )
-
-    def _roll_back(self, result: Result, why: str, unchanged: tuple[str, ...] = ()) -> Result:
-        """Ends the standby or removes the constraints, with retries."""
-        result = self.session.decide(why) if result.status is Status.WAITING else result
-        if result.status is Status.HELD and unchanged:
-            # Only this once, because hadoctor is no longer watching for promotions.
-            result = self.session.roll_back(result.entry, why, unchanged)
-        announced = ""
-        for _ in range(MAX_RETRIES):
-            if result.status is Status.STUCK:
-                self.notify(f"trying again to undo the change: {result.why}")
-            elif result.status is not Status.HELD:
-                break
-            elif result.why != announced:
-                self.notify(f"waiting to take '{self.plan.node}' out of standby: {result.why}")
-                announced = result.why
-            time.sleep(RETRY_PAUSE)
-            result = self.session.roll_back(result.entry, why, ())
-        return result
-
-    def _why_stuck(self, result: Result, by_hand: Command) -> str:
-        """Returns why a rollback has failed, or nothing."""
-        if result.status is Status.LOST and self.world.route:
-            node = self.plan.runs_on
-            return in_order(
-                f"{node} is out of reach ({result.why}), and will end the drill on its own when"
-                " that is safe. If it does not, and all nodes are online, run",
-                by_hand,
-            )
-        return (
-            ""
-            if result.status is Status.UNDONE
-            else in_order(f"{result.why}. To end the drill manually, run", by_hand)
-        )
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:
         node, start = self.plan.node, self._changed_at

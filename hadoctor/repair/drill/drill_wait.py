@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
@@ -61,7 +61,7 @@ def wait_settled(
     """Waits from the change at `start` (time.monotonic) until the node is on standby, or back
     online, and the cluster has settled. Raises RefusedError after `limit` seconds, or if a node
     is lost that was up `before`. If `before` is None, any node may come and go. `seen` collects the
-    arrivals, also if the wait fails."""
+    arrivals of working resources, also if the wait fails."""
     arrivals: dict[Arrival, float] = {}
     settled = SettledState(0.0, ClusterState(""), arrivals, 0.0)
 
@@ -78,7 +78,8 @@ def wait_settled(
         for arrival in _arrivals(polled.cluster.resources):
             arrivals.setdefault(arrival, elapsed)
         if seen is not None:
-            seen.update(arrivals)
+            # Pacemaker shows a resource whose promotion has failed as a failed primary.
+            seen.update(_arrivals(item for item in polled.cluster.resources if not item.failed))
         state = _waiting_reason(polled, node, standby=standby) or _idle_state(world)
         if isinstance(state, str):
             settled = settled._replace(seconds=0.0)
@@ -114,7 +115,7 @@ def _waiting_reason(polled: PacemakerStatus, node: str, *, standby: bool) -> str
     return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
 
 
-def _arrivals(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
+def _arrivals(resources: Iterable[ResourceState]) -> Iterator[Arrival]:
     for resource in resources:
         if resource.role not in _INACTIVE_ROLES:
             for node in resource.nodes:

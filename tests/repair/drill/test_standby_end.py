@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts import Unknown
-from hadoctor.repair.drill.drill import MAX_RETRIES
+from hadoctor.repair.drill.drill_rollback import MAX_RETRIES
 from hadoctor.repair.on_node import apply, crm_mon, executor, rollback_timer
 from hadoctor.repair.on_node.agent import RepairRunner
 from hadoctor.repair.on_node.agent_result import Result, Status
@@ -159,16 +159,17 @@ def test_the_drill_waits_for_a_safe_state(monkeypatch):
     assert (outcome.stuck, outcome.is_held, trial.endings) == ("", False, [])
 
 
-@table("before, promoted, unchanged", {
-    "the promotion fails": ("n1", "", ("app",)),
-    "another node was promoted": ("n1", "2", ()),
-    "the node only had a replica": ("n2", "", ()),
+@table("before, state, unchanged", {
+    "the promotion does not begin": ("n1", {"promoted": ""}, ("app",)),
+    "it fails": ("n1", {"promoted": "2", "flags": {"failed": "true"}}, ("app",)),
+    "another node was promoted": ("n1", {"promoted": "2"}, ()),
+    "the node only had a replica": ("n2", {"promoted": ""}, ()),
 })  # fmt: skip
-def test_which_primaries_the_drill_vouches_for(monkeypatch, before, promoted, unchanged):
+def test_which_primaries_the_drill_vouches_for(monkeypatch, before, state, unchanged):
     trial = Drill(monkeypatch)
     places = {"app": ActiveNodes(("n1", "n2"), (before,))}
     trial.preview = trial.expected = trial.expected._replace(before=places)
-    replica = APP._replace(on="2", clone=True, promoted=promoted)
+    replica = APP._replace(on="2", **state)
     trial.away = lambda cluster: cluster.running(replica).having(controller="S_TRANSITION_ENGINE")
     trial.endings = [HELD] * (MAX_RETRIES + 2)
     trial.run()

@@ -13,7 +13,7 @@ from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.drill import drill, drill_permission, drill_return, drill_wait
-from hadoctor.repair.drill.drill import MAX_RETRIES, run_drill
+from hadoctor.repair.drill.drill import run_drill
 from hadoctor.repair.drill.drill_outcome import DrillOutcome
 from hadoctor.repair.drill.drill_permission import (
     DrillPlan,
@@ -22,6 +22,7 @@ from hadoctor.repair.drill.drill_permission import (
     read_examination,
 )
 from hadoctor.repair.drill.drill_return import plan_return
+from hadoctor.repair.drill.drill_rollback import MAX_RETRIES
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.status import pacemaker_status
 from hadoctor.repair.on_node.agent_result import Result, Status
