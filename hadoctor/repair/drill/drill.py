@@ -72,11 +72,11 @@ from hadoctor.repair.drill.drill_return import (
 )
 from hadoctor.repair.drill.drill_rollback import (
     RETRY_PAUSE,
+    PrimaryWatch,
     roll_back,
-    unchanged_primaries,
     why_stuck,
 )
-from hadoctor.repair.drill.drill_wait import Arrival, SettledState, wait_settled
+from hadoctor.repair.drill.drill_wait import SettledState, wait_settled
 from hadoctor.repair.drill.remote_poller import RemotePoller
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.health import Approval, ResourceHealth, resource_health
@@ -198,8 +198,7 @@ class _Drill:
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
         self._away: SettledState | None = None
-        self._seen: set[Arrival] = set()
-        """Where resources were seen during the standby, even if the cluster never settled."""
+        self._primaries = PrimaryWatch(plan, world)
         self._access = NodeAccess(
             lambda _: world, {plan.runs_on: world.route}, {plan.runs_on: plan.examination.targets}
         )
@@ -241,8 +240,9 @@ class _Drill:
             if not abort:
                 self.notify(f"bringing '{node}' back online")
             self._changed_at = time.monotonic()
-            unchanged = unchanged_primaries(self.plan, self._seen)
-            result = roll_back(self.session, result, abort or END_REASON, self.notify, unchanged)
+            result = roll_back(
+                self.session, result, abort or END_REASON, self.notify, self._primaries
+            )
             guard.release()
             if result.status is Status.HELD:
                 if abort:
@@ -507,7 +507,13 @@ class _Drill:
         self.notify(f"'{node}' is in standby")
         try:
             away = wait_settled(
-                self.world, node, cluster, self.plan.limit, start, standby=True, seen=self._seen
+                self.world,
+                node,
+                cluster,
+                self.plan.limit,
+                start,
+                standby=True,
+                seen=self._primaries.seen,
             )
             ended = self.meter.wait_for_ports(self._stopped(away.cluster))
         except RefusedError as error:

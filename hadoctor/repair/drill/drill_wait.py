@@ -78,8 +78,7 @@ def wait_settled(
         for arrival in _arrivals(polled.cluster.resources):
             arrivals.setdefault(arrival, elapsed)
         if seen is not None:
-            # Pacemaker shows a resource whose promotion has failed as a failed primary.
-            seen.update(_arrivals(item for item in polled.cluster.resources if not item.failed))
+            seen.update(working_arrivals(polled.cluster))
         state = _waiting_reason(polled, node, standby=standby) or _idle_state(world)
         if isinstance(state, str):
             settled = settled._replace(seconds=0.0)
@@ -113,6 +112,11 @@ def _waiting_reason(polled: PacemakerStatus, node: str, *, standby: bool) -> str
     if state is None or state.standby is not standby:
         return f"'{node}' is {'not yet' if standby else 'still'} in standby"
     return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
+
+
+def working_arrivals(cluster: ClusterState) -> Iterator[Arrival]:
+    """Leaves out failed instances, as Pacemaker shows one whose promotion has failed as a failed primary."""
+    return _arrivals(item for item in cluster.resources if not item.failed)
 
 
 def _arrivals(resources: Iterable[ResourceState]) -> Iterator[Arrival]:

@@ -107,7 +107,9 @@ def undo_or_stuck(
     the reason. `unchanged` is for `why_standby_stays`."""
     held = why_held(entry, unchanged)
     if held:
-        return entry._replace(state=EntryState.APPLIED, why=held)
+        # No timer waits for an entry that is stuck.
+        state = EntryState.STUCK if entry.state is EntryState.STUCK else EntryState.APPLIED
+        return entry._replace(state=state, why=held)
     is_committed = Executor(journal, entry.identity).has_committed(entry.records)
     if is_committed or (entry.state is not EntryState.UNDOING and _has_gained_members(entry)):
         why = why if is_committed else f"{why}; not rolled back, as that would cut the node off"

@@ -15,7 +15,7 @@ from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts import Unknown
 from hadoctor.repair.on_node.crm_mon import read_status
 from hadoctor.repair.on_node.system_log import ChangeLog
-from hadoctor.repair.on_node.waiting import controller_state, is_controller_idle
+from hadoctor.repair.on_node.waiting import controller_state, is_between_transitions
 from hadoctor.repair.work.step import Argv, DrillStandby
 
 PATIENCE = 1800.0
@@ -70,7 +70,7 @@ def _first_obstacle(standby: DrillStandby, unchanged: Collection[str]) -> str:
                 return f"'{name}' does not answer"
     if online.issuperset(standby.members):
         return ""
-    if not is_controller_idle():
+    if not is_between_transitions():
         return "the cluster is busy"
     # The first status may be from before the controller's last actions.
     return next(obstacles(standby, read_status()), "")

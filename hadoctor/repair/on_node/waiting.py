@@ -33,8 +33,11 @@ def wait_for_actions(program: str, limit: float) -> CommandResult | Unknown:
 def is_controller_idle() -> bool:
     # The controller also calls itself idle while it delays a transition.
     delay = _output("crm_attribute", "--query", "--quiet", "--name=transition-delay", "--default=0")
-    if delay.strip() not in ("0", "0s"):
-        return False
+    return delay.strip() in ("0", "0s") and is_between_transitions()
+
+
+def is_between_transitions() -> bool:
+    """Returns whether no action is under way, although a delayed transition may follow."""
     coordinator = _output("crmadmin", "--dc_lookup").split()[-1:]
     return bool(coordinator) and controller_state(coordinator[0]) == "S_IDLE"
 

@@ -35,6 +35,7 @@ SERVED, DEAD = status(ONLINE, db=copy("n1")), status(FENCED)
     "the cluster does not settle": (WITH_DB, {"status": SERVED, "is_idle": False}, (), ""),
     "maintenance mode": (STANDBY, {"status": status(ONLINE, options='maintenance-mode="true"')}, (), ""),
     "a node without data is fenced": (STANDBY, {"status": DEAD}, (), ""),
+    "with a transition-delay": (STANDBY, {"status": DEAD, "delay": "2s"}, (), ""),
     "it is not fenced": (STANDBY, {"status": status(MISSING)}, (), "'n1'"),
     "the primary is fenced": (WITH_DB, {"status": DEAD}, (), "'db'"),
     "Pacemaker has not noticed its death": (WITH_DB, {"status": SERVED, "silent": ("n1",)}, (), "'n1'"),
@@ -173,7 +174,29 @@ def test_which_primaries_the_drill_vouches_for(monkeypatch, before, state, uncha
     trial.away = lambda cluster: cluster.running(replica).having(controller="S_TRANSITION_ENGINE")
     trial.endings = [HELD] * (MAX_RETRIES + 2)
     trial.run()
-    assert (trial.unchanged[0], set(trial.unchanged[1:])) == (unchanged, {()})
+    assert set(trial.unchanged) == {unchanged}
+
+
+@table("event", {
+    "another node is promoted": lambda cluster: cluster.running(APP._replace(on="2", promoted="2")),
+    "a node is lost": lambda cluster: cluster.on("2", daemons=""),
+    "Pacemaker is silent": lambda cluster: cluster.on("3", daemons=""),
+})  # fmt: skip
+def test_it_keeps_watching_between_the_attempts(monkeypatch, event):
+    trial = Drill(monkeypatch)
+    places = {"app": ActiveNodes(("n1", "n2"), ("n1",))}
+    trial.preview = trial.expected = trial.expected._replace(before=places)
+    trial.away = lambda cluster: cluster.having(controller="S_TRANSITION_ENGINE")
+    trial.endings, roll_back = [HELD] * (MAX_RETRIES + 2), trial.roll_back
+
+    def attempt(*arguments):
+        if len(trial.unchanged) == 1:
+            event(trial.cluster)
+        return roll_back(*arguments)
+
+    trial.roll_back = attempt
+    trial.run()
+    assert (set(trial.unchanged[:2]), set(trial.unchanged[2:])) == ({("app",)}, {()})
 
 
 @table("answers, is_read", {

@@ -86,13 +86,12 @@ class Node:
         self.ended_at, self.lines, self.clock = None, [], Clock()
         for seconds, changes in dict(events).items():
             self.clock.after(seconds, lambda changes=changes: vars(self).update(changes))
-        self.silent = ()
+        self.silent, self.delay = (), "0"
         for module in (standby_guard, standby_end):
             monkeypatch.setattr(module, "time", self.clock)
         for module in (standby_end, crm_mon, waiting):
             monkeypatch.setattr(module, "find_program", lambda name: name)
             monkeypatch.setattr(module, "run_program", self.run)
-        monkeypatch.setattr(standby_end, "is_controller_idle", lambda: self.is_idle)
         monkeypatch.setattr(system_log, "_send", self.lines.append)
 
     def run(self, command, _limit):
@@ -100,6 +99,12 @@ class Node:
             return CommandResult(0, self.name, "")
         if not self.answers:
             return CommandResult(102, "", "")
+        if "--name=transition-delay" in command:
+            return CommandResult(0, self.delay, "")
+        if command == ("crmadmin", "--dc_lookup"):
+            return CommandResult(0, "Designated Controller is: dc", "")
+        if command == ("crmadmin", "--status=dc"):
+            return CommandResult(0, "S_IDLE" if self.is_idle else "S_TRANSITION_ENGINE", "")
         if command[0] == "crmadmin":
             is_silent = command[1].removeprefix("--status=") in self.silent
             return CommandResult(124, "", "") if is_silent else CommandResult(0, "S_NOT_DC", "")

@@ -439,7 +439,7 @@ def _unpredicted_restart(
     cure: Reported, state: ClusterState, findings: Iterable[Reported]
 ) -> _Restart | None:
     """Returns a warning if the fix resumes the monitors of a resource that has failed meanwhile.
-    The scheduler cannot predict its recovery, as the cluster still takes it for working."""
+    The scheduler cannot predict its recovery, as the cluster still treats it as working."""
     if not _resumes_monitors(cure):
         return None
     taken_for_working = {rsc.id for rsc in unwatched(state) if not rsc.failures}
