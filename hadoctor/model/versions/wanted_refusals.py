@@ -193,6 +193,32 @@ def unsafe_removals(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
             )
             at = original_span(after.span)
             yield FileRefusal(Obstacle.PROMOTABLE, text, at, _RENAME_MANUALLY)
+    yield from _renamed_instances(old, new)
+
+
+def _renamed_instances(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
+    """The instances of a globally unique clone have numbers in their names, and so have their scores."""
+    for before in old.primitives:
+        after = new.resources.get(before.id)
+        if not (after and after.clone and before.promotable and after.promotable):
+            continue
+        if _is_globally_unique(before, old) != _is_globally_unique(after, new):
+            text = (
+                f"the instances of the promotable resource '{after.clone.id}' would get other names,"
+                " and its agent would forget which node has the newest data"
+            )
+            way = "Keep globally-unique as it is. Since Pacemaker 3.0, clone-node-max above 1 implies it."
+            yield FileRefusal(Obstacle.PROMOTABLE, text, original_span(after.clone.span), (way,))
+
+
+def _is_globally_unique(resource: Resource, pacemaker: Pacemaker) -> bool:
+    clone = resource.clone
+    if clone is None:
+        return False
+    if setting := clone.meta("globally-unique"):
+        return values.boolean(setting_text(setting)) is True
+    per_node = values.integer(setting_text(clone.meta("clone-node-max")) or "1", pacemaker.target)
+    return pacemaker.target.since("3.0") and (per_node or 1) > 1
 
 
 def second_primaries(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

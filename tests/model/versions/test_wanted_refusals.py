@@ -324,3 +324,17 @@ def test_other_ways_to_make_an_agent_reject_its_clone(agent, edits):
         "clone stores store meta notify=true promotable=true",
     ]
     assert obstacles(build(edited(*cluster), edited(*cluster, *edits))) == ["unsafe"]
+
+
+@table(
+    "before, after, expected",
+    {
+        "it becomes unique": ("", "globally-unique=true", ["promotable"]),
+        "it is no longer unique": ("globally-unique=yes", "", ["promotable"]),
+        "the default is written out": ("", "globally-unique=false", []),
+        "it stays unique": ("globally-unique=true", "globally-unique=true clone-max=4", []),
+    },
+)
+def test_the_instances_of_a_promotable_resource_are_never_renamed(before, after, expected):
+    cluster, file = (edited(f"db meta promotable=true += {text}") for text in (before, after))
+    assert obstacles(build(cluster, file)) == expected
