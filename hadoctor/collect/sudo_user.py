@@ -10,6 +10,10 @@ from typing import Any
 
 from hadoctor.command import Command, sh
 
+_QUOTED = re.compile(r"'[^']*'|\"[^\"$`]*\"|\\.| 2>&1| 2?> ?/dev/null")
+"""What means the same in every user's shell."""
+_SEPARATOR = re.compile(r" && | \|\| | \| |; ")
+_WRITTEN_TEXT = re.compile(r"(?:echo|printf) [^<>]* (>>?) [^<> ]+")
 _SHELL_SYNTAX = re.compile(r"[&;|<>$`*(]|^(?:\w+=|cd |! )")
 
 
@@ -23,16 +27,33 @@ def sudo_account() -> pwd.struct_passwd | None:
 
 
 def as_typed(command: str) -> Command:
-    """Returns a command with sudo, if the user has started hadoctor that way. It gets a shell of its own if
-    the user's would do a part of its work, such as opening a file."""
+    """Returns a command with sudo before each program, if the user has started hadoctor that way.
+
+    As a last resort, it gets a shell of its own, because the user's shell could not expand a pattern or open a
+    file as root does."""
     if sudo_account() is None or command.startswith("sudo "):
         return Command(command)
     code, mark, comment = command.partition("    # ")
-    unquoted = re.sub(r"'[^']*'|\"[^\"$`]*\"", "Q", code)
-    has_same_parts = unquoted.count(" && ") == code.count(" && ")
-    if has_same_parts and not any(map(_SHELL_SYNTAX.search, unquoted.split(" && "))):
-        return Command(f"sudo {code.replace(' && ', ' && sudo ')}{mark}{comment}")
-    return Command(str(sh("sudo sh -c {}", str(code))) + mark + comment)
+    unquoted = _QUOTED.sub(lambda quoted: "Q" * len(quoted[0]), code)
+    typed, start = "", 0
+    for end, separator in (
+        *((match.start(), match[0]) for match in _SEPARATOR.finditer(unquoted)),
+        (len(code), ""),
+    ):
+        part = _with_sudo(code[start:end], unquoted[start:end])
+        if part is None:
+            return Command(str(sh("sudo sh -c {}", str(code))) + mark + comment)
+        typed, start = typed + part + separator, end + len(separator)
+    return Command(typed + mark + comment)
+
+
+def _with_sudo(code: str, unquoted: str) -> str | None:
+    """Returns one program's call with sudo; None if the shell has a part in its work."""
+    written = _WRITTEN_TEXT.fullmatch(unquoted)
+    if written and not _SHELL_SYNTAX.search(unquoted.replace(">", "")):
+        tee = "tee -a" if written[1] == ">>" else "tee"
+        return f"{code[: written.start(1)]}| sudo {tee}{code[written.end(1) :]}"
+    return None if _SHELL_SYNTAX.search(unquoted) else f"sudo {code}"
 
 
 def without_sudo() -> dict[str, Any]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import in_order, instruction, without_ssh_steps
+from hadoctor.command import in_order, instruction, sh, without_ssh_steps
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import endangers_takeover
 from hadoctor.diagnosis.health import Operation, judge_operation
@@ -26,7 +26,7 @@ from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.verify.new_starts import MonitorResult, latest_starts
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.actions import Install, PeerCopy
+from hadoctor.repair.work.actions import Install, PeerCopy, flatten, nodes_of
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.rule import When
 
@@ -179,6 +179,8 @@ def remainder_of(
         offered = {cure.key for job in left_out for cure in job.cures}
         own = (work for work in remainder.to_follow if not _is_offered(work.procedure, offered))
         remainder = remainder._replace(to_follow=tuple(own))
+    if scope.is_local and remainder.lists_all_steps:
+        remainder = remainder._replace(to_follow=tuple(map(_with_own_repair, remainder.to_follow)))
     if outcome.ssh_failed or outcome.ssh_denied:
         remainder = remainder._replace(
             to_follow=tuple(map(_without_ssh, remainder.to_follow)),
@@ -194,6 +196,21 @@ def _is_offered(procedure: Procedure, offered: Collection[object]) -> bool:
     """Returns whether a terminal would do this work. A refusal keeps its way forward."""
     keys = [cure.key for cure in procedure.cures]
     return bool(keys) and not procedure.unmet and all(key in offered for key in keys)
+
+
+def _with_own_repair(work: ManualWork) -> ManualWork:
+    """Begins the steps with the command that makes them needless, if hadoctor only lacks the other nodes."""
+    procedure = work.procedure
+    actions = flatten(action for rollout in procedure.rollouts for action in rollout.actions)
+    nodes = {node for action in actions for node in nodes_of(action)}
+    if len(nodes) < 2 or procedure.way_forward or not (procedure.steps and procedure.cures):
+        return work
+    codes = ",".join(dict.fromkeys(cure.code for cure in procedure.cures))
+    command = sh("hadoctor diagnose --fix-cluster --select {}", codes)
+    offer = instruction(
+        "With SSH, hadoctor can take the steps below for you", command, needs_ssh=True
+    )
+    return work._replace(procedure=procedure._replace(steps=(offer, *procedure.steps)))
 
 
 def _without_ssh(work: ManualWork) -> ManualWork:

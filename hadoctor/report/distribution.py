@@ -7,12 +7,14 @@ from collections.abc import Iterable
 from typing import Any
 
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import prefixed
+from hadoctor.command import Command, instruction, prefixed
 from hadoctor.repair.choose.copies import ManualTransfer, Proposal
 from hadoctor.repair.choose.transfer import Transfer, transfer_commands
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.plan.cluster import ManualStep
+from hadoctor.repair.plan.node_steps import IF_CHECKED
 from hadoctor.report import repairs
+from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.text import Lines, Piece, difference, indented_line, printable
 
 
@@ -82,19 +84,20 @@ def transfer_details(transfer: Transfer) -> Lines:
 
 
 def _transfer_command_lines(transfers: Iterable[Transfer]) -> Lines:
-    groups: dict[tuple[str, str], list[Transfer]] = {}
+    groups: dict[tuple[Command, ...], list[Transfer]] = {}
     for transfer in transfers:
         groups.setdefault(transfer_commands(transfer), []).append(transfer)
-    for lines, group in groups.items():
+    for (*checks, install), group in groups.items():
         yield from _colored_changes(group[0])
         names = ", then on ".join(member.node for member in group)
-        yield indented_line(
-            "plain", f"As root on {names} (any secure way of copying can replace scp):"
+        steps = (
+            instruction(
+                "Copy the file with scp or in another secure way, and check it", *checks, node=names
+            ),
+            instruction("", install, condition=IF_CHECKED.capitalize(), node=names),
         )
-        yield from map(_command, lines)
-    yield indented_line(
-        "plain", "If this does not print 'installed', nothing was replaced. Diagnose again."
-    )
+        yield from instruction_lines(steps)
+    yield indented_line("plain", "If a check fails, install nothing, and diagnose again.")
     yield []
 
 

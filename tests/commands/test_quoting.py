@@ -7,6 +7,7 @@ import shutil
 import subprocess
 
 import pytest
+from hadoctor.repair.work.remote_shell import fetch, on_each, remote, send
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -14,7 +15,6 @@ from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.remote_shell import fetch, on_each, remote, send
 from hadoctor.report.repairs import plan_object
 from tests.commands.bash import started
 from tests.required import require

@@ -8,7 +8,6 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-
 from hadoctor.repair.work.remote_shell import fetch, on_each, send
 
 from .by_hand import follow

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.command import Command, sh
+from hadoctor.command import Command, joined, sh
 from hadoctor.facts.node.files import AUTHKEY, FileState
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.peers import Peer
@@ -22,7 +22,7 @@ from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.on_node.disk import digest
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.work.actions import CONF
-from hadoctor.repair.work.remote_shell import fail_fast, fetch
+from hadoctor.repair.work.file_copy import fetch
 from hadoctor.repair.work.step import FILE_ARG, Disruption, check_command
 from hadoctor.util.masks import KEY_MIN, Masks
 
@@ -161,34 +161,30 @@ def _per_node_settings(conf: CorosyncFile) -> dict[str, str]:
     }
 
 
-def transfer_commands(transfer: Transfer) -> tuple[str, str]:
-    """Returns two commands for root on the receiving node: one fetches the file as PATH.new (any other way to
-    copy it will do), and the other checks and installs it."""
+def transfer_commands(transfer: Transfer) -> tuple[Command, ...]:
+    """Returns the commands for root on the receiving node. The first fetches the file as PATH.new, the last
+    installs it, and those between them check it. Each may only run if the one before has succeeded."""
     order = transfer.order
-    node = order.origin.node
-    mode = f"{order.mode:o}"
-    copy = fetch([node], order.origin.path, f"{order.path}.new", node, mode)
-    return copy, fail_fast(*_install_commands(transfer))
+    path, new, mode = order.path, f"{order.path}.new", f"{order.mode:o}"
+    test = (
+        [sh("{}    # must show no error", check_command(order.check, new))] if order.check else []
+    )
+    install = (
+        sh("chown root: -- {}", new),
+        # A corosync.conf keeps the mode of the original, as it may contain the key.
+        *([sh("chmod {} -- {}", mode, new)] if transfer.is_key else []),
+        sh("cp -p -- {} {}", path, f"{path}.old") if order.before else sh("test ! -e {}", path),
+        sh("mv -fv -- {} {}", new, path),
+    )
+    return (
+        fetch(order.origin.node, order.origin.path, new, mode),
+        *_digest_check(new, order.after),
+        *(_digest_check(path, order.before) if order.before else ()),
+        *test,
+        joined(" && ", install),
+    )
 
 
-def _install_commands(transfer: Transfer) -> Iterator[Command]:
-    order = transfer.order
-    old, new = sh('"$f"'), sh('"$f.new"')
-    yield sh("f={}", order.path)
-    yield from _digest_check(new, order.after)
-    yield from _digest_check(old, order.before) if order.before else [sh('test ! -e "$f"')]
-    if order.check:
-        yield check_command(order.check, new)
-    yield sh('chown root: "$f.new"')
-    # A corosync.conf keeps the mode of the original, as it may contain the key.
-    if transfer.is_key:
-        yield sh('chmod {} "$f.new"', f"{order.mode:o}")
-    if order.before:
-        yield sh('cp -p "$f" "$f.old"')
-    yield sh('mv -f "$f.new" "$f"')
-    yield sh("echo installed")
-
-
-def _digest_check(file: Command, content: Fingerprint) -> Iterator[Command]:
+def _digest_check(path: str, content: Fingerprint) -> Iterator[Command]:
     if content.digest:
-        yield sh("sha256sum {} | grep -q ^{}", file, content.digest[:16])
+        yield sh("sha256sum {} | grep ^{}    # must show a line", path, content.digest[:16])

@@ -12,7 +12,6 @@ from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
-from hadoctor.command import plain_lines
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import without_instance_number
@@ -27,7 +26,6 @@ from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.plan.node_steps import steps_on_each_node
 from hadoctor.repair.plan.planners.failures import is_cleanup
 from hadoctor.repair.work.actions import (
     CONF,
@@ -43,7 +41,7 @@ from hadoctor.repair.work.actions import (
     flatten,
     nodes_of,
 )
-from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
+from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.step import (
     Argv,
     ClusterEvent,
@@ -73,7 +71,6 @@ _SPLIT_BRAIN = Risk(
     harm=Harm.SECOND_INSTANCE,
     excuses="QUO005",
 )
-_UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
 class Job(NamedTuple):
@@ -425,7 +422,7 @@ class _WorkSorter:
         return _cluster_job(procedure, self._facts, partial(self._predict, procedure))
 
     def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
-        """Warns about printed steps to which the gate objects."""
+        """Withholds the printed steps to which the gate objects."""
         is_printed = procedure.steps and procedure.urgency is not Urgency.LATER
         if not is_printed or procedure.way_forward:
             return procedure
@@ -465,8 +462,8 @@ def _node_job(
     node: str, repair: Repair, plan: Plan, gate: Gate, prediction: Prediction
 ) -> Job | Procedure:
     if prediction.objections:
-        procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
-        return _mark_unsafe(procedure, prediction)
+        procedure = Procedure(repair.title, repair.cures, "", ())
+        return _refused(procedure, prediction)
     note, is_retry = repair.risk, repair in plan.retries
     notes = (gap.text for gap in prediction.unchecked if gap.harm is None)
     risks = (risk.text for risk in prediction.all_risks)
@@ -531,18 +528,8 @@ def _cluster_job(
                 evidence=procedure.evidence,
             )
         if prediction.applies or not procedure.steps:
-            lines = procedure.steps or _steps_after(prediction.way_forward, rollout)
-            return _mark_unsafe(procedure._replace(steps=lines), prediction)
+            return _refused(procedure, prediction)
     return procedure
-
-
-def _steps_after(way_forward: tuple[str, ...], rollout: Rollout) -> tuple[str, ...]:
-    """Returns the steps of refused work, unless its way forward ends with its only command."""
-    steps = tuple(steps_on_each_node(rollout.actions))
-    is_covered = (
-        len(rollout.actions) == 1 and plain_lines(steps)[-1:] == plain_lines(way_forward)[-1:]
-    )
-    return () if is_covered else steps
 
 
 def _job_title(procedure: Procedure, rollout: Rollout) -> str:
@@ -584,12 +571,11 @@ def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str
                 yield f"on {node}, {stop}"
 
 
-def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
-    """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
-    lines = (_UNSAFE_WARNING, *without_prompt(procedure.steps)) if procedure.steps else ()
+def _refused(procedure: Procedure, prediction: Prediction) -> Procedure:
+    """Replaces the steps with the gate's way forward, as they are just as dangerous for a person."""
     return procedure._replace(
         why="; ".join(prediction.objections),
-        steps=(*prediction.way_forward, *lines),
+        steps=prediction.way_forward,
         rollouts=(),
         unmet=prediction.unmet,
         way_forward=prediction.way_forward,
@@ -597,10 +583,10 @@ def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
 
 
 def _with_check(procedure: Procedure, prediction: Prediction) -> Procedure:
-    """Warns the person who follows a procedure. Its rollouts stay, as they are judged with all nodes."""
+    """Replaces the steps with the way forward. The rollouts stay, as they are judged with all nodes."""
     why = "; ".join((procedure.why, *prediction.objections))
-    steps = _mark_unsafe(procedure, prediction).steps
-    return procedure._replace(why=why, steps=steps, way_forward=prediction.way_forward)
+    way = prediction.way_forward
+    return procedure._replace(why=why, steps=way, way_forward=way)
 
 
 def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:

@@ -50,8 +50,6 @@ class ClusterContext(NamedTuple):
     """Whether the cluster is in maintenance mode. A procedure then leaves it on."""
     unames: tuple[tuple[str, str], ...] = ()  # name in the nodelist, name in Pacemaker
     quorum: QuorumState | None = None
-    primaries: int = 0
-    """How many clones have a promoted instance."""
     dependent_units: tuple[str, ...] = ()
     """The other active units that stop with the cluster on this node. No fact has them."""
     key_file: str = ""
@@ -62,7 +60,7 @@ class ClusterContext(NamedTuple):
         return dict(self.unames).get(node, node)
 
     has_ssh: bool = True
-    """Whether printed steps may log in to the other nodes as root."""
+    """Whether printed steps may copy a file with scp, or ask hadoctor to read the other nodes."""
 
     @property
     def all_nodes(self) -> tuple[str, ...]:
@@ -151,7 +149,6 @@ class ClusterContext(NamedTuple):
             unames=tuple((node.name, state.name_of(node.nodeid) or node.name) for node in listed),
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
-            primaries=state.promoted_clone_count,
             key_file=_key_file(running),
         )
 

@@ -1,8 +1,8 @@
 """Turns findings and wanted files into steps.
 
 * `activation` reloads or restarts. `cluster` calls it for the nodes that were reached, and `local_rollout`
-  for one node whose peers were not. `script` prints the same steps, with `shell_writer`, and `node_steps`
-  for somebody without SSH. `first_start` starts Pacemaker on all nodes at once.
+  for one node whose peers were not. `script` prints the same actions as plain steps for each node,
+  with `node_steps`. `first_start` starts Pacemaker on all nodes at once.
 * `node_plan` calls the `planners` of one node, with a `context` and its `healthy_peers`. `intents`, `urgency`
   and `failed_before` refine the result. `retry_offer` says whether a resource may be retried.
 * `cib_prediction` asks the scheduler about an edit, and `cib_aside` removes a wrong CIB.

@@ -37,9 +37,9 @@ from hadoctor.repair.plan.activation import (
     need_for_key,
     needs_of,
 )
+from hadoctor.repair.plan.node_steps import local_commands
 from hadoctor.repair.plan.planners.across_nodes import plan_netmasks, plan_upgrade, plan_watchdogs
 from hadoctor.repair.plan.script import make_rollout, rollout_procedure
-from hadoctor.repair.plan.shell_writer import ShellWriter
 from hadoctor.repair.work.actions import (
     COROSYNC,
     Action,
@@ -334,10 +334,7 @@ def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> It
     receivers = dict.fromkeys(copy.node for copy in transfers)
     for host in (host for name in receivers for host in hosts if host.name == name):
         text, action = _step_by_hand(*settled, host)
-        writer = ShellWriter(
-            settled[0].cluster._replace(local=host.name, peers=(), all_are_members=False)
-        )
-        command = joined(" && ", writer.commands([action] if action else []))
+        command = joined(" && ", local_commands([action] if action else []))
         if isinstance(action, (Reload, WhileStopped)) and may_use_ha_on(host.facts):
             # By itself, the command would count as safe without the pause.
             pause = ha_pause(condition="before you begin")

@@ -48,7 +48,7 @@ from hadoctor.repair.work.actions import (
     Start,
     TextEdit,
 )
-from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.procedure import Procedure, Urgency, without_prompt
 from hadoctor.repair.work.refusal import WITH_SSH, Unmet
 from hadoctor.repair.work.step import CuredSymptom, Disruption, Harm, Repair, Run
 from hadoctor.repair.work.step_events import started_units, starts_corosync
@@ -201,7 +201,7 @@ def _refused_for_sbd(
         f"Do this manually, but only if the cluster is running on {others} with the settings that"
         " this file will have:"
     )
-    lines = (*WITH_SSH, condition, *steps_on_each_node(actions))
+    lines = (*WITH_SSH, condition, *without_prompt(steps_on_each_node(observed.cluster, actions)))
     return procedure._replace(
         why=why, steps=lines, rollouts=(), unmet=(Unmet(why, lines, needs_ssh=True),)
     )

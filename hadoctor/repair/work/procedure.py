@@ -7,7 +7,16 @@ from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.command import Command, in_order, instruction, plain_lines, sh
+from hadoctor.command import (
+    Command,
+    Instruction,
+    Instructions,
+    from_steps,
+    in_order,
+    instruction,
+    plain_lines,
+    sh,
+)
 from hadoctor.engine.diff import masked_diff
 from hadoctor.repair.work import cib_patch
 from hadoctor.repair.work.actions import COROSYNC, Action, Rollout, WhileStopped, flatten
@@ -161,13 +170,25 @@ class Script(NamedTuple):
         """Returns the script without the `$` that marks commands as safe to paste, as a human must check a
         condition first. The rollout stays, because hadoctor can check that condition itself."""
         return self._replace(
-            steps=tuple(without_prompt(self.steps)),
-            steps_with_standby=tuple(without_prompt(self.steps_with_standby)),
+            steps=_after_condition(self.steps),
+            steps_with_standby=_after_condition(self.steps_with_standby),
         )
 
     def for_human_only(self) -> Script:
         """Returns the script without its rollout, for a change that only a human can decide on."""
         return self.after_human_check()._replace(rollout=None)
+
+
+def _after_condition(steps: Iterable[str]) -> tuple[str, ...]:
+    """Makes the first step for a node refer to the condition above it."""
+    result = without_prompt(steps)
+    for position, step in enumerate(result):
+        first = step.steps[0] if isinstance(step, Instructions) else None
+        if isinstance(first, Instruction) and first.node:
+            text = first.text[:1].lower() + first.text[1:]
+            result[position] = from_steps([first._replace(text=text, condition="Only then")])
+            break
+    return tuple(result)
 
 
 ProcedurePart = str | Script

@@ -16,6 +16,7 @@ from hadoctor.model.time_services import CHRONY, TIME_SERVICES, path_to_edit, re
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext, distribution_lines
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.plan.planners.systemd import (
     UnitState,
     disable,
@@ -28,7 +29,6 @@ from hadoctor.repair.plan.planners.systemd import (
 )
 from hadoctor.repair.plan.script import while_stopped
 from hadoctor.repair.work.procedure import Procedure, ProcedurePart, stopping_corosync
-from hadoctor.repair.work.remote_shell import on_each, remote
 from hadoctor.repair.work.step import (
     FINDS_TIME,
     NO_EVENT,
@@ -278,12 +278,12 @@ def correct_clock(
         lines += [_restart_line(daemon)]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
-        lines = [
-            "Compare the time of all nodes. If the others are right, correct this clock slowly:"
-        ]
-        others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
-        lines += [sh("date -u{}", others)]
-        lines += [sh("chronyc -n waitsync 60 0.5")] if kind == "chrony" else []
+        lines = [on_nodes(cluster.nodes, "Compare the time", sh("date -u"))]
+        if kind == "chrony":
+            slowly = "If the others are right, correct this clock slowly:"
+            lines += [slowly, sh("chronyc -n waitsync 60 0.5")]
+        else:
+            lines += ["If the others are right, correct this clock."]
         if kind == "chrony" or not daemon.runs_outside_unit:
             lines += _step_clock_lines(kind, daemon.label, stack, cluster)
     yield context.procedure(

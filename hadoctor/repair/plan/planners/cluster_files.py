@@ -14,9 +14,11 @@ from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.installed_agents import BrokenAgent
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import settings_files
+from hadoctor.phrase import either
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
-from hadoctor.repair.work.remote_shell import fail_fast, fetch, on_each, remote, send
+from hadoctor.repair.plan.node_steps import NodeSteps, on_nodes
+from hadoctor.repair.work.file_copy import fetch, send
 from hadoctor.repair.work.step import Access, Disruption, MakeFolder, SetAccess, WriteFile
 from hadoctor.source import Source
 from hadoctor.thing import ThingKind
@@ -168,29 +170,36 @@ def repair_remote_key(context: Context, files: ClusterFiles, cluster: ClusterCon
         title = f"allow only root and the group haclient to read {path}"
         yield context.repair(title, *access_steps(state, REMOTE_KEY_ACCESS))
         return
-    folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
-    copy, download = send(cluster.peers, path, "640"), fetch(cluster.peers, path, path, mode="640")
     # scp keeps the mode but not the group.
-    group = sh("chgrp -- haclient {}", path)
+    group, peers = sh("chgrp -- haclient {}", path), cluster.peers
+    steps = NodeSteps(cluster)
+    steps.check(cluster.nodes, sh("test ! -e {} && echo ok    # must show: ok", path))
+    steps.run(
+        [cluster.local],
+        sh("install -m 640 -g haclient -- /dev/null {}", path),
+        sh("dd if=/dev/urandom of={} bs=4096 count=1", path),
+        *(send(peer, path, "640") for peer in peers),
+    )
+    if peers:
+        steps.run(peers, group)
     yield context.procedure(
         "copy the Pacemaker Remote key to all nodes",
         "it must be the same on all cluster nodes and remote nodes",
-        sh("{}; {}", folder, on_each(cluster.peers, sh("{} && {} && break", download, group)))
-        if cluster.peers
-        else sh("{}", folder),
-        "If no other node has it, create one for all nodes. This stops if a node has the key:",
-        fail_fast(
-            sh("test ! -e {}", path),
-            *([on_each(cluster.peers, remote(sh("test ! -e {}", path)))] if cluster.peers else []),
-            sh("umask 077"),
-            sh("dd if=/dev/urandom of={} bs=4096 count=1", path),
-            group,
-            sh("chmod -- 0640 {}", path),
-            *(
-                [on_each(cluster.peers, remote(folder), copy, remote(group))]
-                if cluster.peers
-                else []
-            ),
+        on_nodes(
+            cluster.nodes,
+            "Run this",
+            sh("mkdir -p --mode=0750 /etc/pacemaker"),
+            sh("chgrp haclient /etc/pacemaker"),
         ),
+        *(
+            [
+                f"If {either(peers)} has the key, copy it from there:",
+                sh("{} && {}", fetch(peers[0], path, path, "640"), group),
+            ]
+            if peers
+            else []
+        ),
+        "If no node has it, create one for all nodes:",
+        *steps.finished(),
         "Also copy it to the remote nodes, and restart pacemaker_remote there.",
     )

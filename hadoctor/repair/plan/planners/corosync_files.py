@@ -1,7 +1,7 @@
 """Plans corosync.conf and the key from the view of one node, with the commands for a person.
 
 One node cannot tell whether the others have the same mistake. So a procedure has a part for each case, and
-the commands of each part first check that it applies."""
+the steps of each part first check that it applies."""
 
 from __future__ import annotations
 
@@ -12,11 +12,10 @@ from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, instruction, sh
 from hadoctor.defect import Drift, RefusedReload
-from hadoctor.engine.sed import sed
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference, running_configuration
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import NEW_CONF, PROXMOX_CONF
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
@@ -54,10 +53,9 @@ from hadoctor.repair.plan.activation import (
 )
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.healthy_peers import HealthyPeers
-from hadoctor.repair.plan.node_steps import diff_lines, steps_on_each_node
+from hadoctor.repair.plan.node_steps import NodeSteps
 from hadoctor.repair.plan.planners.quorum_device import certificate_lines
 from hadoctor.repair.plan.script import script
-from hadoctor.repair.plan.shell_writer import SET_PATH, ShellWriter
 from hadoctor.repair.work.actions import (
     CONF,
     Action,
@@ -69,8 +67,8 @@ from hadoctor.repair.work.actions import (
     Start,
     TextEdit,
 )
+from hadoctor.repair.work.file_copy import fetch, send
 from hadoctor.repair.work.procedure import ProcedurePart, Script, stopping_corosync
-from hadoctor.repair.work.remote_shell import fail_fast, fetch, on_all, on_each, scp_host
 from hadoctor.repair.work.step import FILE_ARG, check_command
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Section
@@ -214,7 +212,7 @@ def get_key(
     )
     if not cluster.has_ssh:
         lines = (
-            *steps_on_each_node([copy]),
+            *script(cluster, copy).steps,
             instruction(
                 "first create it on one",
                 sh("corosync-keygen -k {}", copy.path),
@@ -390,7 +388,7 @@ def _with_key(world: World, observed: Observed, wanted: Wanted) -> Iterator[Proc
         return
     yield _script(observed, wanted, Expect(observed.cluster.nodes, ("sha256sum", path), key.digest))
     yield (
-        "This stops if another node does not have this node's authkey. In that case, copy the key"
+        "If the check shows that another node does not have this node's authkey, copy the key"
         " there first."
     )
     yield Script((), create.rollout)
@@ -434,7 +432,7 @@ def _start_parts(
             if item.finding.fix
         )
         yield "Then copy it to all nodes and start them:"
-        yield _copy_to_all(cluster, host.release)
+        yield from _copy_to_all(cluster, host.release)
         return
     observed, wanted = assume_alike(host, cluster), _everywhere(cluster, conf, correction.old)
     parts = _with_key(context.world, observed, wanted)
@@ -482,7 +480,7 @@ def _choice_parts(observed: Observed, wanted: Wanted, *, doubted: bool) -> Itera
         yield restore.after_human_check() if doubted else restore.for_human_only()
         yield instruction(
             "If the file is right, copy it to all nodes and continue below",
-            on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers))),
+            *(send(peer, CONF) for peer in cluster.peers),
         )
     yield activation._replace(rollout=None) if doubted else activation
 
@@ -515,7 +513,7 @@ def _start_with(cluster: ClusterContext, file: Install) -> Script:
 def _fetch_line(release: Target) -> Command:
     return sh(
         "{} && {} && mv {} {}",
-        fetch((), CONF, _NEW_CONF, "NODE"),
+        fetch("NODE", CONF, _NEW_CONF),
         _test_line(_NEW_CONF, release),
         _NEW_CONF,
         CONF,
@@ -526,45 +524,38 @@ def _test_line(path: str, release: Target) -> Command:
     return check_command(conf_test(FILE_ARG, release), path)
 
 
-def _copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
-    """Returns a command that copies this file to all stopped nodes and starts them. It lacks the prompt `$ `,
-    which marks a command as safe to paste, because the user must first edit the file."""
-    copy = (
-        [on_each(cluster.peers, sh("scp $f {}:$f", scp_host(cluster.peers)))]
-        if cluster.peers
-        else []
-    )
-    command = fail_fast(
-        SET_PATH,
-        ShellWriter(cluster).requirement_check(Require(Need.DOWN, cluster.nodes)),
-        _test_line(sh("$f"), corosync),
-        *copy,
-        on_all(cluster.local, cluster.all_nodes, cluster.start),
-    )
-    return instruction("", command)
+def _copy_to_all(cluster: ClusterContext, corosync: Target) -> tuple[str, ...]:
+    """Returns the steps that copy this file to all stopped nodes and start them, after the user's edit."""
+    steps, here = NodeSteps(cluster), [cluster.local]
+    steps.add(Require(Need.DOWN, cluster.nodes))
+    steps.check(here, sh("{}    # must show no error", _test_line(CONF, corosync)))
+    if cluster.peers:
+        steps.run(here, *(send(peer, CONF) for peer in cluster.peers))
+    steps.add(Start(cluster.nodes, cluster.units))
+    return Script(steps.finished(), None).after_human_check().steps
 
 
 def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
     cluster, (*keys, file) = observed.cluster, installs(observed, wanted)
-    edit, new, writer = wanted.edits[file.nodes[0]], f"{PROXMOX_CONF}.new", ShellWriter(cluster)
     if keys:
         yield from script(cluster, *keys).steps
-    yield from diff_lines(PROXMOX_CONF, edit)
-    members = writer.requirement_check(Require(Need.MEMBERS, cluster.nodes))
-    if not file.keeps_text:
-        if cluster.quorum and not cluster.quorum.quorate:
-            yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
-            yield sh("{} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
-        yield f"Edit {PROXMOX_CONF}. Proxmox VE copies it to all nodes:"
-        yield fail_fast(
-            SET_PATH,
-            members,
-            *writer.unchanged_check(file),
-            sh("cmp {} $f", PROXMOX_CONF),
-            sh("{} > {}", sed(edit.before or b"", edit.after, PROXMOX_CONF), new),
-            _test_line(new, wanted.conf.target),
-            sh("mv {} {}", new, PROXMOX_CONF),
-        )
+    if file.keeps_text:
+        return
+    steps, here = NodeSteps(cluster), (cluster.local,)
+    steps.add(Require(Need.MEMBERS, cluster.nodes))
+    steps.check(here, sh("cmp {} {}    # must show nothing", PROXMOX_CONF, CONF))
+    # The new file is prepared outside /etc/pve, which may be read-only.
+    steps.prepare(file._replace(nodes=here))
+    steps.test(file._replace(nodes=here))
+    if isinstance(edit := file.content, TextEdit) and cluster.peers:
+        unchanged = TextEdit(edit.before, edit.before or b"")
+        steps.prepare(Install(cluster.peers, CONF, unchanged))
+    yield f"Change {PROXMOX_CONF}. Proxmox VE copies it to all nodes."
+    if cluster.quorum and not cluster.quorum.quorate:
+        yield "Without quorum, /etc/pve is read-only. So the steps expect only the votes that all nodes have."
+        steps.run(here, sh("corosync-quorumtool -e {} && sleep 2", cluster.quorum.total))
+    steps.run(here, sh("cp {0} {1} && mv {1} {2}", _NEW_CONF, NEW_CONF, PROXMOX_CONF))
+    yield from steps.finished()
 
 
 def _warning_about_drift(

@@ -28,12 +28,12 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.healthy_peers import HealthyPeers
+from hadoctor.repair.plan.node_steps import local_commands, on_nodes
 from hadoctor.repair.plan.planners.cluster_files import chmod_exec
 from hadoctor.repair.plan.planners.corosync_files import copy_and_start
 from hadoctor.repair.plan.planners.start_overrides import StartOverride, start_overrides
 from hadoctor.repair.plan.planners.systemd import RELOAD, UnitState, and_reload, reset_failed
 from hadoctor.repair.plan.script import make_rollout, run_local, script
-from hadoctor.repair.plan.shell_writer import ShellWriter
 from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
@@ -49,7 +49,6 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.remote_shell import remote
 from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
@@ -136,7 +135,7 @@ def start_daemons(
         actions = (
             tuple(_start_actions(cluster, started, units)) if why not in ("", _NO_UNIT) else ()
         )
-        commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
+        commands = (*_before_start(names, units, why), *local_commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
         if objections[1:]:
             # The person decides by the reason, so a harmless one must not hide another.
@@ -473,8 +472,12 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
         yield context.procedure(
             title,
             why,
-            "Only do this if the other nodes have quorum without this one. Otherwise all services will stop:",
-            *(remote(sh("corosync-quorumtool -s"), peer) for peer in online_peers),
+            "Only do this if the other nodes have quorum without this one. Otherwise all services will stop.",
+            *(
+                [on_nodes(online_peers, "See the votes", sh("corosync-quorumtool -s"))]
+                if online_peers
+                else []
+            ),
             "If they do:",
             script(cluster, WhileStopped((cluster.local,), cluster.units)).for_human_only(),
             cures=cures,
@@ -485,8 +488,11 @@ def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Rep
     yield context.procedure(
         title,
         why,
-        f"{tool_node} must have a fence device for {name}:",
-        remote(sh("stonith_admin --list {}", name), tool_node),
+        on_nodes(
+            [tool_node],
+            f"{tool_node} must have a fence device for {name}.",
+            sh("stonith_admin --list {}", name),
+        ),
         script(cluster, *members, drain_restart(cluster, cluster.local), tool_node=tool_node),
         cures=cures,
     )

@@ -8,7 +8,7 @@ from hadoctor import thing
 from hadoctor.collect.probe.applications.agents import FENCE_AGENT_FOLDER, OCF_FOLDER
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.command import in_order, instruction, sh
+from hadoctor.command import instruction, sh
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
 from hadoctor.diagnosis.graph import causal_role
@@ -23,11 +23,11 @@ from hadoctor.repair.observe.failures import nodes_with_failures
 from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.plan.planners.cluster_files import chmod_exec
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import cleanup_commands
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.remote_shell import remote
 from hadoctor.repair.work.step import (
     EDITS_CIB,
     NO_EVENT,
@@ -158,8 +158,8 @@ def _chmod_lines(
     if cluster.uname(cluster.local) in nodes:
         yield from (sh("{}", command) for command in chmod_exec(context.world, path))
     for node in sorted(nodes - {cluster.uname(cluster.local)}):
-        yield in_order(f"Is the agent executable on {node}? If not", sh("chmod 755 -- {}", path))
-        yield remote(sh("ls -l -- {}", path), node)
+        yield on_nodes([node], "See whether the agent is executable", sh("ls -l -- {}", path))
+        yield on_nodes([node], "", sh("chmod 755 -- {}", path), condition="If it is not")
 
 
 def is_cleanup(work: object) -> bool:

@@ -31,7 +31,6 @@ from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import FirewallRule, Table
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.remote_shell import fail_fast
 
 _AT_BOOT = "Make the same change in the file that is loaded at boot."
 _PORTS = re.compile(r"dports? (\{[^}]*\}|\S+)")
@@ -173,10 +172,17 @@ def restrict_to_peers(
                 "other hosts may rely on the rule that allows everyone",
                 f"  The rule in {exposed.rule.place}: {exposed.rule.text}",
                 *note,
-                "Run this on every node. It allows the other nodes before it removes the old rule:"
-                if removal
-                else "Run this on every node. It allows the other nodes:",
-                fail_fast(*allow_peers(table, exposed.rule, group_flows(allowed)), *removal),
+                "Do this on every node. First allow the other nodes:",
+                *allow_peers(table, exposed.rule, group_flows(allowed)),
+                *(
+                    [
+                        instruction(
+                            "remove the old rule", *removal, condition="Only if that has worked"
+                        )
+                    ]
+                    if removal
+                    else []
+                ),
                 *_next_steps(manager, other_ports, by_service),
                 cures=cures,
             )

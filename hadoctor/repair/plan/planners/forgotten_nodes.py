@@ -8,8 +8,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.work.actions import CONF
-from hadoctor.repair.work.remote_shell import on_all
 
 
 @repairs("PCM006")
@@ -23,12 +23,12 @@ def purge_node(context: Context, state: ClusterState | Unknown, cluster: Cluster
                 "the removal cannot be undone",
                 "It must not answer, and no corosync.conf may contain it:",
                 sh("ping -c 2 -- {}", name),
-                on_all(cluster.local, cluster.all_nodes, sh("grep -w -e {} {}", name, CONF)),
                 sh(
                     "{} | grep -w -e {}    # its constraints and fence devices",
                     cluster.shell.show,
                     name,
                 ),
+                on_nodes(cluster.nodes, "Search for it", sh("grep -w -e {} {}", name, CONF)),
                 instruction(
                     "If both are true, on one node",
                     sh("{} && stonith_admin --cleanup --history {}", forget, name),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.command import Command, in_order, instruction, sh
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.dangerous_steps import confirmation
@@ -20,16 +20,14 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import FIX_COMMAND, either, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.work.actions import CONF
 from hadoctor.repair.work.procedure import Procedure, ProcedurePart, stopping_corosync
-from hadoctor.repair.work.remote_shell import remote
 from hadoctor.thing import node
 
 MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
-_SSH_TIMEOUT = 5
-"""The ssh timeout in seconds. Without it, ssh would wait two minutes for an unreachable node."""
 
 
 @repairs("RUN002", "RUN004", "RUN010", *_LOCAL_CAUSE_CODES)
@@ -117,14 +115,8 @@ def _compare_lines(
     name: str, corosync: Corosync, cluster: ClusterContext
 ) -> Iterator[ProcedurePart]:
     keys = [corosync.text("totem.keyfile") or AUTHKEY] if corosync.crypto.is_enabled else []
-    if cluster.has_ssh:
-        yield "Compare the files. These commands print nothing if they are the same:"
-        yield sh("{} | diff {} -", _on_peer(sh("cat {}", CONF), name), CONF)
-        for key in keys:
-            yield sh("{} | cmp -- {} -", _on_peer(sh("cat -- {}", key), name), key)
-    else:
-        yield f"Compare the files. This must print the same here and on {name}:"
-        yield sh("cksum -- {}", [CONF, *keys])
+    sums = sh("sha256sum -- {}    # must show the same on each node", [CONF, *keys])
+    yield on_nodes([cluster.local, name], "Compare the files", sums)
     yield stopping_corosync(
         "If they differ, correct the wrong file and restart corosync only on that node."
     )
@@ -138,15 +130,11 @@ def _inspect_lines(
         yield from _compare_lines(name, corosync, cluster)
         return
     yield in_order(f"Also run this on {name}", FIX_COMMAND)
-    yield "Is corosync running there?"
-    yield _on_peer(sh("systemctl --no-pager --lines 5 status corosync"), name)
+    status = sh("systemctl --no-pager --lines 5 status corosync")
+    yield on_nodes([name], "See whether corosync is running", status)
     yield from _compare_lines(name, corosync, cluster)
     yield "Compare everything else:"
     yield sh("hadoctor diagnose --all")
-
-
-def _on_peer(command: Command, name: str) -> Command:
-    return remote(command, name, timeout=_SSH_TIMEOUT)
 
 
 def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -> Iterator[Route]:

@@ -10,10 +10,12 @@ from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import FirewallObstacle
+from hadoctor.phrase import either
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.work.actions import DEVICE
-from hadoctor.repair.work.remote_shell import on_all, on_each, scp_host
+from hadoctor.repair.work.file_copy import scp_host
 from hadoctor.repair.work.step import Disruption, Run
 from hadoctor.repair.work.step_events import start_events
 from hadoctor.thing import daemon
@@ -72,8 +74,12 @@ def get_certificates(context: Context, corosync: Corosync, cluster: ClusterConte
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
             *certificate_lines(corosync, cluster),
-            on_all(cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")),
-            on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
+            on_nodes(
+                cluster.nodes,
+                "Then",
+                sh("systemctl reset-failed corosync-qdevice"),
+                sh("systemctl start corosync-qdevice"),
+            ),
             CHECK_CONNECTED,
             cures=cures,
         )
@@ -92,8 +98,8 @@ def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[s
     raw_names = (label or "", host or "", *cluster.all_nodes)
     names = [name if is_plain(name) or not name else "NAME" for name in raw_names]
     if cluster.peers:
-        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), QDEVICE_DIR)
-        yield "If another node has the certificates, copy them from there:"
-        yield sh("mkdir -p {}; {}", QDEVICE_DIR, on_each(cluster.peers, copy))
+        copy = sh("scp -rp {0}:{1}/nssdb {1}/", scp_host(cluster.peers[0]), QDEVICE_DIR)
+        yield f"If {either(cluster.peers)} has the certificates, copy them from there:"
+        yield sh("mkdir -p {} && {}", QDEVICE_DIR, copy)
     yield "If no node has them, create them for all. This needs SSH access to the server:"
     yield sh("corosync-qdevice-net-certutil -Q -n {}", names)

@@ -17,6 +17,7 @@ from hadoctor.model.distributions import EDITOR
 from hadoctor.phrase import IF_WANTED, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.node_steps import on_nodes
 from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload, enable
 from hadoctor.repair.plan.script import script, while_stopped
 from hadoctor.repair.work.actions import (
@@ -29,7 +30,6 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
 )
 from hadoctor.repair.work.procedure import ProcedurePart
-from hadoctor.repair.work.remote_shell import on_all
 from hadoctor.repair.work.step import NO_EVENT, Argv, Disruption
 
 _MODULES_FILE = "/etc/modules-load.d/hadoctor-watchdog.conf"
@@ -54,11 +54,11 @@ def enable_sbd(
     why = _sbd_objection(watchdogs, disks)
     if unit.masked or why:
         if why not in ("", _UNPROTECTED):
-            hint = "Fix that first: otherwise neither sbd nor Pacemaker starts. Then, on this node:"
+            hint = "Fix that first: otherwise neither sbd nor Pacemaker starts."
         elif unit.masked:
             why, hint = masked_reason("sbd"), IF_WANTED
         else:
-            hint = "On this node:"
+            hint = "Choose a time at which the cluster may restart on this node."
         yield context.procedure(
             _START_SBD,
             why,
@@ -185,9 +185,8 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
     yield context.procedure(
         "initialize the SBD disk",
         "it erases the disks and stops the cluster on all nodes",
-        "Are these the SBD disks, and are they the same on all nodes?",
-        on_all(cluster.local, cluster.all_nodes, sh("lsblk --fs -- {}", paths)),
-        "Only if they are, on one node:",
+        on_nodes(cluster.nodes, "Look at the disks", sh("lsblk --fs -- {}", paths)),
+        "Continue only if these are the SBD disks, and the same on all nodes.",
         script(
             cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))
         ).for_human_only(),
@@ -229,7 +228,7 @@ def _delete_parts(
         yield "If not:"
         yield script(cluster, delete).for_human_only()
         return
-    yield "If not, delete the property on all nodes. This stops if Pacemaker runs on one:"
+    yield "If not, delete the property on all nodes. Pacemaker must not be running on any:"
     yield script(cluster, *in_stored_cib(cluster, delete)).for_human_only()
 
 
