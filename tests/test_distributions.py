@@ -153,7 +153,7 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
         ({"files": {LOCAL_CONF: CONF + "\n"}}, "raise its config_version to 3"),
         (
             {"files": {LOCAL_CONF: CONF.replace("_version: 2", "_version: 7")}},
-            f"distribute it through /etc/pve: timeout -v 60 sh -c 'until cp {LOCAL_CONF} {SHARED}.new",
+            f"distribute it through /etc/pve: cp {LOCAL_CONF} {SHARED}.new",
         ),
         (
             {"files": {LOCAL_CONF: CONF.replace("5000", "5s")}},

@@ -13,7 +13,7 @@ from hadoctor.command import Command, sh
 _QUOTED = re.compile(r"'[^']*'|\"[^\"$`]*\"|\\.| 2>&1| 2?> ?/dev/null")
 """What means the same in every user's shell."""
 _SEPARATOR = re.compile(r" && | \|\| | \| |; ")
-_WRITTEN_TEXT = re.compile(r"(?:echo|printf) [^<>]* (>>?) [^<> ]+")
+_WRITTEN_TEXT = re.compile(r"(?:echo|printf|sed) [^<>]* (>>?) [^<> ]+")
 _SHELL_SYNTAX = re.compile(r"[&;|<>$`*(]|^(?:\w+=|cd |! )")
 
 
@@ -29,8 +29,8 @@ def sudo_account() -> pwd.struct_passwd | None:
 def as_typed(command: str) -> Command:
     """Returns a command with sudo before each program, if the user has started hadoctor that way.
 
-    As a last resort, it gets a shell of its own, because the user's shell could not expand a pattern or open a
-    file as root does."""
+    As a last resort, it gets a shell of its own, if the user's shell would have to expand a pattern or
+    a variable as root."""
     if sudo_account() is None or command.startswith("sudo "):
         return Command(command)
     code, mark, comment = command.partition("    # ")
@@ -52,7 +52,7 @@ def _with_sudo(code: str, unquoted: str) -> str | None:
     written = _WRITTEN_TEXT.fullmatch(unquoted)
     if written and not _SHELL_SYNTAX.search(unquoted.replace(">", "")):
         tee = "tee -a" if written[1] == ">>" else "tee"
-        return f"{code[: written.start(1)]}| sudo {tee}{code[written.end(1) :]}"
+        return f"{code[: written.start(1)]}| sudo {tee}{code[written.end(1) :]} > /dev/null"
     return None if _SHELL_SYNTAX.search(unquoted) else f"sudo {code}"
 
 

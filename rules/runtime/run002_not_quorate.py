@@ -45,7 +45,7 @@ from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import FIX_COMMAND, listed
+from hadoctor.phrase import listed, repair_step
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -154,8 +154,7 @@ def _wait_for_all_advice(missing: list[str], group: str, pacemaker: Pacemaker | 
     ):
         risks += ", and a promoted replica may lack the last writes"
     return in_order(
-        f"start the cluster on {names} with",
-        FIX_COMMAND,
+        repair_step(f"start the cluster on {names} with"),
         multicast,
         f"or, only after making sure that nothing is running there ({risks})",
         sh("corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"),

@@ -7,13 +7,13 @@ import shutil
 import subprocess
 
 import pytest
-from hadoctor.repair.work.remote_shell import fetch, on_each, remote, send
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.command import sh
+from hadoctor.command import as_word, sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.file_copy import fetch, send
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.report.repairs import plan_object
 from tests.commands.bash import started
@@ -30,7 +30,7 @@ ODD = "x$(hit) 'y"
 @given(NAMES)
 def test_a_name_is_one_word(name):
     show = sh("show {}", name)
-    command = sh("{}; {}    # {}", show, on_each([name], remote(show)), name)
+    command = sh("{}; ssh root@{} {}    # {}", show, name, as_word(show), name)
     assert command.isprintable()
     assert started(command) == [["show", name], ["ssh", "--", f"root@{name}"], ["show", name]]
 
@@ -47,9 +47,9 @@ def test_masking_a_secret_leaves_the_quotes(name):
 
 
 def test_ordinary_names_stay_plain():
-    stop = remote(sh("systemctl stop -- {}", ["pacemaker", "a@b.service"]))
-    loop = "for node in n1 n2; do ssh root@$node systemctl stop pacemaker a@b.service; done"
-    assert on_each(["n1", "n2"], stop) == loop
+    stop = sh("systemctl stop -- {}", ["pacemaker", "a@b.service"])
+    assert stop == "systemctl stop pacemaker a@b.service"
+    assert fetch("n1", "/k", "/k.new") == "scp -p root@n1:/k /k.new"
 
 
 def test_a_name_is_not_an_option():
@@ -80,14 +80,13 @@ def test_pacemaker_stores_a_value_that_begins_with_a_dash(tmp_path):
 
 @pytest.mark.real
 def test_scp_reaches_an_ipv6_address():
-    nodes = ["fd00::1"]
-    assert started(on_each(nodes, send(nodes, "/k"))) == [["scp", "-p", "/k", "root@[fd00::1]:/k"]]
+    assert started(send("fd00::1", "/k")) == [["scp", "-p", "/k", "root@[fd00::1]:/k"]]
 
 
 @pytest.mark.real
-@pytest.mark.parametrize("copy", [send(["n1"], ODD), fetch(["n1"], ODD, ODD)])
+@pytest.mark.parametrize("copy", [send("n1", ODD), fetch("n1", ODD, ODD)])
 def test_scp_gets_no_unusual_path(copy):
-    programs = started(on_each(["n1"], copy))
+    programs = started(copy)
     assert ["install", "-m", "600", "/dev/stdin", ODD] in [one[:5] for one in programs]
     assert not {"scp", "hit"} & {one[0] for one in programs}
 

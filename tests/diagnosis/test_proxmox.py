@@ -71,7 +71,7 @@ def steps(diagnosis):
     ], ["to all nodes"]),
     "a broken edit": ("broken-edit", [
         "COR001", f"Change {LOCAL}", "On n1 and n2:", "config_version: 9", "systemctl start corosync",
-        f"until cp {LOCAL} {SHARED}.new",
+        f"cp {LOCAL} {SHARED}.new",
     ], [f"Change {SHARED}"]),
     "an old key": ("key-copied", ["n3 still runs with the old key", "On n3", "restart corosync"], ["cable"]),
     "a name on loopback": ("name-on-loopback", [
@@ -884,6 +884,6 @@ def test_a_broken_shared_file_is_not_brought_back(is_broken, tmp_path):
     differs = pmxcfs(differs=True, local_version=4, is_shared_conf_broken=is_broken)
     findings = diagnosed(tmp_path, "sound", n2=differs).report.findings
     (fix,) = (item.finding.fix.title for item in findings if item.code == "RUN131")
-    assert f"until cp {LOCAL} {SHARED}.new" in fix
+    assert f"cp {LOCAL} {SHARED}.new" in fix
     assert (f"corosync -t -c {SHARED} && cp {SHARED} {LOCAL}" in fix) is not is_broken
     assert (f"cp {SHARED} {LOCAL}" in fix) is not is_broken

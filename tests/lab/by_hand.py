@@ -1,26 +1,16 @@
-"""Runs the manual steps that `hadoctor diagnose --fix` prints: each line of a procedure that begins
-with `$ `, in order, whatever the result of the previous one."""
+"""Runs the manual steps that `hadoctor diagnose --fix` prints, as `procedures/reader.py` reads them."""
 
 from __future__ import annotations
 
-import re
 import shlex
-from collections.abc import Iterator
-from typing import NamedTuple
+from collections.abc import Iterator, Sequence
 
 from .cluster import CHECKOUT, Cluster
-from .inside import Result
 from .node import Node
 from .procedures.printed import printed
+from .procedures.reader import LIMIT, Reader, Typed, places
 
-LIMIT = 150.0
-_PLACE = re.compile(r"    # on (every node|another node)\b")
-
-
-class Typed(NamedTuple):
-    node: str
-    command: str
-    result: Result
+__all__ = ["LIMIT", "follow", "follow_lines", "install", "type_in"]
 
 
 def install(node: Node) -> None:
@@ -31,25 +21,24 @@ def install(node: Node) -> None:
 
 def type_in(cluster: Cluster, node: Node, commands: list[str]) -> list[Typed]:
     """Run each command on the node that it names, otherwise on the one that printed it."""
-    for one in cluster.nodes:
-        if one.pid is not None:
-            install(one)
+    _install_on_all(cluster)
     return [
         Typed(where.name, command, where.run("bash", "-c", command, timeout=LIMIT))
         for command in commands
-        for where in _places(cluster, node, command)
+        for where in places(cluster, node, command)
     ]
 
 
-def _places(cluster: Cluster, node: Node, command: str) -> Iterator[Node]:
-    match = _PLACE.search(command)
-    others = [one for one in cluster.nodes if one.name != node.name]
-    if match is None:
-        yield node
-    elif match[1] == "every node":
-        yield from (node, *others)
-    else:
-        yield others[0]
+def follow_lines(reader: Reader, lines: Sequence[str]) -> Iterator[Typed]:
+    """Follow the lines of one procedure."""
+    _install_on_all(reader.cluster)
+    return reader.follow(lines)
+
+
+def _install_on_all(cluster: Cluster) -> None:
+    for one in cluster.nodes:
+        if one.pid is not None:
+            install(one)
 
 
 def follow(cluster: Cluster, node: Node, *options: str) -> str:
@@ -58,7 +47,7 @@ def follow(cluster: Cluster, node: Node, *options: str) -> str:
     for title, procedure in printed(node, *options).items():
         assert "stonith_admin --confirm" not in str(procedure.lines), "no node is down"
         said.append(f"by hand: {title}")
-        for one in type_in(cluster, node, procedure.commands):
+        for one in follow_lines(Reader(cluster, node), procedure.lines):
             said.append(f"{one.node}$ {one.command}\n{one.result}")
     text = "\n".join(said)
     print(text, flush=True)

@@ -3,7 +3,8 @@
     obey(cluster, n1, lambda: NGINX.answers(cluster), InWords("create the folder", create_folder))
 
 The user runs `diagnose` on a terminal. After each screen, they do the first of these that it has: advice in
-words that the case expects, the steps after `$ `, or the command after `next:`. Or they diagnose again.
+words that the case expects, the steps after `$ ` or for each node, or the command after `next:`. Or they
+diagnose again.
 
 A service can come back while the cause of its outage remains. hadoctor must then go on naming that `Cause`.
 
@@ -22,6 +23,7 @@ from .cluster import Cluster
 from .inside import peek
 from .node import Node
 from .polling import until
+from .procedures.reader import Reader
 from .terminal import COMMAND_ROW, Policy, Session, always_yes, on_a_terminal, unwrapped
 
 MOST_SCREENS = 10
@@ -198,9 +200,14 @@ def _type_steps(cluster: Cluster, node: Node, screen: Session) -> bool:
     steps = re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.+)", below_questions)
     if place := re.search(r"(?m)^next on (n\d+), as root:", below_questions):
         node = cluster[place[1]]
-    for typed in by_hand.type_in(cluster, node, steps) if steps else ():
+    lines = [line[5:] for line in unwrapped(below_questions.splitlines()) if line[:5].isspace()]
+    if any(line.startswith(("Run this, on ", "Copy it from ")) for line in lines):
+        done = list(by_hand.follow_lines(Reader(cluster, node), lines))
+    else:
+        done = by_hand.type_in(cluster, node, steps) if steps else []
+    for typed in done:
         print(f"{typed.node}$ {typed.command}\n{typed.result}", flush=True)
-    return bool(steps)
+    return bool(done)
 
 
 def _state(cluster: Cluster) -> tuple[str, ...]:

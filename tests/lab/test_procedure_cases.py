@@ -8,7 +8,7 @@ from tests.disks import disks, sbd, show
 from tests.stacks.stack import HOST
 from tests.tiers import by_tier
 
-from .by_hand import type_in
+from .by_hand import follow_lines
 from .faults import CONF
 from .fingerprint import changes
 from .fixtures import lab
@@ -16,6 +16,7 @@ from .lab import Lab
 from .procedures import devices, host, network, pacemaker, packages
 from .procedures.case import PACEMAKER, Case, followed
 from .procedures.printed import printed
+from .procedures.reader import Reader
 from .repairs import SBD_DISK, WAIT
 from .repository import download, offer
 
@@ -56,7 +57,7 @@ def test_with_packages(lab: Lab, case: Case, tmp_path) -> None:
 
 @pytest.mark.exhaustive
 def test_a_node_leaves_after_the_procedure_was_printed(lab: Lab) -> None:
-    """Its commands notice that, and change nothing: not even maintenance-mode."""
+    """Its first check shows that, so the reader changes nothing: not even maintenance-mode."""
     cluster = lab.shared(**PACEMAKER)
     one, two = cluster.nodes
     for node in cluster.nodes:
@@ -65,6 +66,7 @@ def test_a_node_leaves_after_the_procedure_was_printed(lab: Lab) -> None:
     two.sh("systemctl stop pacemaker corosync", check=True, timeout=60)
     one.sh(WAIT, check=True, timeout=40)
     before = one.fingerprint()
-    results = [typed.result for typed in type_in(cluster, one, procedure.commands)]
-    assert [(result.code, result.out) for result in results] == [(1, "a node is missing\n")] * 2
+    (check,) = follow_lines(Reader(cluster, one), procedure.lines)
+    assert check.command.startswith("corosync-quorumtool")
+    assert not check.is_as_expected
     assert changes(before, one.fingerprint()) == []

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from hadoctor.repair.work.remote_shell import fetch, on_each, send
+
+from hadoctor.repair.work.file_copy import fetch, send
 
 from .by_hand import follow
 from .cluster import Cluster
@@ -185,8 +186,9 @@ def test_a_port_that_a_reload_has_not_changed(cluster: Cluster) -> None:
 def test_a_file_with_an_unusual_path_is_copied(cluster: Cluster, path: str) -> None:
     one, two = cluster.nodes
     one.write(path, "secret")
-    peers, back = [two.name], f"{path}.new"
-    one.run("bash", "-ec", on_each(peers, send(peers, path), fetch(peers, path, back)), check=True)
+    back = f"{path}.new"
+    for command in (send(two.name, path), fetch(two.name, path, back)):
+        one.run("bash", "-c", command, check=True)
     for node, copy in ((two, path), (one, back)):
         assert node.run("stat", "-c", "%a %s", copy).out == "600 6\n"
         assert node.sh("test -e hit -o -e /root/hit").code == 1

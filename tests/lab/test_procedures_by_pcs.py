@@ -1,14 +1,12 @@
-"""With pcs, the usual procedures work on nodes that have pcsd but no ssh."""
+"""With pcs, the usual procedures work on nodes that have neither pcsd nor ssh."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from hadoctor.command import Command
+from hadoctor.command import plain_lines
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
 from hadoctor.repair.observe.cluster_context import ClusterContext
@@ -17,13 +15,13 @@ from hadoctor.repair.plan.script import script
 from hadoctor.repair.work.actions import Action, Install, NewKey
 from tests.repair.changes import conf_change
 
+from .by_hand import follow_lines
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .fixtures import lab
-from .inside import Result
 from .lab import Lab
-from .mishaps import STOP_PCSD
 from .polling import until
+from .procedures.reader import Reader, Typed
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
@@ -50,21 +48,17 @@ CLONE = """<clone id="db-clone"><meta_attributes id="db-meta">
 @pytest.fixture(scope="module")
 def cluster(lab: Lab) -> Iterator[Cluster]:
     with lab.cluster(full=True, pacemaker=True) as made:
-        for node in made.nodes:
-            start = "echo hacluster:secret | chpasswd; mkdir -p /var/log/pcsd; systemctl start pcsd"
-            node.sh(start, timeout=90, check=True)
-        made["n1"].sh("pcs host auth n1 n2 -u hacluster -p secret", timeout=90, check=True)
         yield made
 
 
-def typed(cluster: Cluster, site: ClusterContext, *actions: Action) -> list[Result]:
-    commands = [step for step in script(site, *actions).steps if isinstance(step, Command)]
-    return [cluster["n1"].run("bash", "-c", command, timeout=240) for command in commands]
+def typed(cluster: Cluster, site: ClusterContext, *actions: Action) -> list[Typed]:
+    lines = plain_lines(script(site, *actions).steps)
+    return list(follow_lines(Reader(cluster, cluster["n1"]), lines))
 
 
 def followed(cluster: Cluster, site: ClusterContext, *actions: Action) -> None:
     results = typed(cluster, site, *actions)
-    assert not any(result.code for result in results), results
+    assert all(one.is_as_expected for one in results), results
     cluster.wait_sound(60)
 
 
@@ -80,18 +74,13 @@ def test_a_new_file(cluster: Cluster, needs: Requires) -> None:
     assert needs.name in cluster["n2"].read(CONF)
 
 
-def test_nothing_changes_if_a_file_differs_or_pcsd_is_down(cluster: Cluster) -> None:
+def test_nothing_changes_if_a_file_differs(cluster: Cluster) -> None:
     peer, before = cluster["n2"], cluster["n1"].read(CONF)
     actions = new_conf(cluster, Requires.FULL_STOP, "never")
     peer.write(CONF, f"{before}# a colleague's change\n")
-    preparation, change = typed(cluster, SITE, *actions)
+    *_, last = typed(cluster, SITE, *actions)
     peer.write(CONF, before)
-    assert "the file differs" in preparation.out
-    assert change.code
-    peer.sh(STOP_PCSD, timeout=60, check=True)
-    results = typed(cluster, SITE, *actions) + typed(cluster, SITE, *restart_each(SITE, SITE.nodes))
-    peer.sh("systemctl start pcsd", timeout=60, check=True)
-    assert all(result.code for result in results), results
+    assert (last.node, last.command.split()[0], last.is_as_expected) == ("n2", "sha256sum", False)
     assert "true" not in peer.sh("crm_attribute --name maintenance-mode --query").out
     assert cluster["n1"].read(CONF) == before
 
@@ -102,7 +91,18 @@ def test_a_new_key(cluster: Cluster) -> None:
 
     before = keys()
     key = Install(SITE.nodes, KEY, NewKey("n1"), access=KEY_MODE)
-    followed(cluster, SITE, *activate(SITE, dict.fromkeys(SITE.nodes, Requires.RELOAD), key))
+    site = SITE._replace(has_ssh=False, key_file=KEY)
+    actions = activate(site, dict.fromkeys(site.nodes, Requires.RELOAD), key)
+
+    def copy_manually(line: str) -> None:
+        if line.startswith("Copy "):
+            data = cluster["n1"].run("base64", f"{KEY}.new", check=True).out
+            cluster["n2"].sh(f"echo '{data}' | base64 -d | install -m 400 /dev/stdin {KEY}.new")
+
+    reader = Reader(cluster, cluster["n1"], on_line=copy_manually)
+    results = list(follow_lines(reader, plain_lines(script(site, *actions).steps)))
+    assert all(one.is_as_expected for one in results), results
+    cluster.wait_sound(60)
     assert len(keys()) == 1
     assert keys() != before
 
@@ -118,17 +118,14 @@ def test_a_primary_stays_until_its_replica_can_be_promoted(cluster: Cluster) -> 
         return [node.sh("cat /run/role").out.strip() for node in cluster.nodes]
 
     assert until(roles, ["0", "8"].__eq__) == ["0", "8"]
-    site, before = (
-        SITE._replace(needs_running_corosync=True, primaries=1),
-        replica.sh("pidof corosync").out,
+    site = SITE._replace(needs_running_corosync=True)
+    *_, last = typed(cluster, site, *restart_each(site, ("n2",)))
+    assert (last.command.split()[:2], last.is_as_expected) == (["hadoctor", "plan"], False)
+    assert roles() == ["0", "8"]
+    replica.write("/run/current", "")
+    assert (
+        until(lambda: replica.sh("crm_attribute -n master-db -l reboot -Gq").out, "10\n".__eq__)
+        == "10\n"
     )
-    with ThreadPoolExecutor() as pool:
-        restart = pool.submit(followed, cluster, site, *restart_each(site, site.nodes))
-        until(lambda: replica.sh("pidof corosync").out, lambda now: now not in ("", before), 90)
-        until(roles, ["0", "8"].__eq__, 90)
-        time.sleep(10)
-        waiting = roles(), restart.done()
-        replica.write("/run/current", "")
-        restart.result()
-    assert waiting == (["0", "8"], False)
+    followed(cluster, site, *restart_each(site, ("n2",)))
     assert roles()[0] == "8"

@@ -219,7 +219,8 @@ def test_no_step_while_the_cluster_runs() -> None:
     clock = Clock((BOTH[0],), state=state)
     found = planned(NOTHING, clock, RUNS)
     assert found.repairs == ()
-    (command,) = [line for line in found.procedures[0].lines if "chronyc makestep" in line]
+    command = "\n".join(found.procedures[0].lines)
+    assert "$ chronyc makestep" not in command
     stopped = command.index("systemctl stop corosync")
     assert stopped < command.index("chronyc makestep") < command.index("systemctl start corosync")
 

@@ -187,10 +187,11 @@ def test_a_missing_brace_is_shown_as_a_proposal() -> None:
     )
     (procedure,) = procedures(found)
     assert "  +}" in procedure.lines
-    commands = [line for line in procedure.lines if "ssh root@" in line]
     # A guess is never pasted unread.
-    assert [line.startswith("$ ") for line in commands] == [True, False, False]
-    assert "for node in beta; do" in commands[0]
+    assert not [line for line in procedure.lines if line.startswith("$ ")]
+    (guess,) = (step for step in procedure.steps if "sed -i" in step)
+    assert (guess.steps[0].condition, guess.steps[0].node) == ("Only then", "alpha and beta")
+    assert f"  scp -p root@beta:{CONF} {CONF}.new" in procedure.lines
 
 
 @pytest.mark.real

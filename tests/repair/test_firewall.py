@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from types import SimpleNamespace
 from typing import Any
 
@@ -251,10 +252,10 @@ class TestFiles:
 
 
 def narrower(found: Plan) -> str:
-    """The command that accepts only the peers; one line, so that it stops at the first failure."""
+    """The steps that accept only the peers. The old rule is only removed under a condition."""
     (procedure,) = [p for p in found.procedures if "only from the other nodes" in p.title]
-    (command,) = [line for line in procedure.lines if line.startswith("$ ")]
-    return command
+    assert not [line for line in procedure.lines if re.match(r"\$ .*( -D |--remove)", line)]
+    return "\n".join(procedure.lines)
 
 
 def test_narrower_is_a_procedure() -> None:
@@ -264,7 +265,7 @@ def test_narrower_is_a_procedure() -> None:
     command = narrower(plan(Firewall(iptables=open_)))
     let_in = command.index("-s 10.0.0.2 -i eth1 -p udp")
     assert let_in < command.index(
-        "; iptables -t filter -D INPUT -p udp -m udp --dport 5405 -j ACCEPT"
+        "  iptables -t filter -D INPUT -p udp -m udp --dport 5405 -j ACCEPT"
     )
 
 

@@ -73,10 +73,12 @@ def test_the_address_of_another_node() -> None:
     both = json.loads(ADDRESSES)
     both[0]["addr_info"].append({"family": "inet", "local": "10.0.0.2", "prefixlen": 24})
     lines = protocol(addresses=json.dumps(both)).lines
-    assert lines[-1] == (
-        "  (set -e; ssh root@beta 'ip -oneline address show to 10.0.0.2 | grep -F -e 10.0.0.2/';"
-        " ip address del 10.0.0.2/24 dev eth1)"
-    )
+    assert [line.rpartition(", on ")[2] for line in lines[-4:]] == [
+        "beta:",
+        "  ip -oneline address show to 10.0.0.2    # must show: 10.0.0.2/",
+        "alpha:",
+        "  ip address del 10.0.0.2/24 dev eth1",
+    ]
 
 
 def test_a_host_that_is_no_node() -> None:

@@ -5,10 +5,11 @@ from __future__ import annotations
 
 import re
 import subprocess
+from hashlib import sha256
 
 import pytest
 
-from hadoctor.command import Command, plain_lines
+from hadoctor.command import Command, Instruction, commands_in, in_order, plain_lines
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.shell import Shell
@@ -21,11 +22,12 @@ from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.hosts import LiveHost, Observed, assume_alike
 from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
 from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.node_steps import IF_CHECKED
 from hadoctor.repair.plan.planners import corosync_files
 from hadoctor.repair.plan.planners.corosync_files import get_key, replace_weak_key
 from hadoctor.repair.plan.planners.missing_nodes import is_search
-from hadoctor.repair.plan.script import script
-from hadoctor.repair.work.actions import Need, Require, TextEdit
+from hadoctor.repair.plan.script import run_local, script
+from hadoctor.repair.work.actions import CONF, Action, Need, Require, TextEdit
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
@@ -140,11 +142,7 @@ def test_the_search_for_a_missing_node_uses_ssh_only_if_that_works(has_ssh) -> N
         p for p in planned("waiting", has_ssh=has_ssh).procedures if "missing" in p.title
     ]
     steps = "\n".join(procedure.lines)
-    assert ("ssh " in steps, "--all" in steps, "$ cksum " in steps) == (
-        has_ssh,
-        has_ssh,
-        not has_ssh,
-    )
+    assert ("ssh " in steps, "--all" in steps, "  sha256sum " in steps) == (False, has_ssh, True)
 
 
 @pytest.mark.real
@@ -157,25 +155,31 @@ def test_a_node_that_corosync_does_not_know_is_forgotten_by_hand() -> None:
     assert any("crm_node --force --remove 'old one'" in line for line in procedure.lines)
 
 
-@pytest.mark.real
+def rows(site: ClusterContext, *actions: Action) -> list[tuple[Instruction, Command]]:
+    """Returns each command with the step that it belongs to."""
+    steps = (step for text in script(site, *actions).steps for step in in_order(text).steps)
+    return [(step, command) for step in steps for command in step.commands]
+
+
+def row(found: list[tuple[Instruction, Command]], part: str) -> tuple[int, Instruction]:
+    return next((number, step) for number, (step, command) in enumerate(found) if part in command)
+
+
 @pytest.mark.parametrize("shell", Shell)
-def test_a_failed_standby_ends_the_restart(shell) -> None:
+def test_the_stop_depends_on_the_move_of_the_services(shell) -> None:
     site = ClusterContext("n1", ("n2",), all_are_members=True, pacemaker=True, shell=shell)
-    line = script(site, drain_restart(site, "n1")).steps[-1]
-    stand_ins = """PATH=/nonexistent
-    crm_standby() { echo standby; [ "$3" != --update ]; }
-    pcs() { echo standby; false; }
-    crm_resource() { echo continued; exit; }
-    """
-    done = subprocess.run(["/bin/bash", "-c", stand_ins + line], capture_output=True, text=True)
-    assert (done.returncode, done.stdout) == (1, "standby\n")
+    found = rows(site, drain_restart(site, "n1"))
+    (wait, _), (stop, step) = row(found, "crm_resource --wait"), row(found, "systemctl stop")
+    assert row(found, "standby")[0] < wait == stop - 1
+    assert step.condition.lower() == IF_CHECKED
 
 
 @pytest.mark.parametrize("needs", Requires)
 def test_names_are_no_commands(needs: Requires) -> None:
-    for line in printed(SITE, needs):
-        if line.startswith("$ "):
-            assert "$(reboot)" not in line.replace("'$(reboot)'", "")
+    for _, command in rows(SITE, *conf_change(SITE, needs, *TEXTS)):
+        assert "$(reboot)" not in command.replace("'$(reboot)'", "").replace(
+            "'--stop=$(reboot)'", ""
+        )
 
 
 @pytest.mark.real
@@ -200,7 +204,9 @@ def test_who_stops_corosync_starts_the_quorum_device_again() -> None:
     stopped = Observed(SITE._replace(all_are_members=False), (), ())
     down = script(SITE, *converge(stopped, {}, start=SITE.nodes))
     for lines in (printed(SITE, Requires.FULL_STOP), plain_lines(down.steps)):
-        assert "systemctl start corosync corosync-qdevice pacemaker" in "\n".join(lines)
+        assert lines.index("  systemctl start corosync corosync-qdevice") < lines.index(
+            "  systemctl start pacemaker"
+        )
 
 
 def test_words_of_the_shell_that_is_there() -> None:
@@ -212,87 +218,72 @@ def test_words_of_the_shell_that_is_there() -> None:
 PAIR = ClusterContext(
     "n1", ("n2",), all_are_members=True, pacemaker=True, shell=Shell.PCS, quorum=QUORUM
 )
-NAMED = b"nodelist {\n node {\n name: n1\n }\n node {\n name: n2\n }\n}\n"
+CHANGES = [Requires.RELOAD, Requires.DEVICE_RESTART, Requires.ROLLING_RESTART, Requires.FULL_STOP]
 
 
-def for_a_pair(site: ClusterContext, needs: Requires, after: bytes = NAMED + b"# new\n") -> str:
-    return "\n".join(printed(site, needs, texts=(NAMED, after)))
+def changed(site: ClusterContext, needs: Requires) -> list[tuple[Instruction, Command]]:
+    return rows(site, Require(Need.MEMBERS, site.nodes), *conf_change(site, needs, *TEXTS))
 
 
-@pytest.mark.parametrize("needs", [Requires.RELOAD, Requires.ROLLING_RESTART, Requires.FULL_STOP])
-def test_pcs_needs_no_ssh(needs: Requires) -> None:
-    text = for_a_pair(PAIR, needs)
-    assert "root@" not in text
-    assert text.index("pcs status pcsd n1 n2") < text.index("pcs cluster sync")
+@pytest.mark.parametrize("shell", Shell)
+@pytest.mark.parametrize("needs", CHANGES)
+def test_the_steps_name_their_nodes_and_need_no_ssh(needs: Requires, shell: Shell) -> None:
+    for step, command in changed(PAIR._replace(shell=shell), needs):
+        assert step.node in ("n1", "n2", "n1 and n2")
+        assert not re.search("root@|pcs cluster", command)
 
 
-@pytest.mark.parametrize(
-    ("site", "needs", "after"),
-    [
-        (PAIR._replace(shell=Shell.CRM), Requires.FULL_STOP, NAMED),
-        (PAIR._replace(unames=(("n2", "two"),)), Requires.FULL_STOP, NAMED),
-        (PAIR._replace(pacemaker=False), Requires.FULL_STOP, NAMED),
-        (PAIR, Requires.DEVICE_RESTART, NAMED),
-        (PAIR, Requires.RELOAD, NAMED.replace(b"n2", b"n3")),
-    ],
-)
-def test_ssh_does_all_if_pcs_cannot(site: ClusterContext, needs: Requires, after: bytes) -> None:
-    text = for_a_pair(site, needs, after + b"# new\n")
-    assert "pcs cluster" not in text
-    assert "ssh root@n2" in text
-    assert not re.search("root@n1|node in n1", text)
+@pytest.mark.parametrize("needs_standby", [True, False])
+@pytest.mark.parametrize("needs", CHANGES)
+def test_all_checks_come_before_the_first_change(needs: Requires, needs_standby: bool) -> None:
+    found = changed(PAIR._replace(needs_running_corosync=needs_standby), needs)
+    members, same, edit, test, first_change, *_ = found
+    assert members[1] == "corosync-quorumtool -s    # must show: Nodes: 2"
+    assert same[1] == f"sha256sum {CONF}    # must begin with: {sha256(TEXTS[0]).hexdigest()[:16]}"
+    assert edit[1].startswith(f"cp -p {CONF} {CONF}.new && sed -i ")
+    assert edit[1].endswith(f" {CONF}.new")
+    assert test[1].startswith(f"corosync -t -c {CONF}.new ")
+    assert same[0].node == edit[0].node == test[0].node == "n1 and n2"
+    assert first_change[0].condition.lower() == IF_CHECKED
 
 
-def test_a_primary_needs_a_successor_before_each_standby() -> None:
-    text = for_a_pair(
-        PAIR._replace(needs_running_corosync=True, primaries=1), Requires.ROLLING_RESTART
-    )
-    steps = re.findall(r"(node-down|node standby) (n\d)", text)
-    assert steps == [(step, node) for node in PAIR.nodes for step in ("node-down", "node standby")]
-    assert "crm_simulate" not in for_a_pair(
-        PAIR._replace(needs_running_corosync=True), Requires.ROLLING_RESTART
-    )
+def test_the_members_compare_their_files_before_a_reload() -> None:
+    *_, (step, compare), (last, reload) = changed(PAIR._replace(key_file="/k"), Requires.RELOAD)
+    assert (step.node, compare.split()[:3]) == ("n1 and n2", ["sha256sum", CONF, "/k"])
+    assert (last.condition.lower(), reload) == (IF_CHECKED, "corosync-cfgtool -R")
 
 
-@pytest.mark.real
-@pytest.mark.parametrize(
-    ("members", "said"), [(1, "a node is missing"), (2, "timed out waiting for all nodes")]
-)
-def test_a_line_that_stops_says_why(members: int, said: str) -> None:
-    """No node ever comes online, and each sleep counts as 100 seconds."""
-    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *restart_all(PAIR)).steps[-1]
-    stand_ins = (
-        f"corosync-quorumtool() {{ echo Nodes: {members}; }}; sleep() {{ ((SECONDS+=100)); }};"
-        ' pcs() { echo "$@"; }; crm_mon() { :; }; crm_resource() { :; };'
-    )
-    ran = subprocess.run(["bash", "-c", stand_ins + line], capture_output=True, text=True)
-    assert (ran.returncode, ran.stdout.splitlines()[-1]) == (1, said)
+def test_pacemaker_has_stopped_on_all_nodes_before_corosync_does() -> None:
+    found = rows(PAIR, *restart_all(PAIR))
+    for part in ("stop corosync", "start corosync", "start pacemaker"):
+        step = row(found, part)[1]
+        assert step.condition
+        assert part in step.commands[0]
 
 
-@pytest.mark.real
-def test_a_standby_ends_only_after_the_node_has_joined() -> None:
-    """Here a node is pending until the first sleep."""
-    line = script(PAIR, drain_restart(PAIR, "n1")).steps[-1]
-    node = '<node online="true" pending="%s" type="member"/>\\n'
-    stand_ins = (
-        "sleep() { echo sleep; slept=1; }; crm_resource() { echo idle; };"
-        ' pcs() { echo "$2"; }; systemctl() { :; }; crm_attribute() { :; };'
-        f" crm_mon() {{ printf '{node}' false $( ((slept)) && echo false || echo true); }};"
-    )
-    ran = subprocess.run(["bash", "-c", stand_ins + line], capture_output=True, text=True)
-    assert ran.returncode == 0, ran
-    steps = re.findall(r"(?m)^(?:standby|unstandby|idle|sleep)$", ran.stdout)
-    assert steps == ["standby", "idle", "sleep", "unstandby"]
+def test_hadoctor_is_asked_before_each_standby() -> None:
+    found = changed(PAIR._replace(needs_running_corosync=True), Requires.ROLLING_RESTART)
+    text = "\n".join(command for _, command in found)
+    steps = re.findall(r"(plan --stop=|node standby )(n\d)", text)
+    assert steps == [
+        (step, node) for node in PAIR.nodes for step in ("plan --stop=", "node standby ")
+    ]
+    for node in PAIR.nodes:
+        assert row(found, f"node standby {node}")[1].condition.lower() == IF_CHECKED
 
 
 @pytest.mark.parametrize("all_are_members", [True, False])
-def test_crmsh_does_not_end_the_standby_after_a_restart(all_are_members: bool) -> None:
+def test_a_standby_ends_only_after_the_node_has_joined(all_are_members: bool) -> None:
     """During a join, `crm node online` can write back an old status."""
     cluster = PAIR._replace(shell=Shell.CRM, all_are_members=all_are_members)
-    line = script(cluster, drain_restart(cluster, "n1")).steps[-1]
-    assert "crm_standby --node n1 --update on" in line
-    assert "crm_standby --node n1 --delete" in line
-    assert "crm node online" not in line
+    *earlier, (last, end) = rows(cluster, drain_restart(cluster, "n1"))
+    assert "crm_standby --node n1 --update on" in [command for _, command in earlier]
+    assert end == "crm_standby --node n1 --delete"
+    assert "crm_mon" in last.condition
+
+
+def test_a_change_of_this_node_without_a_check_is_safe_to_paste() -> None:
+    assert plain_lines(run_local(PAIR, ("ip", "link")).steps) == ("$ ip link",)
 
 
 def test_maintenance_mode_that_was_on_stays_on() -> None:
@@ -303,7 +294,7 @@ def test_maintenance_mode_that_was_on_stays_on() -> None:
 
 def test_corosync_2_has_no_option_for_a_file() -> None:
     text = "\n".join(printed(SITE, Requires.RELOAD, COROSYNC_TARGETS["2.4"]))
-    assert "env COROSYNC_MAIN_CONFIG_FILE=$f.new corosync -t;" in text
+    assert f"env COROSYNC_MAIN_CONFIG_FILE={CONF}.new corosync -t " in text
     assert "corosync -t -c" not in text
 
 
@@ -313,9 +304,10 @@ def test_proxmox_has_its_own_file() -> None:
     lines = corosync_files._script(
         observed, Wanted(conf, dict.fromkeys(site.nodes, TextEdit(*TEXTS)))
     ).steps
-    (command,) = [line for line in lines if isinstance(line, Command)]
-    assert command.endswith("mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf)")
-    assert "> /etc/corosync" not in command
+    *checks, command = (command for line in lines for command in commands_in(line))
+    assert command.endswith("mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf")
+    assert [check for check in checks if check.startswith(f"corosync -t -c {CONF}.new ")]
+    assert not [check for check in checks if check.startswith("mv ")]
 
 
 def test_no_advice_to_edit_the_local_file_of_proxmox() -> None:

@@ -42,7 +42,10 @@ def test_pacemaker_at_boot() -> None:
     assert only(planned(NOTHING, Services((COROSYNC, pacemaker)))).steps == (enable("pacemaker"),)
     found = planned(NOTHING, Services((COROSYNC, pacemaker._replace(unit_file_state="masked"))))
     assert found.repairs == ()
-    assert found.procedures[0].lines[-1].startswith("  (set -e; systemctl unmask pacemaker;")
+    assert found.procedures[0].lines[-2:] == (
+        "  systemctl unmask pacemaker",
+        "  systemctl enable pacemaker",
+    )
 
 
 def test_settings_of_a_drop_in_become_comments() -> None:

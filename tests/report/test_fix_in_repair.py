@@ -8,6 +8,9 @@ from hadoctor.command import commands_in, in_order, instruction, one_of, sh
 from hadoctor.diagnosis.cures import before_repair
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, selection_of
+from hadoctor.facts.logs.catalogue import message_kinds
+from hadoctor.facts.logs.explanations import explain_kind
+from hadoctor.facts.node.absent_nodes import WaitsForAll
 from hadoctor.finding import by_repair, guided
 from hadoctor.phrase import FIX_COMMAND, repair_step
 from hadoctor.report.diagnosis import render_diagnosis, short_cause
@@ -58,8 +61,31 @@ def test_no_rule_gives_the_command_as_its_fix(rule, tmp_path):
             before, after = reported.finding.fix, before_repair(reported).finding.fix
             if before is None or FIX_COMMAND not in commands_in(before.title):
                 continue
-            # RUN002 sends the user to another node, and RUN300 names the command for a correction.
-            assert rule.code in ("RUN002", "RUN300") or not (
-                after and FIX_COMMAND in commands_in(after.title)
-            )
+            # RUN300 names the command for a correction.
+            assert rule.code == "RUN300" or not (after and FIX_COMMAND in commands_in(after.title))
             assert after or before.is_repair, "a correction is lost"
+
+
+def _during_repair(advice):
+    fix = before_repair(cause("RUN002", guided(advice)).finding).finding.fix
+    return commands_in(fix.title) if fix else []
+
+
+def test_the_wait_for_all_nodes_leaves_the_start_to_the_last_line(tmp_path):
+    (rule,) = (rule for rule in all_rules() if rule.code == "RUN002")
+    reports = (run_example(one, selection_of((rule,)), tmp_path) for one in examples(rule, "Bad"))
+    data = (reported.finding.data for report in reports for reported in report.findings)
+    ways = [item.way_out for item in data if isinstance(item, WaitsForAll)]
+    assert ways
+    for way in ways:
+        assert FIX_COMMAND in commands_in(way)
+        assert _during_repair(way) == []
+
+
+@pytest.mark.parametrize(
+    "name", [name for name, kind in message_kinds().items() if FIX_COMMAND in kind.next_step]
+)
+def test_no_log_message_gives_the_command_as_its_fix(name):
+    advice = explain_kind(name, {}).next_step
+    commands = commands_in(advice)
+    assert _during_repair(advice) == commands[: commands.index(FIX_COMMAND)]

@@ -100,7 +100,9 @@ def edit_local_copies(where: str, old: bytes, edit: bytes | str) -> Steps:
 
 def restart_all(where: str) -> Steps:
     """Restarts in turn would block /etc/pve for over a minute."""
-    yield instruction("Stop corosync. The guests keep running.", node=where)
+    yield instruction(
+        "When the files are right, stop corosync. The guests keep running.", node=where
+    )
     yield sh("systemctl stop corosync")
     yield instruction("", _START_COROSYNC, condition="When it has stopped everywhere", node=where)
 
@@ -111,6 +113,7 @@ def start(where: str) -> Steps:
 
 def install_local_copy(node: PveNode) -> Steps:
     text = (
-        f"{PROXMOX_CONF} still has the mistake. Replace it, which waits until /etc/pve is writable."
+        f"{PROXMOX_CONF} still has the mistake, so replace it. Repeat the command while /etc/pve is"
+        " read-only, which lasts some seconds."
     )
     yield instruction(text, INSTALL_LOCAL_CONF, node=node.name)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.command import Instructions, commands_in, sh
+from hadoctor.command import Command, Instructions, commands_in, sh
 from hadoctor.diagnosis.proxmox import may_only_look_writable
 from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
@@ -22,7 +22,6 @@ _UNCHECKED = (
     "Ceph and other storage that the node provides",
 )
 _MOVE_SECONDS = 1800
-_WAIT_FOR_GUESTS = "while ha-manager status | grep -qw -e {} -e {} -e {}; do sleep 5; done"
 
 
 def cluster_state(nodes: Sequence[PveNode]) -> ClusterState:
@@ -126,10 +125,9 @@ def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
     ]
     maintenance = sh("ha-manager crm-command node-maintenance")
     # All of them refuse guests before any is awaited.
-    stops += (StopCommand(sh("{} enable -- {}", maintenance, name), name) for name in emptied)
-    for name in emptied:
-        wait = sh(_WAIT_FOR_GUESTS, f"{name},.started", f"{name},.migrate", f"{name},.relocate")
-        stops.append(StopCommand(sh("timeout {} sh -c {}", _MOVE_SECONDS, str(wait)), name))
+    starts = [StopCommand(sh("{} enable -- {}", maintenance, name), name) for name in emptied]
+    looks = (sh("{}    # repeat until it shows nothing", _guests_on(name)) for name in emptied)
+    waits = (_wait_for_guests(name) for name in emptied)
     notes: tuple[str, ...] = ()
     if may_use_ha(status):
         pause = ha_pause(listed(plan.nodes))
@@ -143,11 +141,24 @@ def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
     retreat = tuple(StopCommand(command, peer) for command in ends)
     return plan._replace(
         notes=notes,
-        stop_commands=tuple(stops),
-        unattended_stop_commands=tuple(stops),
+        stop_commands=(*starts, *map(StopCommand, looks, emptied), *stops),
+        unattended_stop_commands=(*starts, *map(StopCommand, waits, emptied), *stops),
         retreat_commands=retreat,
         return_commands=(*returns, *retreat),
     )
+
+
+def _guests_on(name: str) -> Command:
+    states = [
+        word for state in ("started", "migrate", "relocate") for word in ("-e", f"{name},.{state}")
+    ]
+    return sh("ha-manager status | grep -w {}", states)
+
+
+def _wait_for_guests(name: str) -> Command:
+    """Returns the wait for a program, which cannot follow a comment. Proxmox VE has no command for it."""
+    loop = sh("while {} -q; do sleep 5; done", _guests_on(name))
+    return sh("timeout {} sh -c {}", _MOVE_SECONDS, str(loop))
 
 
 def _on_each(nodes: Sequence[str], steps: Instructions) -> list[StopCommand]:

@@ -14,12 +14,9 @@ from hadoctor.scheduler.cib_xml import STANDBY
 WAIT_SECONDS = 600
 """The limit of each printed wait."""
 _WAIT_FOR_ACTIONS = sh("crm_resource --wait --timeout={}", f"{WAIT_SECONDS}s")
-_WAIT_FOR_CONTROLLER = sh(
-    "timeout {} sh -c {}",
-    WAIT_SECONDS,
-    'until crmadmin -S "$(crmadmin -D | sed "s/.* //")" | grep -q S_IDLE; do sleep 1; done',
-)
-"""In Pacemaker 2.1.5, `crm_resource --wait` does not wait for a start that is the last action."""
+_NOTHING_STARTS = sh("crm_mon --one-shot | grep -cwE 'Starting|Promoting|Migrating' | grep -x 0")
+"""In Pacemaker 2.1.5, `crm_resource --wait` does not wait for the start of a resource that has no monitor.
+`crm_resource --locate` would already show it on its new node."""
 
 
 def emptying_commands(
@@ -35,7 +32,7 @@ def emptying_commands(
     for name in nodes:
         yield sh("crm_standby --node {} --lifetime reboot --update on", name)
     yield _WAIT_FOR_ACTIONS
-    yield _WAIT_FOR_CONTROLLER
+    yield _NOTHING_STARTS
     yield from _arrival_checks(plan, cluster)
     yield from request_commands(plan, cluster)
 
@@ -62,7 +59,6 @@ def retreat_commands(
         yield sh("crm_attribute --node {} --name {} --lifetime reboot --delete", name, STANDBY)
         yield shell.online(name)
     yield _WAIT_FOR_ACTIONS
-    yield _WAIT_FOR_CONTROLLER
     moved = (change for change in plan.changes if change.action in ("move", "promote"))
     members = {node.name for node in cluster.state.nodes if node.type == "member"}
     targets = sorted(members.intersection(name for change in moved for name in change.nodes))

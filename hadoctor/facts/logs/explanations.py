@@ -17,7 +17,7 @@ from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.remedies import SYSTEM_ERRORS, system_error_in
 from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
-from hadoctor.phrase import listed
+from hadoctor.phrase import FIX_COMMAND, listed, repair_step
 
 _PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
 _OPTIONAL = re.compile(r"<<(.*?)>>")
@@ -121,14 +121,27 @@ def fill_steps(template: str, values: Mapping[str, str]) -> Instructions:
     """Returns the steps of a text of the catalogue, in which commands stand between backticks. The values
     are filled in after the text is divided, so that no value can become a command."""
     parts: list[str] = []
-    for number, part in enumerate(template.split("`")):
-        if number % 2:
+    pieces = template.split("`")
+    for number, part in enumerate(pieces):
+        if number % 2 and part == FIX_COMMAND:
+            parts[-1:] = _with_repair_step(pieces[number - 1], values)
+        elif number % 2:
             words = [values.get(name) or name.upper() for name, _ in _PLACEHOLDER.findall(part)]
             form = _PLACEHOLDER.sub("{}", part)
             parts.append(sh(form, *words))
         else:
-            parts.append(str(_fill_template(part.strip(" ;,:"), values, {}, quote=True)))
+            parts.append(_fill_words(part, values))
     return in_order(*parts)
+
+
+def _with_repair_step(words: str, values: Mapping[str, str]) -> list[str]:
+    """Returns the words before `FIX_COMMAND` as two steps: a correction, and the clause of that command."""
+    *correction, clause = re.split(r"(?<=[.;]) ", words)
+    return [_fill_words(" ".join(correction), values), repair_step(_fill_words(clause, values))]
+
+
+def _fill_words(words: str, values: Mapping[str, str]) -> str:
+    return str(_fill_template(words.strip(" ;,:"), values, {}, quote=True))
 
 
 def _fill_template(

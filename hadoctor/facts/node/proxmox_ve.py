@@ -7,7 +7,7 @@ import re
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.command import as_word, sh
+from hadoctor.command import sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.files import ClusterFiles
@@ -26,10 +26,7 @@ MEMBERS = "/etc/pve/.members"
 """The file in which pmxcfs says whom it sees."""
 NEW_CONF = f"{PROXMOX_CONF}.new"
 """Where a new file is prepared, because pmxcfs would pass on one that is half written."""
-_COPY_WHEN_WRITABLE = sh("until cp {} {} 2>/dev/null; do sleep 1; done", LOCAL_CONF, NEW_CONF)
-INSTALL_LOCAL_CONF = sh(
-    "timeout -v 60 sh -c {} && mv {} {}", as_word(_COPY_WHEN_WRITABLE), NEW_CONF, PROXMOX_CONF
-)
+INSTALL_LOCAL_CONF = sh("cp {0} {1} && mv {1} {2}", LOCAL_CONF, NEW_CONF, PROXMOX_CONF)
 """Makes this node's copy that of the cluster. /etc/pve stays read-only for seconds after corosync starts."""
 RELOAD_LOCAL_CONF = sh("{} && sleep 2 && corosync-cfgtool -R", INSTALL_LOCAL_CONF)
 """The same for a running corosync. pmxcfs does not reload it, as this node's copy does not change."""

@@ -43,9 +43,10 @@ class Shell(Enum):
         """Opens the configuration as XML in an editor, and applies all changes at once."""
         return self._command(
             crm="crm configure edit xml",
-            pcs="EDITOR=${EDITOR:-vi} pcs cluster edit --config",
-            tools="f=$(mktemp) && cibadmin --query --scope configuration > $f && ${EDITOR:-vi} $f"
-            " && cibadmin --replace --scope configuration --xml-file $f; rm $f",
+            pcs="env EDITOR=vi pcs cluster edit --config",
+            tools="cibadmin --query --scope configuration | install -m 600 /dev/stdin /root/edit.xml"
+            " && vi /root/edit.xml"
+            " && cibadmin --replace --scope configuration --xml-file /root/edit.xml && rm /root/edit.xml",
         )
 
     def set_property(self, name: str, value: str) -> Command:

@@ -45,7 +45,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     when=When.NOW,
     may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
     advice=in_order(
-        "check the cable and the switch port; for details", sh("cat /proc/net/bonding/*")
+        "check the cable and the switch port; for details", sh("grep -r . /proc/net/bonding")
     ),
 )
 def bond_degraded(carriers: Carriers) -> Findings:

@@ -56,7 +56,10 @@ from ._status_only import cluster_obstacle, find_idle
     # finding.
     shows=Condition.RESOURCE_FAULTY,
     advice=in_order(
-        "on any node", sh("cibadmin --query > cib.xml"), "then", sh("hadoctor diagnose cib.xml")
+        "on any node",
+        sh("cibadmin --query | tee cib.xml > /dev/null"),
+        "then",
+        sh("hadoctor diagnose cib.xml"),
     ),
 )
 def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:

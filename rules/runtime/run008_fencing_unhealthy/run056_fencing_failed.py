@@ -110,7 +110,7 @@ def fencing_failed(
             severity=Severity.ERROR if lost else None,
             fix=guided(
                 in_order(
-                    "correct its fence device, then fence it",
+                    "correct its fence device, and only then fence it",
                     sh("stonith_admin --reboot={}", target),
                 )
                 if lost
@@ -174,7 +174,7 @@ def _with_missing_device(finding: Finding, target: str, *, lost: bool) -> Findin
         fix=guided(
             f"give {target} a fence device that is enabled, can run on the other nodes, and lists"
             " it in pcmk_host_list or pcmk_host_map",
-            prefixed("then: ", then),
+            prefixed("only then: " if lost else "then: ", then),
         ),
     )
 

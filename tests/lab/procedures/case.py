@@ -6,13 +6,14 @@ import json
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ..by_hand import type_in
+from ..by_hand import follow_lines, type_in
 from ..cluster import Cluster
 from ..faults import CONF, KEY
 from ..fingerprint import changes
 from ..node import Node
 from ..polling import until
 from .printed import Printed, printed
+from .reader import Reader
 
 COROSYNC = {"full": True, "ssh": True, "chrony": True, "links": 2}
 PACEMAKER = {**COROSYNC, "pacemaker": True}
@@ -22,7 +23,7 @@ EDITOR = "/usr/local/bin/vi"
 
 
 class Case(NamedTuple):
-    """Everything runs on n1. All commands with `$` are typed. Lines are named by a part of their text."""
+    """The procedure is printed on n1, and a `Reader` follows it. Lines are named by a part of their text."""
 
     source: str
     """The function below hadoctor/repair that writes the procedure."""
@@ -90,18 +91,16 @@ def _type(cluster: Cluster, procedure: Printed, case: Case) -> None:
     one = cluster.nodes[0]
     for part in (*case.chosen, *case.told, *case.fill):
         assert any(part in line for line in procedure.lines), part
-    for line in procedure.lines:
-        chosen = line.startswith("  ") and any(part in line for part in case.chosen)
-        if chosen or line.startswith("$ "):
-            command = line[2:]
-            for placeholder, value in case.fill.items() if chosen else ():
-                command = command.replace(placeholder, value)
-            for typed in type_in(cluster, one, [command]):
-                print(typed)
-                assert typed.result.code == 0 or any(part in line for part in case.fails), typed
+
+    def do_as_told(line: str) -> None:
         for part, script in case.told.items():
             if part in line:
                 one.run("bash", "-c", script, check=True, timeout=90)
+
+    reader = Reader(cluster, one, case.chosen, case.fill, do_as_told)
+    for typed in follow_lines(reader, procedure.lines):
+        print(typed)
+        assert typed.is_as_expected or any(part in typed.command for part in case.fails), typed
 
 
 def _codes(node: Node) -> set[str]:

@@ -142,7 +142,7 @@ CASES = (
         "use the same key and crypto settings as n2",
         f"corosync-keygen; {RESTART}",
         told={"If they differ": f"scp root@n2:{KEY} {KEY}; {RESTART}"},
-        fails=("cmp",),
+        fails=("sha256sum",),
     ),
     Case(
         "plan.planners.corosync_files._corrections",
@@ -185,7 +185,7 @@ CASES = (
         "plan.planners.corosync_files.reload_conf",
         f"decide which is right: {CONF} or the running configuration",
         f"sed -i 's/cluster_name: lab/cluster_name: new/' {CONF}",
-        ("; do scp ",),
+        ("corosync.conf root@n2:",),
         check="ssh root@n2 corosync-cmapctl totem.cluster_name | grep new",
         peers=("processes", f"file {CONF}"),
     ),

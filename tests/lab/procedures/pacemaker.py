@@ -61,7 +61,7 @@ CASES = (
         f"rm -f {_REMOTE_KEY}; ssh root@n2 rm -f {_REMOTE_KEY}; crm -F configure primitive far"
         " ocf:pacemaker:remote params server=10.10.0.9 meta target-role=Stopped",
         told={"remote nodes": "crm -F configure delete far; crm_node --force --remove far"},
-        fails=("break",),
+        fails=("scp -p root@n2",),
         check=f"ssh root@n2 runuser -u hacluster cat {_REMOTE_KEY} | cmp - {_REMOTE_KEY}",
         clear="stonith_admin --cleanup --history far",
         peers=("file /etc/pacemaker",),

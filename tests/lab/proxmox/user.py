@@ -6,6 +6,8 @@ import re
 import time
 from collections.abc import Callable, Iterator
 
+from hadoctor.facts.node.proxmox_ve import INSTALL_LOCAL_CONF
+
 from ..cluster import Cluster
 from ..faults import CONF
 from ..node import Node
@@ -91,7 +93,11 @@ def _holds(cluster: Cluster, condition: str, true: str) -> bool:
 def type_in(cluster: Cluster, node: Node, command: str) -> None:
     """Types a command, and accepts the fingerprint that scp asks about."""
     typed = command.replace("scp ", "scp -o StrictHostKeyChecking=accept-new ")
-    assert run_line(node, typed).code == 0
+    if command.startswith(INSTALL_LOCAL_CONF):
+        # Its step says to repeat it while /etc/pve is read-only.
+        assert until(lambda: run_line(node, typed).code == 0, bool, 60)
+    else:
+        assert run_line(node, typed).code == 0
     if command.endswith(f".new {judge.SHARED}"):
         # The stand-in needs up to a second for what the real pmxcfs does at once.
         members, text = judge.members(node), node.read(judge.SHARED)

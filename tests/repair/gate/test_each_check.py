@@ -1,6 +1,7 @@
 """A row for each check that needs no scheduler, and that no other table decides."""
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.command import sh
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.diagnosis.stop import ResourceChange
 from hadoctor.diagnosis.stop.takeover import TakeoverJudge
@@ -21,6 +22,7 @@ from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER, Need, Reload
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Run
+from hadoctor.report.repairs import plan_object
 from hadoctor.scheduler.objection import Objection
 from hadoctor.scheduler.objection import Risk as StopRisk
 from tests.repair.changes import edit, repair, restart, rollout, start, tasks
@@ -242,19 +244,21 @@ def test_a_rollout_that_only_lacks_a_fact_is_a_guess():
     assert job.is_guess
 
 
-@table("cluster, is_warned", {
+@table("cluster, is_refused", {
     "two primaries would meet": (two_primaries(), True),
     "there is one": (Cluster("1|2").running(DATABASE), False),
 })  # fmt: skip
-def test_printed_steps_get_the_warning_of_the_gate(cluster, is_warned):
+def test_steps_that_the_gate_refuses_are_not_printed(cluster, is_refused):
     steps = Procedure(
-        "open the port", (CuredSymptom("FW001", ""),), "by hand", ("$ ufw allow 5405",)
+        "open the port", (CuredSymptom("FW001", ""),), "by hand", (sh("ufw allow 5405"),)
     )
     gate = cluster.gate
     plan = repair_plan((), (), {"n1": Plan((), (steps,))}, {}, gate, gate.rollout)
     (printed,) = plan.by_node["n1"].procedures
-    assert ("promoted on both sides" in printed.why) is is_warned
-    assert any(line.startswith("Do not follow") for line in printed.lines) is is_warned
+    assert ("promoted on both sides" in printed.why) is is_refused
+    (in_json,) = plan_object(plan.by_node["n1"])["protocols"]
+    assert any("ufw" in line for line in in_json["lines"]) is not is_refused
+    assert printed.steps == (printed.way_forward if is_refused else steps.steps)
 
 
 def test_a_job_is_as_disruptive_as_its_prediction():

@@ -254,14 +254,17 @@ def test_only_a_person_restarts_the_last_node(cluster, more):
     assert "would be down until n2 is back" in job.intent
 
 
-def test_the_steps_of_a_refused_restart_end_with_it():
+def test_the_steps_of_a_restart_with_sbd_end_with_it():
     (refused,) = planned(with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT)).procedures
+    assert "  systemctl stop pacemaker corosync" in refused.lines
+    assert refused.lines[-1] == "  systemctl start pacemaker"
+
+
+def test_a_restart_that_the_gate_refuses_has_no_steps():
     plans = {"n1": planned(with_file(waiting(), OTHER_TRANSPORT))}
     objection = Prediction(objections=("no",))
     plan = repair_plan((), (), plans, {}, waiting().gate, lambda _: objection)
-    for procedure in (refused, *plan.by_node["n1"].procedures):
-        assert "  systemctl stop corosync" in procedure.lines
-        assert procedure.lines[-1] == "  systemctl start pacemaker"
+    assert [(one.why, one.lines) for one in plan.by_node["n1"].procedures] == [("no", ())]
 
 
 def test_the_last_node_may_restart_if_its_services_are_down_anyway():

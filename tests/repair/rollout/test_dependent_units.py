@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hadoctor.collect.probe.world import CommandResult
@@ -169,8 +171,9 @@ def test_a_unit_that_the_run_could_not_see_is_a_loss():
     assert f"{NOTIFYD} is not running on n1" in [loss.text for loss in baseline.losses(Approval())]
 
 
-def test_a_printed_procedure_notes_and_starts_them():
+def test_a_printed_procedure_starts_them_again():
     restarts = maintenance(restart("1"), restart("2"))
-    line = script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).steps[-1]
-    assert line.index(NOTIFYD) < line.index("systemctl stop") < line.index("xargs")
-    assert "xargs" not in script(SITE, restarts).steps[-1]
+    text = "\n".join(script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).steps)
+    order = re.findall(f"systemctl (stop|start pacemaker|start {NOTIFYD})", text)
+    assert order == ["stop", "start pacemaker", f"start {NOTIFYD}"] * 2
+    assert NOTIFYD not in "\n".join(script(SITE, restarts).steps)

@@ -47,7 +47,7 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
                 "Which of them is right?",
                 sh("ip -brief address"),
                 sh("grep -e ring._addr -e name: {}", CONF),
-                sh("getent hosts $(uname -n)"),
+                sh("hostname --ip-address"),
                 stopping_corosync(
                     f"If the host is right, correct {cluster.conf_hint}, then restart corosync."
                 ),
