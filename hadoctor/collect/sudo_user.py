@@ -10,8 +10,8 @@ from typing import Any
 
 from hadoctor.command import Command, sh
 
-_QUOTED = re.compile(r"'[^']*'|\"[^\"$`]*\"|\\.| 2>&1| 2?> ?/dev/null")
-"""What means the same in every user's shell."""
+_QUOTED = re.compile(r"'[^']*'|\"[^\"$`]*\"|\\.| 2>&1| 2?> ?/dev/null|\$\{EDITOR:-vi\}")
+"""What the user's own shell may interpret."""
 _SEPARATOR = re.compile(r" && | \|\| | \| |; ")
 _WRITTEN_TEXT = re.compile(r"(?:echo|printf|sed) [^<>]* (>>?) [^<> ]+")
 _SHELL_SYNTAX = re.compile(r"[&;|<>$`*(]|^(?:\w+=|cd |! )")
@@ -52,7 +52,10 @@ def _with_sudo(code: str, unquoted: str) -> str | None:
     written = _WRITTEN_TEXT.fullmatch(unquoted)
     if written and not _SHELL_SYNTAX.search(unquoted.replace(">", "")):
         tee = "tee -a" if written[1] == ">>" else "tee"
-        return f"{code[: written.start(1)]}| sudo {tee}{code[written.end(1) :]} > /dev/null"
+        sudo = "sudo " if code.startswith("sed ") else ""
+        return f"{sudo}{code[: written.start(1)]}| sudo {tee}{code[written.end(1) :]} > /dev/null"
+    if re.match(r"\w+=\S* \w", unquoted):
+        return _with_sudo(f"env {code}", f"env {unquoted}")
     return None if _SHELL_SYNTAX.search(unquoted) else f"sudo {code}"
 
 

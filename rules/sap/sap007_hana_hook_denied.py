@@ -84,7 +84,7 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
                 fix=guided(
                     "on both sites",
                     sh(
-                        "echo {} | env EDITOR='tee -a' visudo -f /etc/sudoers.d/SAPHanaSR",
+                        "echo {} | EDITOR='tee -a' visudo -f /etc/sudoers.d/SAPHanaSR",
                         SUDOERS_ENTRY.format(sid, sid),
                     ),
                 ),

@@ -32,10 +32,7 @@ NOT_PRINTED = (
 def is_safe(value):
     """A constant, or a command."""
     text = ast.unparse(value)
-    return (
-        re.fullmatch(r"[A-Z_]+|cluster\.start|(?:sh|on_each|remote|joined|mentioned)\(.*", text)
-        is not None
-    )
+    return re.fullmatch(r"[A-Z_]+|cluster\.start|(?:sh|joined|mentioned)\(.*", text) is not None
 
 
 def form_of(node):

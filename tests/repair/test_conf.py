@@ -111,9 +111,10 @@ def test_encryption_begins_with_a_key() -> None:
         conf=plain,
     )
     (procedure,) = procedures(found)
-    commands = [line for line in procedure.lines if line.startswith("$ ")]
-    assert "corosync-keygen" in commands[0]
-    assert "corosync-keygen" not in "".join(commands[1:])
+    text = "\n".join(procedure.lines)
+    assert text.count("corosync-keygen") == 1
+    assert text.index("corosync-keygen") < text.index("authkey.new /") < text.index("corosync -t")
+    assert text.index("corosync -t") < text.index("systemctl stop")
 
 
 @pytest.mark.real
@@ -224,7 +225,8 @@ def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
     )
     (procedure,) = procedures(found)
     assert f"If corosync is not running on any node, correct {CONF} here:" in procedure.lines
-    assert "scp $f root@$node:$f" in procedure.lines[-1]
+    assert f"  scp -p {CONF} root@beta:{CONF}" in procedure.lines
+    assert procedure.lines[-1] == "  systemctl start corosync"
 
 
 @pytest.mark.real
@@ -233,7 +235,7 @@ def test_what_cannot_be_mended_comes_from_another_node() -> None:
     assert repairs(made) == []
     (procedure,) = procedures(made)
     assert {cure.code for cure in procedure.cures} == {"COR024"}
-    assert "for node in n2 n3; do" in procedure.lines[2]
+    assert procedure.lines[2] == f"  scp -p root@n2:{CONF} {CONF}.new"
 
 
 @pytest.mark.real
@@ -243,7 +245,8 @@ def test_timers_are_read_again() -> None:
     (procedure,) = procedures(made)
     (rollout,) = procedure.rollouts
     assert (rollout.actions[-1], rollout.disruption) == (Reload("n1"), Disruption.RELOAD)
-    assert any("sha256sum -c; done; corosync-cfgtool -R" in line for line in procedure.lines)
+    assert procedure.lines[-3].startswith(f"  sha256sum {CONF} /etc/corosync/authkey ")
+    assert procedure.lines[-1] == "  corosync-cfgtool -R"
 
 
 @pytest.mark.real
@@ -305,7 +308,7 @@ def test_a_reload_is_not_advised_for_a_new_address_as_corosync_rejects_it() -> N
     made = planned(conf=lambda text: text.replace("10.0.1.3", "10.0.1.33"), commands=SOUND)
     assert [one for one in repairs(made) if any(isinstance(s, Run) for s in one.steps)] == []
     text = "\n".join(line for one in procedures(made) for line in one.lines)
-    assert "root@n3 systemctl stop pacemaker corosync" in text
+    assert "on n3:\n  systemctl stop pacemaker corosync" in text
     assert "corosync-cfgtool -R" not in text
 
 

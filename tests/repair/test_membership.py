@@ -7,6 +7,7 @@ import re
 import pytest
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.command import commands_in
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.routing import Route, Routes
@@ -19,7 +20,7 @@ from tests.diagnosis.recorded import alone
 from .planned import planned
 
 PATH = "/etc/corosync/corosync.conf"
-COMPARE = f"$ ssh -o ConnectTimeout=5 root@beta cat {PATH} | diff {PATH} -"
+COMPARE = f"  sha256sum {PATH}    # must show the same on each node"
 GONE = RunningMap(
     {
         "nodelist.local_node_pos": "0",
@@ -86,8 +87,10 @@ def test_packets_that_arrive_need_no_test_of_the_network() -> None:
     found = planned(world(), GONE, log, conf=CONF)
     (procedure,) = [one for one in found.procedures if COMPARE in one.lines]
     assert [cure.code for cure in procedure.cures] == ["RUN010"]
-    (command,) = (line for line in procedure.lines if line.startswith("$ "))
-    assert "diff /etc/corosync/corosync.conf" in command
+    assert [command for step in procedure.steps for command in commands_in(step)] == [
+        COMPARE.strip()
+    ]
+    assert procedure.steps[0].steps[0].node == "alpha and beta"
 
 
 @pytest.mark.parametrize(

@@ -88,7 +88,7 @@ def test_headers_are_made_by_a_human() -> None:
     assert found.repairs == ()
     (protocol,) = found.procedures
     both = "sbd -d /dev/a -1 20 -4 40 create; sbd -d /dev/b -1 20 -4 40 create"
-    assert any(both in one for one in protocol.lines)
+    assert any(both in one for one in protocol.steps)
     lost = SbdDisk("/dev/b", "it has no header of sbd for blocks of its size", blank=True)
     found = planned(NOTHING, SbdDisks((DISK, lost)))
     (protocol,) = found.procedures

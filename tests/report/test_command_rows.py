@@ -62,6 +62,7 @@ def test_the_commands_of_a_procedure_have_sudo(step, typed, with_sudo):
         "echo 'a && b' && printenv WHO",
         "echo 'it'\"'\"'s; fine' && printenv WHO",
         "A=1 printenv WHO",
+        "A=1; printenv WHO A; true",
     ],
 )
 def test_with_sudo_a_shell_does_what_it_does_for_root(command, with_sudo):
@@ -70,6 +71,17 @@ def test_with_sudo_a_shell_does_what_it_does_for_root(command, with_sudo):
 
     as_user = f'export WHO=admin; sudo() {{ WHO=root command "$@"; }}; {as_typed(command)}'
     assert output(as_user) == output(f"export WHO=root; {command}")
+
+
+@table("command, typed", {
+    "a pipe": ("a 2>&1 | b 'c | d'; e", "sudo a 2>&1 | sudo b 'c | d'; sudo e"),
+    "a new file": ("a && echo b > /c", "sudo a && echo b | sudo tee /c > /dev/null"),
+    "a longer file": ("echo b >> /c", "echo b | sudo tee -a /c > /dev/null"),
+    "an edited copy": ("sed -e 1d /a > /b", "sudo sed -e 1d /a | sudo tee /b > /dev/null"),
+    "a variable": ("A=1 b", "sudo env A=1 b"),
+})  # fmt: skip
+def test_each_program_gets_sudo_instead_of_a_shell(command, typed, with_sudo):
+    assert as_typed(command) == typed
 
 
 def test_the_command_of_an_error_message_has_a_row(with_sudo, capsys):

@@ -43,10 +43,11 @@ class Shell(Enum):
         """Opens the configuration as XML in an editor, and applies all changes at once."""
         return self._command(
             crm="crm configure edit xml",
-            pcs="env EDITOR=vi pcs cluster edit --config",
-            tools="cibadmin --query --scope configuration | install -m 600 /dev/stdin /root/edit.xml"
-            " && vi /root/edit.xml"
-            " && cibadmin --replace --scope configuration --xml-file /root/edit.xml && rm /root/edit.xml",
+            pcs="EDITOR=${EDITOR:-vi} pcs cluster edit --config",
+            tools="cibadmin --query --scope configuration | install -m 600 /dev/stdin ~/cib-edit.xml"
+            " && ${EDITOR:-vi} ~/cib-edit.xml"
+            " && cibadmin --replace --scope configuration --xml-file ~/cib-edit.xml"
+            " && rm ~/cib-edit.xml",
         )
 
     def set_property(self, name: str, value: str) -> Command:

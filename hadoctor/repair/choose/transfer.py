@@ -170,7 +170,7 @@ def transfer_commands(transfer: Transfer) -> tuple[Command, ...]:
         [sh("{}    # must show no error", check_command(order.check, new))] if order.check else []
     )
     install = (
-        sh("chown root: -- {}", new),
+        sh("chown -- {} {}", "root:", new),
         # A corosync.conf keeps the mode of the original, as it may contain the key.
         *([sh("chmod {} -- {}", mode, new)] if transfer.is_key else []),
         sh("cp -p -- {} {}", path, f"{path}.old") if order.before else sh("test ! -e {}", path),

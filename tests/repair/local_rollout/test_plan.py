@@ -264,7 +264,9 @@ def test_a_restart_that_the_gate_refuses_has_no_steps():
     plans = {"n1": planned(with_file(waiting(), OTHER_TRANSPORT))}
     objection = Prediction(objections=("no",))
     plan = repair_plan((), (), plans, {}, waiting().gate, lambda _: objection)
-    assert [(one.why, one.lines) for one in plan.by_node["n1"].procedures] == [("no", ())]
+    (refused,) = plan.by_node["n1"].procedures
+    assert refused.steps == refused.way_forward
+    assert not any("systemctl" in line for line in refused.lines)
 
 
 def test_the_last_node_may_restart_if_its_services_are_down_anyway():

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
-from hadoctor.command import instruction, sh
+from hadoctor.command import instruction, is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.processes import Stack
@@ -239,5 +239,6 @@ def in_stored_cib(cluster: ClusterContext, *changes: SetProperty) -> Iterator[Ac
     )
     for name, value in changes:
         change = ("--update", value) if value else ("--delete",)
-        yield Execute(cluster.nodes, (*_EDIT_STORED_CIB, "--name", name, *change))
+        option = ("--name", name) if is_plain(name) else (f"--name={name}",)
+        yield Execute(cluster.nodes, (*_EDIT_STORED_CIB, *option, *change))
     yield Start(cluster.nodes, cluster.units)
