@@ -95,7 +95,16 @@ def test_scp_gets_no_unusual_path(copy):
 @pytest.mark.parametrize("shell", Shell)
 def test_crm_gets_no_unusual_name(shell):
     tool = ["crm_standby", "--node", ODD]
-    transient = [[*tool, "--lifetime", "reboot", "--delete"]] if shell is Shell.CRM else []
-    assert started(shell.standby(ODD)) == [[*tool, "--update", "on"], *transient]
+    transient = [
+        "crm_attribute",
+        "--node",
+        ODD,
+        "--name",
+        "standby",
+        "--lifetime",
+        "reboot",
+        "--delete",
+    ]
+    assert started(shell.standby(ODD)) == [[*tool, "--update", "on"], transient]
     xpath = """//constraints/*[@id=concat("a", '"', "b")]"""
     assert started(shell.delete_constraint('a"b')) == [["cibadmin", "--delete", "--xpath", xpath]]

@@ -53,8 +53,9 @@ def said(node, *words):
 
 
 def follow(node, out):
-    lines = re.findall(r"\$ (scp -p .*)\n *\$ (.*)", out)[0]
-    assert node.sh("\n".join(lines)).out == "installed\n"
+    (steps, *_) = re.findall(r"(?ms)^ +scp -p .*?mv -fv .*?$", out)
+    for command in (line for line in steps.splitlines() if line.startswith(" " * 7)):
+        node.sh(command, check=True)
 
 
 def test_a_node_without_files_joins_again_and_the_key_travels_sealed(cluster):

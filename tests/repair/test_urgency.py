@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.command import sh
+from hadoctor.command import commands_in, sh
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair.gate.jobs import RepairPlan
@@ -14,8 +14,9 @@ from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.urgency import sort_by_urgency
 from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.work.actions import Rollout, Start
 from hadoctor.repair.work.procedure import Procedure, Urgency
-from hadoctor.repair.work.step import Repair
+from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.source import Source
 from hadoctor.thing import Thing
 from tests.diagnosis.recorded import with_causes
@@ -45,6 +46,20 @@ def text(plan: Plan) -> str:
     )
     left = remainder_of(outcome, diagnosis, Scope.NODE, has_selection=False, with_all_steps=True)
     return str(([work.procedure.lines for work in left.to_follow], left.later_codes))
+
+
+@pytest.mark.parametrize(
+    ("nodes", "ssh_failed", "is_offered"),
+    [(("n1", "n2"), False, True), (("n1", "n2"), True, False), (("n1",), False, False)],
+)
+def test_steps_that_ssh_would_spare_begin_with_that_command(nodes, ssh_failed, is_offered) -> None:
+    rollout = Rollout(("n1", "n2"), (Start(nodes, ("corosync",)),), Disruption.RESTART)
+    plan = Plan((), (procedure(reported(DOWN))._replace(rollouts=(rollout,)),))
+    outcome = RepairOutcome(last_plan=RepairPlan(by_node={"n1": plan}), ssh_failed=ssh_failed)
+    diagnosis = FakeCluster().diagnosis(Scope.NODE)
+    (work,) = remainder_of(outcome, diagnosis, Scope.NODE, has_selection=True).to_follow
+    first = f"hadoctor diagnose --fix-cluster --select {DOWN}" if is_offered else "true"
+    assert commands_in(work.procedure.steps[0]) == [first]
 
 
 def test_procedures_have_the_order_of_the_causes() -> None:

@@ -228,8 +228,9 @@ class NodeSteps:
                     self.run(self._tool_node, shell.set_property("maintenance-mode", "false"))
             case OnStandby(node, inner):
                 name = self._cluster.uname(node) or "NODE"
-                question = stop_question([name], ())
-                self.check(self._tool_node, sh("{}    # must allow the stop", question))
+                question = stop_question([name], ["--all"] if self._cluster.has_ssh else [])
+                demand = sh("{}    # must not refuse; check yourself what it cannot tell", question)
+                self.check(self._tool_node, demand)
                 self.run(self._tool_node, *shell.standby_commands(name))
                 self._when_idle(inner)
                 self.run(self._tool_node, shell.online(name))

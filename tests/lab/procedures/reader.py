@@ -18,6 +18,8 @@ _HAS_CONDITION = ("If ", "Only ")
 _PLACE = re.compile(r"    # on (every node|another node)\b")
 _SOURCES = re.compile(r"from (.+), only if corosync is running there")
 _PATIENCE = 90
+_CANNOT_TELL = 3
+"""The exit code of `plan --stop` that leaves the decision to the reader."""
 
 
 class Typed(NamedTuple):
@@ -114,6 +116,8 @@ def _is_as_expected(command: str, result: Result, *, is_same: bool) -> bool:
         return not shown
     if demand == "show the same on each node":
         return is_same and result.code == 0
+    if demand.startswith("not refuse"):
+        return result.code in (0, _CANNOT_TELL)
     if demand == "begin with":
         return shown.startswith(text)
     return f" {text} " in f" {shown} " if text else result.code == 0
