@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from itertools import takewhile
 from typing import NamedTuple
 
 from hadoctor.command import in_order, instruction, sh, without_ssh_steps
@@ -210,7 +211,10 @@ def _with_own_repair(work: ManualWork) -> ManualWork:
     offer = instruction(
         "With SSH, hadoctor can take the steps below for you", command, needs_ssh=True
     )
-    return work._replace(procedure=procedure._replace(steps=(offer, *procedure.steps)))
+    # Below the command, a quoted line would look like another one.
+    quoted = tuple(takewhile(lambda step: step.startswith(" "), procedure.steps[:-1]))
+    steps = (*quoted, offer, *procedure.steps[len(quoted) :])
+    return work._replace(procedure=procedure._replace(steps=steps))
 
 
 def _without_ssh(work: ManualWork) -> ManualWork:

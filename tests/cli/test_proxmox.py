@@ -113,6 +113,12 @@ def test_the_answer_for_a_stop(nodes, name, changes, answer, cli, tmp_path):
     assert bool(stop["commands"]["stop"]) is (answer in ("yes", "moves"))
 
 
+def test_a_person_waits_for_the_guests_without_a_loop(cli):
+    out = cli(f"plan --stop n1 --against {WITH_HA}").out
+    assert_in_order(out, ["maintenance enable n1", "ha-manager status | grep", "stop pve-ha-lrm"])
+    assert "sh -c" not in out
+
+
 def test_the_guests_move_and_ha_is_paused_before_corosync_stops(cli):
     parts = ["2 of 3 votes", "vm:101", "watchdog", "maintenance enable n1", "stop pve-ha-lrm"]
     parts += [

@@ -30,6 +30,7 @@ _ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
 _PROGRAMS = (
     r"hadoctor|crm\w*|pcs|cibadmin|stonith_admin|corosync-\w+|systemctl|iptables\S*|nft|kill|sh"
     r"|grep|tail|journalctl|sed|cp|mv|scp|sha256sum|sleep|killall|timeout|pvecm|corosync -t"
+    r"|pidof|test -[bes!]|test !"
 )
 COMMAND_ROW = re.compile(rf" +(?:\$ |(?=(?:sudo )?(?:{_PROGRAMS}) ))(.+)")
 """A row that a user takes for a command."""

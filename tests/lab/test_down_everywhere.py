@@ -3,18 +3,21 @@ after a condition, which begin without `$` because somebody has to read it first
 
 from __future__ import annotations
 
+from itertools import dropwhile
+
 import pytest
 
-from .by_hand import follow
+from .by_hand import follow, follow_lines
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .fixtures import lab
 from .lab import Lab
+from .procedures.printed import printed
+from .procedures.reader import Reader
 from .test_procedures import together
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-CONDITIONAL = "       (set -e"
 
 
 @pytest.fixture
@@ -29,8 +32,15 @@ def stopped(cluster: Cluster, change: str) -> None:
 
 
 def conditional(cluster: Cluster) -> list[str]:
-    said = cluster.nodes[0].hadoctor("diagnose", "--fix", "--dry-run").out
-    return [line.strip() for line in said.splitlines() if line.startswith(CONDITIONAL)]
+    """Returns the steps for the case that corosync runs on no node."""
+    (procedure,) = printed(cluster.nodes[0]).values()
+    return list(dropwhile(lambda line: not line.startswith("Only then"), procedure.lines))
+
+
+def works(cluster: Cluster, lines: list[str]) -> bool:
+    done = list(follow_lines(Reader(cluster, cluster.nodes[0], ["systemctl start"]), lines))
+    print(*done, sep="\n")
+    return all(typed.is_as_expected for typed in done)
 
 
 @pytest.mark.exhaustive
@@ -38,21 +48,18 @@ def conditional(cluster: Cluster) -> list[str]:
 def test_a_probable_correction(cluster: Cluster, edit: str) -> None:
     """Without the brace, the names of the nodes are not readable."""
     stopped(cluster, f"sed -i '{edit}' {CONF}")
-    prepare, install = conditional(cluster)
-    for command in (prepare, install):
-        cluster.nodes[0].run("bash", "-c", command, timeout=90, check=True)
+    assert works(cluster, conditional(cluster))
     cluster.wait_sound(60)
 
 
 @pytest.mark.exhaustive
 def test_a_correction_by_hand(cluster: Cluster) -> None:
     stopped(cluster, f"sed -i 's/transport: knet/transport: pigeon/' {CONF}")
-    (command,) = conditional(cluster)
+    steps = conditional(cluster)
     one = cluster.nodes[0]
-    assert one.run("bash", "-c", command, timeout=90).code, "the file is still wrong"
+    assert not works(cluster, steps), "the file is still wrong"
     one.sh(f"sed -i 's/pigeon/knet/' {CONF}", check=True)
-    done = one.run("bash", "-c", command, timeout=90)
-    assert done.code == 0, done
+    assert works(cluster, steps)
     cluster.wait_sound(60)
 
 

@@ -199,7 +199,10 @@ def test_dlm_stops_before_corosync(lab: Lab) -> None:
         on_all(cluster, "cp /bin/sleep /usr/local/bin/dlm_controld", OTHER_PORT)
         one.run("/usr/lib/ocf/resource.d/pacemaker/controld", "start", check=True)
         said = refusal(cluster)
-        assert ("DLM runs on n1 outside Pacemaker" in said, "$ (set -e" in said) == (True, False)
+        assert ("DLM runs on n1 outside Pacemaker" in said, "systemctl stop" in said) == (
+            True,
+            False,
+        )
 
         one.sh("crm_attribute --name no-quorum-policy --update freeze", check=True)
         create = f"cibadmin --create --scope resources --xml-text '{DLM}' && crm_resource --wait"

@@ -149,7 +149,7 @@ class NodeSteps:
                 case TextEdit() as edit:
                     self._notes += diff_lines(file.path, edit)
                     self.check(file.nodes, _comparison(file.path, edit.before))
-                    if not file.only_compares:
+                    if not file.keeps_text:
                         self.check(file.nodes, _creation(file, edit))
                 case PeerCopy(sources):
                     self._copy_from_peer(file, sources)
@@ -160,15 +160,15 @@ class NodeSteps:
         """Lets each node test the new files."""
         for file in files:
             if file.check:
-                test = check_command(file.check, _new(file))
+                test = check_command(file.check, file.path if file.keeps_text else _new(file))
                 self.check(file.nodes, sh("{}    # must show no error", test))
 
     def _copy_from_peer(self, file: Install, sources: Sequence[str]) -> None:
         source = min(sources, key=self._cluster.missing.__contains__)
-        origin = f"{either(sources)}, only if corosync is running there"
+        origin = f"{either(sources)}, where corosync must be running"
         if self._cluster.has_ssh:
             copy = fetch(source, file.path, _new(file), _mode(file))
-            self._append(file.nodes, (copy,), "", f"copy it from {origin}")
+            self._append(file.nodes, (copy,), "", f"copy it from {origin}.")
         else:
             self._copy_manually(file, f"{file.path} from {origin},", file.nodes)
         self._check_copy(file)
@@ -207,7 +207,7 @@ class NodeSteps:
             case Expect(nodes, command, text):
                 self.check(nodes, sh("{}    # must show: {}", command, text))
             case Install():
-                if not action.only_compares:
+                if not action.keeps_text:
                     self.run(action.nodes, sh("mv -- {} {}", _new(action), action.path))
             case Reload(node):
                 self._compare_members()
@@ -319,8 +319,6 @@ def _creation(file: Install, edit: TextEdit) -> Command:
             r"printf '%s\n' {} | install -D -m {} /dev/stdin {}", lines, _mode(file), _new(file)
         )
     copy = sh("cp -p {} {}", file.path, _new(file))
-    if file.keeps_text:
-        return copy
     return sh("{} && {}", copy, sed(edit.before, edit.after, _new(file), in_place=True))
 
 

@@ -20,8 +20,7 @@ _WAY_FORWARD = (
     "(?<!Then )repair again|Resolve that first|(?:With SSH|On a terminal), hadoctor|First run this"
 )
 _GATE = (
-    re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),
-    # A person is spared those steps, and only gets the gate's way forward.
+    # The gate's way forward replaces the steps that it has refused.
     re.compile(rf"why not automatic: (.*)\n(?: .*\n)*? .*(?:{_WAY_FORWARD})"),
     re.compile(r"^refused\b[^:]*: (.*)", re.MULTILINE),
     # A refused rollout that has no commands for the administrator ends with the reason.

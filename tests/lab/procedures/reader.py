@@ -16,7 +16,7 @@ _HEADING = re.compile(r"(.*)(?:, on|\. On) (this node|[\w.-]+(?:(?:, | and )[\w.
 _CONTINUES = ("Then,", "When ", "Only if each check")
 _HAS_CONDITION = ("If ", "Only ")
 _PLACE = re.compile(r"    # on (every node|another node)\b")
-_SOURCES = re.compile(r"from (.+), only if corosync is running there")
+_SOURCES = re.compile(r"from (.+), where corosync must be running")
 _PATIENCE = 90
 _CANNOT_TELL = 3
 """The exit code of `plan --stop` that leaves the decision to the reader."""

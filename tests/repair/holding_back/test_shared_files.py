@@ -12,7 +12,7 @@ from hadoctor.facts.node.traffic import Capture, Flow, Traffic
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.choose.copies import proposals
-from hadoctor.repair.choose.transfer import Excluded, conf_transfer, key_transfer
+from hadoctor.repair.choose.transfer import Excluded, conf_transfer, key_transfer, transfer_commands
 from hadoctor.repair.choose.wanted import Wanted, _free_group, _with_free_group, choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.hosts import assume_alike
@@ -394,3 +394,13 @@ def test_the_new_mcastaddr_is_none_that_a_node_uses_or_has_seen():
     seen = Traffic(Capture(1.0, (Flow(STRANGER, 5404, usual, 5405, 9),)))
     assert _free_group([first, node(2, also=[seen])]) != usual
     assert _free_group([first, node(2, UDP, runs=with_link(UDP, f"mcastaddr: {usual}"))]) != usual
+
+
+def test_a_manual_copy_checks_both_files_before_it_replaces_one():
+    transfer = key_transfer(host(1), host(2, key=KEY[::-1]))
+    order = transfer.order
+    copy, new, old, install = transfer_commands(transfer)
+    assert copy == f"scp -p root@n1:{order.path} {order.path}.new"
+    assert new.startswith(f"sha256sum {order.path}.new | grep ^{order.after.digest[:16]} ")
+    assert old.startswith(f"sha256sum {order.path} | grep ^{order.before.digest[:16]} ")
+    assert [part.split()[0] for part in install.split(" && ")] == ["chown", "chmod", "cp", "mv"]

@@ -28,7 +28,7 @@ def purge_node(context: Context, state: ClusterState | Unknown, cluster: Cluster
                     cluster.shell.show,
                     name,
                 ),
-                on_nodes(cluster.nodes, "Search for it", sh("grep -w -e {} {}", name, CONF)),
+                on_nodes(cluster.nodes, "Search the files", sh("grep -w -e {} {}", name, CONF)),
                 instruction(
                     "If both are true, on one node",
                     sh("{} && stonith_admin --cleanup --history {}", forget, name),
