@@ -72,10 +72,6 @@ class Install(NamedTuple):
     def keeps_text(self) -> bool:
         return isinstance(self.content, TextEdit) and self.content.before == self.content.after
 
-    @property
-    def only_compares(self) -> bool:
-        return self.keeps_text and not self.check
-
 
 class Reload(NamedTuple):
     """Makes corosync read its files again on all members."""
