@@ -41,13 +41,15 @@ def _install_on_all(cluster: Cluster) -> None:
             install(one)
 
 
-def follow(cluster: Cluster, node: Node, *options: str) -> str:
+def follow(cluster: Cluster, node: Node, *options: str, chosen: Sequence[str] = ()) -> str:
     """Follow all procedures printed on a node; returns the commands with their output."""
     said = []
     for title, procedure in printed(node, *options).items():
         assert "stonith_admin --confirm" not in str(procedure.lines), "no node is down"
         said.append(f"by hand: {title}")
-        for one in follow_lines(Reader(cluster, node), procedure.lines):
+        for one in follow_lines(
+            Reader(cluster, node, chosen, codes=procedure.codes), procedure.lines
+        ):
             said.append(f"{one.node}$ {one.command}\n{one.result}")
     text = "\n".join(said)
     print(text, flush=True)

@@ -218,7 +218,7 @@ def test_a_rule_for_more_than_the_cluster(cluster: Cluster) -> None:
     try:
         # The rule only counts without encryption. The running corosync does not read the file again.
         conf(cluster.nodes[0], "s/aes256\\|sha256/none/")
-        assert follow(cluster, cluster.nodes[0], "--select", "FW002")
+        assert follow(cluster, cluster.nodes[0], "--select", "FW002", chosen=["replace rule"])
         cluster.nodes[0].sh(f"cp -a /root/kept/corosync.conf {CONF}", check=True)
         one_cluster(cluster)
         left = cluster.nodes[0].run("nft", "list", "chain", "inet", "filter", "input").out

@@ -45,6 +45,7 @@ _WHEN_ENDED = "when that has ended everywhere"
 _WHEN_MEMBERS = "when 'corosync-quorumtool' lists all nodes"
 _WHEN_ONLINE = "when 'crm_mon -1' shows all nodes as online"
 _WHEN_ELECTED = "when 'crm_mon -1' shows a DC"
+_NO_OBSTACLE = "must only object to the fault that you repair; check what it cannot tell"
 _WAIT_FOR_IDLE = sh("crm_resource --wait --timeout=300s    # must show no error")
 
 
@@ -229,8 +230,7 @@ class NodeSteps:
             case OnStandby(node, inner):
                 name = self._cluster.uname(node) or "NODE"
                 question = stop_question([name], ["--all"] if self._cluster.has_ssh else [])
-                demand = sh("{}    # must not refuse; check yourself what it cannot tell", question)
-                self.check(self._tool_node, demand)
+                self.check(self._tool_node, sh("{}    # {}", question, _NO_OBSTACLE))
                 self.run(self._tool_node, *shell.standby_commands(name))
                 self._when_idle(inner)
                 self.run(self._tool_node, shell.online(name))

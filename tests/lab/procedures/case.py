@@ -97,7 +97,7 @@ def _type(cluster: Cluster, procedure: Printed, case: Case) -> None:
             if part in line:
                 one.run("bash", "-c", script, check=True, timeout=90)
 
-    reader = Reader(cluster, one, case.chosen, case.fill, do_as_told)
+    reader = Reader(cluster, one, case.chosen, case.fill, do_as_told, procedure.codes)
     for typed in follow_lines(reader, procedure.lines):
         print(typed)
         assert typed.is_as_expected or any(part in typed.command for part in case.fails), typed

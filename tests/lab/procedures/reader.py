@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ..cluster import Cluster
@@ -49,6 +49,8 @@ class Reader(NamedTuple):
     fill: Mapping[str, str] = {}
     """Values for placeholders."""
     on_line: Callable[[str], object] = lambda _: None
+    codes: Collection[str] = ()
+    """The findings that the procedure repairs."""
 
     def follow(self, lines: Sequence[str]) -> Iterator[Typed]:
         for sequence in _sequences(lines):
@@ -71,6 +73,8 @@ class Reader(NamedTuple):
             self.on_line(heading)
             outputs: dict[str, str] = {}
             for node in nodes:
+                if not is_wanted:
+                    break
                 self._wait(heading, node)
                 for row in rows:
                     typed = self._type(node, row[2:], outputs)
@@ -106,21 +110,28 @@ class Reader(NamedTuple):
             command = command.replace(placeholder, value)
         result = node.run("bash", "-c", command, timeout=LIMIT)
         is_same = outputs.setdefault(command, result.out) == result.out
-        return Typed(node.name, command, result, _is_as_expected(command, result, is_same=is_same))
+        return Typed(
+            node.name,
+            command,
+            result,
+            _is_as_expected(command, result, self.codes, is_same=is_same),
+        )
 
 
-def _is_as_expected(command: str, result: Result, *, is_same: bool) -> bool:
+def _is_as_expected(command: str, result: Result, codes: Collection[str], *, is_same: bool) -> bool:
     demand, _, text = command.partition("    # must ")[2].partition(": ")
     shown = " ".join(result.out.split())
     if demand == "show nothing":
         return not shown
     if demand == "show the same on each node":
         return is_same and result.code == 0
-    if demand.startswith("not refuse"):
-        return result.code in (0, _CANNOT_TELL)
+    if demand.startswith("only object"):
+        objections = re.findall(r"(?m)^  - .*", result.out)
+        is_known = all(any(code in line for code in codes) for line in objections)
+        return result.code in (0, _CANNOT_TELL) or (bool(objections) and is_known)
     if demand == "begin with":
         return shown.startswith(text)
-    return f" {text} " in f" {shown} " if text else result.code == 0
+    return f" {text}" in f" {shown}" if text else result.code == 0
 
 
 def _sequences(lines: Sequence[str]) -> Iterator[list[str]]:
