@@ -117,6 +117,7 @@ def test_a_person_waits_for_the_guests_without_a_loop(cli):
     out = cli(f"plan --stop n1 --against {WITH_HA}").out
     assert_in_order(out, ["maintenance enable n1", "ha-manager status | grep", "stop pve-ha-lrm"])
     assert "sh -c" not in out
+    assert "$ systemctl stop" not in out
 
 
 def test_the_guests_move_and_ha_is_paused_before_corosync_stops(cli):

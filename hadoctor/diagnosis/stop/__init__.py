@@ -109,6 +109,8 @@ class StopPlan(NamedTuple):
     """The services that have answered a request where they would serve after the stop."""
     untried: tuple[str, ...] = ()
     """The other services."""
+    guest_commands: tuple[StopCommand, ...] = ()
+    """On Proxmox VE, these move the HA guests away, and a person waits for that before `stop_commands`."""
     stop_commands: tuple[StopCommand, ...] = ()
     unattended_stop_commands: tuple[StopCommand, ...] = ()
     """The commands for programs. They ask nothing, and need no hadoctor on a node."""

@@ -141,7 +141,8 @@ def _with_commands(plan: StopPlan, status: HaStatus | Unknown) -> StopPlan:
     retreat = tuple(StopCommand(command, peer) for command in ends)
     return plan._replace(
         notes=notes,
-        stop_commands=(*starts, *map(StopCommand, looks, emptied), *stops),
+        guest_commands=(*starts, *map(StopCommand, looks, emptied)),
+        stop_commands=tuple(stops),
         unattended_stop_commands=(*starts, *map(StopCommand, waits, emptied), *stops),
         retreat_commands=retreat,
         return_commands=(*returns, *retreat),

@@ -51,7 +51,10 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
     for title, commands in _procedures(plan):
         yield []
         yield [HANG, ("path", printable(title))]
-        yield from instruction_lines(map(_command_line, commands), indent=2)
+        lines = list(map(_command_line, commands))
+        # Without a `$`, they are not pasted together with the commands above them.
+        must_wait = plan.guest_commands and commands is plan.stop_commands
+        yield from instruction_lines([instruction("", *lines)] if must_wait else lines, indent=2)
 
 
 def markdown(plan: StopPlan) -> Iterator[str]:
@@ -292,7 +295,10 @@ def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
 def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
     if plan.stop_commands:
         condition = " (stop if a command fails)" if plan.stop_commands[1:] else ""
-        yield f"before the work{condition}:", plan.stop_commands
+        if plan.guest_commands:
+            yield "before the work:", plan.guest_commands
+        when = "only when no guest is left" if plan.guest_commands else "before the work"
+        yield f"{when}{condition}:", plan.stop_commands
         yield "after the work:" if plan.is_proxmox else _RETURN_TITLE, plan.return_commands
     elif plan.next_command:
         yield "next:", [plan.next_command]
