@@ -35,7 +35,7 @@ def test_a_stop_needs_no_hadoctor_on_a_node(ask):
     standby, wait, idle, check, shutdown = commands(said["commands"]["stop"])
     assert standby == "crm_standby --node n1 --lifetime reboot --update on"
     assert wait == "crm_resource --wait --timeout=600s"
-    assert idle == "crm_mon --one-shot | grep -cwE 'Starting|Promoting|Migrating' | grep -x 0"
+    assert idle == "crm_mon --one-shot | sed -nE '/ (Starting|Promoting|Migrating) /{p;q1}'"
     assert check == "crm_resource --locate --resource web --quiet | grep -vxF -e n1"
     assert shutdown == "systemctl stop pacemaker corosync"
 

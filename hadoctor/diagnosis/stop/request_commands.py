@@ -63,7 +63,7 @@ def _site_request(words: Sequence[str]) -> Iterator[Command]:
     request = sh("timeout {} {}", int(REQUEST_TIMEOUT), words)
     # The exit code of redis-cli does not show every refusal.
     if any(map(REDIS_CLIENT.search, words)):
-        yield sh("{} 2>&1 | grep -cE {} | grep -x 0", request, f"^({REDIS_ERROR.pattern})")
+        yield sh("{} 2>&1 | sed -nE {}", request, f"/^({REDIS_ERROR.pattern})/{{p;q1}}")
     yield request
 
 

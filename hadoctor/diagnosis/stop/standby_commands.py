@@ -14,7 +14,7 @@ from hadoctor.scheduler.cib_xml import STANDBY
 WAIT_SECONDS = 600
 """The limit of each printed wait."""
 _WAIT_FOR_ACTIONS = sh("crm_resource --wait --timeout={}", f"{WAIT_SECONDS}s")
-_NOTHING_STARTS = sh("crm_mon --one-shot | grep -cwE 'Starting|Promoting|Migrating' | grep -x 0")
+_NOTHING_STARTS = sh("crm_mon --one-shot | sed -nE {}", "/ (Starting|Promoting|Migrating) /{p;q1}")
 """In Pacemaker 2.1.5, `crm_resource --wait` does not wait for the start of a resource that has no monitor.
 `crm_resource --locate` would already show it on its new node."""
 
