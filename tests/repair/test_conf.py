@@ -192,7 +192,8 @@ def test_a_missing_brace_is_shown_as_a_proposal() -> None:
     assert not [line for line in procedure.lines if line.startswith("$ ")]
     (guess,) = (step for step in procedure.steps if "sed -i" in step)
     assert (guess.steps[0].condition, guess.steps[0].node) == ("Only then", "alpha and beta")
-    assert f"  scp -p root@beta:{CONF} {CONF}.new" in procedure.lines
+    copy = f"  ssh root@beta 'pidof corosync' && scp -p root@beta:{CONF} {CONF}.new "
+    assert any(line.startswith(copy) for line in procedure.lines)
 
 
 @pytest.mark.real

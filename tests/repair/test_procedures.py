@@ -24,10 +24,20 @@ from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_steps import IF_CHECKED
 from hadoctor.repair.plan.planners import corosync_files
+from hadoctor.repair.plan.planners.cluster_files import AUTHKEY_ACCESS
 from hadoctor.repair.plan.planners.corosync_files import get_key, replace_weak_key
 from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.plan.script import run_local, script
-from hadoctor.repair.work.actions import CONF, Action, Need, Require, TextEdit
+from hadoctor.repair.work.actions import (
+    CONF,
+    Action,
+    Install,
+    Need,
+    NewKey,
+    Require,
+    Start,
+    TextEdit,
+)
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
@@ -259,6 +269,20 @@ def test_pacemaker_has_stopped_on_all_nodes_before_corosync_does() -> None:
         step = row(found, part)[1]
         assert step.condition
         assert part in step.commands[0]
+
+
+@pytest.mark.parametrize(("nodes", "may_be_off"), [(("n1",), True), (("n1", "n2"), False)])
+def test_a_start_waits_only_for_nodes_that_can_come(nodes, may_be_off) -> None:
+    found = rows(PAIR._replace(all_are_members=False), Start(nodes, PAIR.units))
+    assert ("fence" in row(found, "start pacemaker")[1].condition) is may_be_off
+
+
+@pytest.mark.parametrize("has_ssh", [True, False])
+def test_the_copies_of_a_new_key_are_compared_before_it_is_installed(has_ssh) -> None:
+    key = Install(PAIR.nodes, "/k", NewKey("n1"), access=AUTHKEY_ACCESS)
+    *_, (step, compare), (last, install) = rows(PAIR._replace(has_ssh=has_ssh), key)
+    assert (step.node, compare.split()[:2]) == ("n1 and n2", ["sha256sum", "/k.new"])
+    assert (last.condition.lower(), install) == (IF_CHECKED, "mv /k.new /k")
 
 
 def test_hadoctor_is_asked_before_each_standby() -> None:

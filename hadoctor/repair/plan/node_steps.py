@@ -37,12 +37,13 @@ from hadoctor.repair.work.actions import (
     WhileStopped,
     flatten,
 )
-from hadoctor.repair.work.file_copy import fetch, send
+from hadoctor.repair.work.file_copy import fetch, over_ssh, send
 from hadoctor.repair.work.step import check_command
 
 IF_CHECKED = "only if each check has passed"
 _WHEN_ENDED = "when that has ended everywhere"
 _WHEN_MEMBERS = "when 'corosync-quorumtool' lists all nodes"
+_WHEN_REACHED = f"{_WHEN_MEMBERS} that are running, as Pacemaker may fence the others"
 _WHEN_ONLINE = "when 'crm_mon -1' shows all nodes as online"
 _WHEN_ELECTED = "when 'crm_mon -1' shows a DC"
 _NO_OBSTACLE = "must only object to the fault that you repair; check what it cannot tell"
@@ -168,11 +169,17 @@ class NodeSteps:
         source = min(sources, key=self._cluster.missing.__contains__)
         origin = f"{either(sources)}, where corosync must be running"
         if self._cluster.has_ssh:
-            copy = fetch(source, file.path, _new(file), _mode(file))
+            # A node without corosync may be down because of this very file.
+            copy = sh(
+                "{} && {}    # must show a number, and no error",
+                over_ssh(source, sh("pidof corosync")),
+                fetch(source, file.path, _new(file), _mode(file)),
+            )
             self._append(file.nodes, (copy,), "", f"copy it from {origin}.")
         else:
             self._copy_manually(file, f"{file.path} from {origin},", file.nodes)
-        self._check_copy(file)
+        if not file.check:
+            self.check(file.nodes, _success_check(sh("test -s {}", _new(file))))
 
     def _create_key(self, file: Install, maker: str) -> None:
         others = [node for node in file.nodes if node != maker]
@@ -181,17 +188,13 @@ class NodeSteps:
             self.check([maker], *(send(node, _new(file), _mode(file)) for node in others))
         elif others:
             self._copy_manually(file, "that file", others)
-        self._check_copy(file)
+        self.check(file.nodes, _same_everywhere([_new(file)]))
 
     def _copy_manually(self, file: Install, what: str, nodes: Sequence[str]) -> None:
         access = f"with owner {file.access.owner} and mode {_mode(file)}"
         self._steps.append(
             Instruction(f"Copy {what} to {_new(file)} on {_names(nodes)}, {access}.")
         )
-
-    def _check_copy(self, file: Install) -> None:
-        if not file.check:
-            self.check(file.nodes, _success_check(sh("test -s {}", _new(file))))
 
     def _add_action(self, action: Action) -> None:
         shell = self._cluster.shell
@@ -251,11 +254,12 @@ class NodeSteps:
         cluster = self._cluster
         members = [node for node in cluster.nodes if node not in cluster.missing]
         if members[1:]:
-            files = [*filter(None, (CONF, cluster.key_file))]
-            self.check(members, sh("sha256sum -- {}    # must show the same on each node", files))
+            self.check(members, _same_everywhere([*filter(None, (CONF, cluster.key_file))]))
 
     def _restart(self, action: WhileStopped) -> None:
         nodes, units = action.nodes, _in_stop_order(action.units)
+        if dependents := self._cluster.dependent_units:
+            self.run(nodes, sh("systemctl is-active -- {}    # note which are active", dependents))
         # Pacemaker must have left all nodes before any of them loses quorum.
         for batch in [[unit] for unit in units] if nodes[1:] else [units]:
             self.run(nodes, sh("systemctl stop -- {}", batch))
@@ -263,8 +267,9 @@ class NodeSteps:
         for inner in action.actions:
             self._add_action(inner)
         self._start(nodes, action.units)
-        if dependents := self._cluster.dependent_units:
-            self.run(nodes, sh("systemctl start -- {}    # those that ran before", dependents))
+        if dependents:
+            start = "systemctl start -- {}    # leave out those that were not active on that node"
+            self.run(nodes, sh(start, dependents))
         if COROSYNC in action.units and self._cluster.all_are_members:
             self._awaited = _WHEN_MEMBERS
 
@@ -272,7 +277,8 @@ class NodeSteps:
         if PACEMAKER in units and COROSYNC in units and self._cluster.peers:
             self.run(nodes, sh("systemctl start -- {}", [u for u in units if u != PACEMAKER]))
             # Pacemaker may fence the nodes that it does not see.
-            self._awaited, units = _WHEN_MEMBERS, [PACEMAKER]
+            are_all_up = self._cluster.all_are_members or {*nodes} >= {*self._cluster.nodes}
+            self._awaited, units = _WHEN_MEMBERS if are_all_up else _WHEN_REACHED, [PACEMAKER]
         self.run(nodes, sh("systemctl start -- {}", units))
 
 
@@ -304,6 +310,10 @@ def _in_stop_order(units: Sequence[str]) -> list[str]:
 def _success_check(command: Command) -> Command:
     """Returns a check whose result is visible, although its command may print nothing."""
     return sh("{} && echo ok    # must show: ok", command)
+
+
+def _same_everywhere(paths: Sequence[str]) -> Command:
+    return sh("sha256sum -- {}    # must show the same on each node", paths)
 
 
 def _comparison(path: str, text: bytes | None) -> Command:

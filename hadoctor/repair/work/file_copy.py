@@ -1,4 +1,4 @@
-"""Builds the command that copies a file to or from one other node.
+"""Builds the commands that copy a file to or from one other node.
 
 Some versions of scp hand the path to a shell on that node and others do not, so no quoting suits all. A file
 with an unusual path therefore goes through ssh, and gets `mode`."""
@@ -11,13 +11,13 @@ from hadoctor.command import Command, as_word, is_plain, sh
 def send(node: str, path: str, mode: str = "600") -> Command:
     if is_plain(path):
         return sh("scp -p {0} {1}:{0}", path, scp_host(node))
-    return sh("cat -- {} | {}", path, _ssh(node, _write_stdin(path, mode)))
+    return sh("cat -- {} | {}", path, over_ssh(node, _write_stdin(path, mode)))
 
 
 def fetch(node: str, path: str, new: str, mode: str = "600") -> Command:
     if is_plain(path):
         return sh("scp -p {}:{} {}", scp_host(node), path, new)
-    exists, read = _ssh(node, sh("test -f {}", path)), _ssh(node, sh("cat -- {}", path))
+    exists, read = over_ssh(node, sh("test -f {}", path)), over_ssh(node, sh("cat -- {}", path))
     return sh("{} && {} | {}", exists, read, _write_stdin(new, mode))
 
 
@@ -26,7 +26,7 @@ def scp_host(node: str) -> Command:
     return sh(r"root@\[{}\]", node) if ":" in node else sh("root@{}", node)
 
 
-def _ssh(node: str, command: Command) -> Command:
+def over_ssh(node: str, command: Command) -> Command:
     return sh("ssh root@{} {}", node, as_word(command))
 
 

@@ -16,7 +16,6 @@ _HEADING = re.compile(r"(.*)(?:, on|\. On) (this node|[\w.-]+(?:(?:, | and )[\w.
 _CONTINUES = ("Then,", "When ", "Only if each check")
 _HAS_CONDITION = ("If ", "Only ")
 _PLACE = re.compile(r"    # on (every node|another node)\b")
-_SOURCES = re.compile(r"from (.+), where corosync must be running")
 _PATIENCE = 90
 _CANNOT_TELL = 3
 """The exit code of `plan --stop` that leaves the decision to the reader."""
@@ -68,7 +67,6 @@ class Reader(NamedTuple):
     def _follow_sequence(self, lines: Sequence[str], is_wanted: bool) -> Iterator[Typed]:
         """Goes from node to node, and does all that stands under a heading before leaving a node."""
         for heading, *rows in _split(lines, _HEADING.fullmatch):
-            is_wanted = is_wanted and self._has_source(heading)
             nodes = self._named(re.sub(_HEADING, r"\2", heading)) if is_wanted else []
             self.on_line(heading)
             outputs: dict[str, str] = {}
@@ -89,10 +87,6 @@ class Reader(NamedTuple):
         if names in ("this node", "one node"):
             return [self.node]
         return [self.cluster[name] for name in re.split(", | and | or ", names)]
-
-    def _has_source(self, heading: str) -> bool:
-        sources = _SOURCES.search(heading)
-        return not sources or self._named(sources[1])[0].run("pidof", "corosync").code == 0
 
     def _wait(self, heading: str, node: Node) -> None:
         count = sum(one.pid is not None for one in self.cluster.nodes)
