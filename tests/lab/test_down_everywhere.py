@@ -40,7 +40,7 @@ def conditional(cluster: Cluster) -> list[str]:
 def works(cluster: Cluster, lines: list[str]) -> bool:
     done = list(follow_lines(Reader(cluster, cluster.nodes[0], ["systemctl start"]), lines))
     print(*done, sep="\n")
-    return all(typed.is_as_expected for typed in done)
+    return bool(done) and all(typed.is_as_expected for typed in done)
 
 
 @pytest.mark.exhaustive

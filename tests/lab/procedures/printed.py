@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from ..node import Node
 
-_PROCEDURE = re.compile(r"^manual repair: (.*)\n   for (.*)\n((?: .*\n)+)", re.MULTILINE)
+_PROCEDURE = re.compile(r"^manual repair: (.*)\n   for (.*)\n((?: .*\n|\n(?= {5}))+)", re.MULTILINE)
 
 
 class Printed(NamedTuple):
