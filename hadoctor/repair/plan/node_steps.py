@@ -44,7 +44,7 @@ IF_CHECKED = "only if each check has passed"
 _WHEN_ENDED = "when that has ended everywhere"
 _WHEN_MEMBERS = "when 'corosync-quorumtool' lists all nodes"
 _WHEN_REACHED = f"{_WHEN_MEMBERS} that are running, as Pacemaker may fence the others"
-_WHEN_ONLINE = "when 'crm_mon -1' shows all nodes as online"
+WHEN_ONLINE = "when 'crm_mon -1' shows all nodes as online"
 _WHEN_ELECTED = "when 'crm_mon -1' shows a DC"
 _NO_OBSTACLE = "must only object to the fault that you repair; check what it cannot tell"
 _WAIT_FOR_IDLE = sh("crm_resource --wait --timeout=300s    # must show no error")
@@ -247,7 +247,7 @@ class NodeSteps:
             self._add_action(action)
             if isinstance(action, WhileStopped):
                 # systemctl returns before Pacemaker has joined.
-                self._awaited = _WHEN_ONLINE if self._cluster.all_are_members else _WHEN_ELECTED
+                self._awaited = WHEN_ONLINE if self._cluster.all_are_members else _WHEN_ELECTED
 
     def _compare_members(self) -> None:
         """Each member reloads its own files, and leaves the cluster if they differ."""

@@ -17,7 +17,7 @@ from hadoctor.model.distributions import EDITOR
 from hadoctor.phrase import IF_WANTED, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
-from hadoctor.repair.plan.node_steps import on_nodes
+from hadoctor.repair.plan.node_steps import WHEN_ONLINE, on_nodes
 from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload, enable
 from hadoctor.repair.plan.script import script, while_stopped
 from hadoctor.repair.work.actions import (
@@ -190,8 +190,12 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
         script(
             cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))
         ).for_human_only(),
-        instruction(
-            "", sh("sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths])
+        # A pacemakerd that starts meanwhile would take this process for the daemon, and wait for it.
+        on_nodes(
+            [cluster.local],
+            "",
+            sh("sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths]),
+            condition=WHEN_ONLINE.capitalize(),
         ),
         cures=cures,
     )
