@@ -7,12 +7,12 @@ from collections.abc import Iterable
 from typing import Any
 
 from hadoctor.collect.sudo_user import as_typed
-from hadoctor.command import Command, instruction, prefixed
+from hadoctor.command import instruction, prefixed
 from hadoctor.repair.choose.copies import ManualTransfer, Proposal
-from hadoctor.repair.choose.transfer import Transfer, transfer_commands
+from hadoctor.repair.choose.transfer import Transfer, TransferCommands, transfer_commands
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.plan.cluster import ManualStep
-from hadoctor.repair.plan.node_steps import IF_CHECKED
+from hadoctor.repair.plan.node_steps import IF_CHECKED, success_check
 from hadoctor.report import repairs
 from hadoctor.report.command_rows import instruction_lines
 from hadoctor.report.text import Lines, Piece, difference, indented_line, printable
@@ -84,15 +84,18 @@ def transfer_details(transfer: Transfer) -> Lines:
 
 
 def _transfer_command_lines(transfers: Iterable[Transfer]) -> Lines:
-    groups: dict[tuple[Command, ...], list[Transfer]] = {}
+    groups: dict[TransferCommands, list[Transfer]] = {}
     for transfer in transfers:
         groups.setdefault(transfer_commands(transfer), []).append(transfer)
-    for (*checks, install), group in groups.items():
+    for (copy, checks, install), group in groups.items():
         yield from _colored_changes(group[0])
         names = ", then on ".join(member.node for member in group)
         steps = (
             instruction(
-                "Copy the file with scp or in another secure way, and check it", *checks, node=names
+                "Copy the file with scp or in another secure way, and check it",
+                copy,
+                *map(success_check, checks),
+                node=names,
             ),
             instruction("", install, condition=IF_CHECKED.capitalize(), node=names),
         )
@@ -157,5 +160,5 @@ def _transfer_object(transfer: Transfer) -> dict[str, Any]:
         "path": transfer.order.path,
         "disruption": transfer.disruption.word,
         "shows": transfer_changes(transfer),
-        "commands": transfer_commands(transfer),
+        "commands": transfer_commands(transfer).for_a_program,
     }

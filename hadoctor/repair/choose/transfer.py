@@ -161,13 +161,27 @@ def _per_node_settings(conf: CorosyncFile) -> dict[str, str]:
     }
 
 
-def transfer_commands(transfer: Transfer) -> tuple[Command, ...]:
-    """Returns the commands for root on the receiving node. The first fetches the file as PATH.new, the last
-    installs it, and those between them check it. Each may only run if the one before has succeeded."""
+class TransferCommands(NamedTuple):
+    """The commands for root on the node that receives a file."""
+
+    copy: Command
+    """Fetches the file as PATH.new. Any other way to copy it will do."""
+    checks: tuple[Command, ...]
+    install: Command
+
+    @property
+    def for_a_program(self) -> tuple[Command, Command]:
+        """Returns two commands, of which the second is safe even if the first has failed."""
+        return self.copy, joined(" && ", (*self.checks, self.install))
+
+
+def transfer_commands(transfer: Transfer) -> TransferCommands:
     order = transfer.order
     path, new, mode = order.path, f"{order.path}.new", f"{order.mode:o}"
-    test = (
-        [sh("{}    # must show no error", check_command(order.check, new))] if order.check else []
+    checks = (
+        *_digest_check(new, order.after),
+        *(_digest_check(path, order.before) if order.before else ()),
+        *([sh("{}", check_command(order.check, new))] if order.check else []),
     )
     install = (
         sh("chown -- {} {}", "root:", new),
@@ -176,15 +190,10 @@ def transfer_commands(transfer: Transfer) -> tuple[Command, ...]:
         sh("cp -p -- {} {}", path, f"{path}.old") if order.before else sh("test ! -e {}", path),
         sh("mv -fv -- {} {}", new, path),
     )
-    return (
-        fetch(order.origin.node, order.origin.path, new, mode),
-        *_digest_check(new, order.after),
-        *(_digest_check(path, order.before) if order.before else ()),
-        *test,
-        joined(" && ", install),
-    )
+    copy = fetch(order.origin.node, order.origin.path, new, mode)
+    return TransferCommands(copy, checks, joined(" && ", install))
 
 
 def _digest_check(path: str, content: Fingerprint) -> Iterator[Command]:
     if content.digest:
-        yield sh("sha256sum {} | grep ^{}    # must show a line", path, content.digest[:16])
+        yield sh("sha256sum {} | grep -q ^{}", path, content.digest[:16])

@@ -179,7 +179,7 @@ class NodeSteps:
         else:
             self._copy_manually(file, f"{file.path} from {origin},", file.nodes)
         if not file.check:
-            self.check(file.nodes, _success_check(sh("test -s {}", _new(file))))
+            self.check(file.nodes, success_check(sh("test -s {}", _new(file))))
 
     def _create_key(self, file: Install, maker: str) -> None:
         others = [node for node in file.nodes if node != maker]
@@ -207,7 +207,7 @@ class NodeSteps:
                     place, sh("corosync-quorumtool -s    # must show: Nodes: {}", len(nodes))
                 )
             case Expect(nodes, command, ""):
-                self.check(nodes, _success_check(sh("{}", command)))
+                self.check(nodes, success_check(sh("{}", command)))
             case Expect(nodes, command, text):
                 self.check(nodes, sh("{}    # must show: {}", command, text))
             case Install():
@@ -307,7 +307,7 @@ def _in_stop_order(units: Sequence[str]) -> list[str]:
     return [unit for unit in reversed(units) if not (unit == DEVICE and COROSYNC in units)]
 
 
-def _success_check(command: Command) -> Command:
+def success_check(command: Command) -> Command:
     """Returns a check whose result is visible, although its command may print nothing."""
     return sh("{} && echo ok    # must show: ok", command)
 
@@ -318,7 +318,7 @@ def _same_everywhere(paths: Sequence[str]) -> Command:
 
 def _comparison(path: str, text: bytes | None) -> Command:
     if text is None:
-        return _success_check(sh("test ! -e {}", path))
+        return success_check(sh("test ! -e {}", path))
     return sh("sha256sum {}    # must begin with: {}", path, sha256(text).hexdigest()[:16])
 
 

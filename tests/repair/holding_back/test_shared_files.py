@@ -399,8 +399,9 @@ def test_the_new_mcastaddr_is_none_that_a_node_uses_or_has_seen():
 def test_a_manual_copy_checks_both_files_before_it_replaces_one():
     transfer = key_transfer(host(1), host(2, key=KEY[::-1]))
     order = transfer.order
-    copy, new, old, install = transfer_commands(transfer)
+    copy, (new, old), install = commands = transfer_commands(transfer)
     assert copy == f"scp -p root@n1:{order.path} {order.path}.new"
-    assert new.startswith(f"sha256sum {order.path}.new | grep ^{order.after.digest[:16]} ")
-    assert old.startswith(f"sha256sum {order.path} | grep ^{order.before.digest[:16]} ")
+    assert new == f"sha256sum {order.path}.new | grep -q ^{order.after.digest[:16]}"
+    assert old == f"sha256sum {order.path} | grep -q ^{order.before.digest[:16]}"
+    assert commands.for_a_program == (copy, f"{new} && {old} && {install}")
     assert [part.split()[0] for part in install.split(" && ")] == ["chown", "chmod", "cp", "mv"]
