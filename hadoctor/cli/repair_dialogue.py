@@ -26,7 +26,6 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.next_steps import Invocation
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
@@ -37,6 +36,7 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.plan_consent import SKIPPED
 from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.remainder import failed_nodes
+from hadoctor.repair.run_end import Invocation
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.report import jobs
 from hadoctor.report.change import Change, capitalized, change_lines, question

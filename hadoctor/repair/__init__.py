@@ -2,8 +2,8 @@
 
 Each stage has a directory. `work` has their data, `on_node` runs on the nodes, and `drill` tests a
 failover. `course` chooses the nodes, `planning` plans for each diagnosis, `loop` runs the permitted jobs,
-and `next_steps` chooses what the user does next. For `hadoctor apply`, `file_planning` is the planner, and
-`file_jobs` builds its jobs.
+and `next_steps` chooses what the user does next, from the `run_end`. `program_command` does that for a
+program. For `hadoctor apply`, `file_planning` is the planner, and `file_jobs` builds its jobs.
 
 * A **repair** is a list of steps on one node, whose journal can roll them back.
 * A **transfer** copies corosync.conf or the authkey to one node.

@@ -1,6 +1,6 @@
 """Chooses what the user does after `diagnose --fix`, from the last diagnosis and the results of the run.
 
-`_IN_ORDER` lists the choices. Each is a function that gets the `_End` of the run. It returns None to leave
+`_IN_ORDER` lists the choices. Each is a function that gets the `RunEnd` of the run. It returns None to leave
 the decision to the next function, and empty `NextSteps` if nothing is left to do. The first answer ends
 the output, apart from an address that must still be announced. Retries that were held back come before it.
 To add a choice, write such a function, put it into that list, and give it a row in
@@ -19,8 +19,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor import thing
-from hadoctor.command import Command, in_order, instruction, prefixed, sh
+from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
 from hadoctor.diagnosis.cures import (
@@ -32,32 +31,30 @@ from hadoctor.diagnosis.cures import (
     without_repair,
 )
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.diagnosis.harm import is_only_absence
 from hadoctor.diagnosis.next_command import (
     NextCommand,
     needs_sudo,
-    next_command,
-    repair_without_sudo,
     search_for_cause,
     step_for_a_person,
 )
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import pcs_command, peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.dangerous_steps import IF_FENCING_CANNOT_WORK, confirmation
-from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.phrase import FIX_COMMAND, PLAN_STOP, listed
 from hadoctor.repair.apply.properties import property_command
-from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.failures import cause_in_view, has_outage
 from hadoctor.repair.outcome import Reason, RepairOutcome
-from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
+from hadoctor.repair.program_command import (
+    command_for_program,
+    command_with_saved_plan,
+    command_with_ssh,
+    repair_with_own_login,
+)
 from hadoctor.repair.remainder import (
     ManualWork,
     Referral,
@@ -67,9 +64,8 @@ from hadoctor.repair.remainder import (
     manual_work,
     remaining_outages,
 )
+from hadoctor.repair.run_end import Invocation, RunEnd, first_cause, may_cure
 from hadoctor.repair.verify.outages import Outage
-from hadoctor.repair.work.procedure import Procedure
-from hadoctor.repair.work.step import CuredSymptom, Disruption
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _FIX_WITH_SSH = sh("hadoctor diagnose --fix --all")
@@ -90,18 +86,6 @@ class NextStep(NamedTuple):
     """Whether the commands get sudo, if the user has started hadoctor with it."""
 
 
-class Invocation(NamedTuple):
-    """How the run was started."""
-
-    consent: Consent
-    is_asked: bool
-    """Whether a person has answered on a terminal."""
-    same_command: Callable[..., Command]
-    """Returns `diagnose` with further words, for the same nodes and rules."""
-    diagnose_command: Callable[..., str]
-    """Returns `diagnose` with further words, for the nodes that the run has reached."""
-
-
 class NextSteps(NamedTuple):
     """How the user goes on. Without steps, nothing is left to do."""
 
@@ -115,107 +99,21 @@ class NextSteps(NamedTuple):
     """The cause that the steps are about, if hadoctor has no repair left to offer for it."""
 
 
-class _End(NamedTuple):
-    """How a run has ended."""
-
-    outcome: RepairOutcome
-    """What was planned and done. `ssh_failed` says that ssh reached no other node, and `ssh_denied` that a
-    login was refused. `silent_nodes` are the names of those that did not answer on the network. Of the last
-    plan, `by_node` has all procedures, and `by_hand` those that no job replaces."""
-    diagnosis: Diagnosis
-    """The last one, from after all changes."""
-    remainder: Remainder
-    """What is left: a procedure `to_follow` now, further ones `to_mention`, and the lost nodes `to_confirm`
-    as off."""
-    run: Invocation
-    cause: Cause | None
-    """The first cause that still needs a step."""
-
-    @property
-    def fix_again(self) -> str:
-        return self.run.diagnose_command("--fix")
-
-    @property
-    def silent_nodes(self) -> tuple[str, ...]:
-        """Returns the nodes that did not answer on the network when the run tried SSH."""
-        unreachable = self.diagnosis.snapshots.unreachable
-        silent = (node.name for node in unreachable if node.kind is ConnectionFailure.OFF)
-        return self.outcome.silent_nodes or tuple(silent)
-
-    @property
-    def has_fix(self) -> bool:
-        return self.cause is not None and self.cause.finding.finding.fix is not None
-
-    @property
-    def is_about_resource(self) -> bool:
-        """Returns whether the cause is a resource that has failed, or that cannot start."""
-        cause = self.cause
-        return bool(cause and (failed_nodes(cause) or is_resource_trouble(cause.finding)))
-
-    @property
-    def has_failed_to_cure(self) -> bool:
-        """Returns whether a job of this run has made the fix of the cause, and has failed."""
-        failed = (result.job for result in self.outcome.results if not result.verified)
-        codes = {cure.code for job in failed if not job.cleanups for cure in job.cures}
-        return bool(self.cause and self.cause.finding.code in codes)
-
-    @property
-    def lacks_promised_repair(self) -> bool:
-        """Returns whether the fix of the cause is this command, which has planned no job for it."""
-        fix = self.cause.finding.finding.fix if self.cause else None
-        jobs = (*self.outcome.last_plan.jobs, *self.outcome.jobs(*Reason))
-        has_job = self.has_failed_to_cure or any(_may_cure(job.cures, self.cause) for job in jobs)
-        return bool(fix and fix.is_repair) and not has_job
-
-    @property
-    def open_jobs(self) -> list[Job]:
-        """Returns the jobs for the cause that are planned, but were not tried."""
-        return [job for job in self.outcome.open_jobs if _may_cure(job.cures, self.cause)]
-
-    def jobs(self, reason: Reason) -> list[Job]:
-        """Returns the jobs for the cause that did not run for this reason."""
-        return [job for job in self.outcome.jobs(reason) if _may_cure(job.cures, self.cause)]
-
-    @property
-    def declined_risks(self) -> list[Risk]:
-        """Returns the risks of the jobs for the cause to which a person has said no."""
-        return [risk for job in self.jobs(Reason.DECLINED) for risk in job.prediction.all_risks]
-
-    @property
-    def ways_around_risks(self) -> str:
-        """Returns what would take the risks out of the jobs for the cause that were not permitted."""
-        reasons = Reason.DECLINED, Reason.NOT_ALLOWED, Reason.NEEDS_REVIEW
-        jobs = (job for reason in reasons for job in self.jobs(reason))
-        risks = (risk for job in jobs for risk in job.prediction.all_risks)
-        return in_order(*dict.fromkeys(risk.way_out for risk in risks))
-
-    @property
-    def refusal(self) -> ManualWork | None:
-        """Returns the work for the cause that the gate has refused."""
-        works = [*self.remainder.to_follow]
-        if self.cause and self.outcome.failed:
-            works += manual_work(self.outcome.last_plan.by_hand)
-        elif self.cause:
-            works += self.remainder.to_mention
-        refused = (work for work in works if work.procedure.way_forward)
-        return next((work for work in refused if _may_end(work.procedure, self.cause)), None)
-
-
 def choose_next_steps(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, run: Invocation
 ) -> NextSteps:
     """Returns the first choice of `_IN_ORDER` that applies, and the command for a program."""
-    end = _End(outcome, diagnosis, remainder, run, _first_cause(outcome, diagnosis))
+    end = RunEnd(outcome, diagnosis, remainder, run, first_cause(outcome, diagnosis))
     way = next((way for choice in _IN_ORDER if (way := choice(end)) is not None), NextSteps())
     goes_on_elsewhere = remainder.referral and remainder.referral.is_certain
     return way._replace(
         steps=(*_steps_after_same_error(end), *way.steps, *_announcements(outcome)),
-        command=_command_with_ssh(end) or _command_with_saved_plan(end) or _safe_command(end),
+        command=command_for_program(end),
         unrepaired=None if end.open_jobs or end.refusal or goes_on_elsewhere else end.cause,
     )
 
 
-def _steps_after_same_error(end: _End) -> Iterator[NextStep]:
+def _steps_after_same_error(end: RunEnd) -> Iterator[NextStep]:
     """Yields the error at which the retries of a resource have stopped, and how to try its other replicas."""
     held = end.outcome.jobs(Reason.SAME_ERROR)
     retries = (result.retry for result in end.outcome.results if result.retry)
@@ -235,7 +133,7 @@ def _steps_after_same_error(end: _End) -> Iterator[NextStep]:
         yield NextStep(label, "", (command,), has_condition=True)
 
 
-def _take_way_back(end: _End) -> NextSteps | None:
+def _take_way_back(end: RunEnd) -> NextSteps | None:
     """Returns the way back from what the run has lost, or has left set."""
     outcome = end.outcome
     advice = "restore the configuration, unless the loss is intended"
@@ -258,7 +156,7 @@ def _take_way_back(end: _End) -> NextSteps | None:
     return NextSteps(tuple(steps)) if steps else None
 
 
-def _make_fencing_work(end: _End) -> NextSteps | None:
+def _make_fencing_work(end: RunEnd) -> NextSteps | None:
     """Returns the fix that lets the cluster fence the nodes that it waits for.
 
     That fix is certain to help, so it stands below its cause, and again after the dangerous confirmation."""
@@ -270,7 +168,7 @@ def _make_fencing_work(end: _End) -> NextSteps | None:
         return None
     plans = end.outcome.last_plan.by_node
     edits = (work for work in manual_work(plans) if work.procedure.edit_commands)
-    work = next((work for work in edits if _may_cure(work.procedure.cures, cause)), None)
+    work = next((work for work in edits if may_cure(work.procedure.cures, cause)), None)
     second_choice = NextStep(IF_FENCING_CANNOT_WORK, confirmation(lost))
     fix = NextStep(
         BY_HAND,
@@ -281,7 +179,7 @@ def _make_fencing_work(end: _End) -> NextSteps | None:
     return NextSteps((second_choice, fix), work)
 
 
-def _confirm_lost_nodes(end: _End) -> NextSteps | None:
+def _confirm_lost_nodes(end: RunEnd) -> NextSteps | None:
     """Returns the fix of a failed fence device, and then how to tell the cluster that the nodes are off
     which it cannot fence. The device may have lost its power together with its node."""
     lost = end.remainder.to_confirm
@@ -295,16 +193,16 @@ def _confirm_lost_nodes(end: _End) -> NextSteps | None:
     return NextSteps((repair, NextStep(IF_FENCING_CANNOT_WORK, confirmation(lost))))
 
 
-def _use_saved_plan(end: _End) -> NextSteps | None:
+def _use_saved_plan(end: RunEnd) -> NextSteps | None:
     """Returns the command that approves this run's plan, or saves one for what a script has left."""
-    command = _command_with_saved_plan(end)
+    command = command_with_saved_plan(end)
     if command is None:
         return None
     step = _command_step(command, end.diagnosis)
     if safer := _avoid_risk(end):
         risky = step._replace(label="only if you accept that risk", has_condition=True)
         return NextSteps((risky, *safer.steps))
-    if with_ssh := _command_with_ssh(end):
+    if with_ssh := command_with_ssh(end):
         return NextSteps(
             (
                 step._replace(label="without SSH, save a plan for a person to review"),
@@ -316,20 +214,20 @@ def _use_saved_plan(end: _End) -> NextSteps | None:
     return NextSteps((step,))
 
 
-def _look_at_harm(end: _End) -> NextSteps | None:
+def _look_at_harm(end: RunEnd) -> NextSteps | None:
     """Returns a new diagnosis if the run has done harm, and no current problem shows what was lost."""
     has_cause = end.cause and is_current_problem(end.cause.findings)
     return NextSteps((_new_diagnosis(end),)) if end.outcome.is_worse and not has_cause else None
 
 
-def _avoid_risk(end: _End) -> NextSteps | None:
+def _avoid_risk(end: RunEnd) -> NextSteps | None:
     """Returns what would take the risk out of a change that was not permitted."""
     if end.refusal or not end.ways_around_risks:
         return None
     return NextSteps((NextStep(BY_HAND, in_order(end.ways_around_risks, "then run this again")),))
 
 
-def _follow_steps_of_cause(end: _End) -> NextSteps | None:
+def _follow_steps_of_cause(end: RunEnd) -> NextSteps | None:
     """Returns the steps that the diagnosis has for the cause, unless hadoctor has a job for it."""
     cure = cure_with_steps(end.cause) if end.cause else None
     if cure is None or end.open_jobs or end.jobs(Reason.POSTPONED):
@@ -337,7 +235,7 @@ def _follow_steps_of_cause(end: _End) -> NextSteps | None:
     return NextSteps((NextStep(cure.label, cure.advice, instructions=cure.steps),))
 
 
-def _go_to_other_nodes(end: _End) -> NextSteps | None:
+def _go_to_other_nodes(end: RunEnd) -> NextSteps | None:
     """Returns how a run without ssh goes on, on the other nodes. A resource's fix is known without them."""
     referral, refusal = end.remainder.referral, end.refusal
     if referral is None or (end.is_about_resource and not refusal):
@@ -345,7 +243,7 @@ def _go_to_other_nodes(end: _End) -> NextSteps | None:
     return NextSteps(tuple(_steps_for_other_nodes(referral, end)), refusal)
 
 
-def _follow_refusal(end: _End) -> NextSteps | None:
+def _follow_refusal(end: RunEnd) -> NextSteps | None:
     """Returns the way forward, if the gate has refused the fix of the cause."""
     refusal = end.refusal
     if refusal is None:
@@ -353,7 +251,7 @@ def _follow_refusal(end: _End) -> NextSteps | None:
     return NextSteps((NextStep(BY_HAND, instructions=refusal.procedure.way_forward),), refusal)
 
 
-def _examine_unread_nodes(end: _End) -> NextSteps | None:
+def _examine_unread_nodes(end: RunEnd) -> NextSteps | None:
     """Returns how to reach the unread nodes, if the person has declined a risk because of them."""
     if not any(risk.needs_ssh for risk in end.declined_risks):
         return None
@@ -365,7 +263,7 @@ def _examine_unread_nodes(end: _End) -> NextSteps | None:
     return NextSteps((NextStep("next, with SSH", "", (_FIX_WITH_SSH,)),))
 
 
-def _start_pacemaker_on_peers(end: _End) -> NextSteps | None:
+def _start_pacemaker_on_peers(end: RunEnd) -> NextSteps | None:
     """Returns a run on the members whose Pacemaker this node waits for. No fix of a resource helps before."""
     diagnosis = end.diagnosis
     is_waiting = end.cause and end.is_about_resource and not failed_nodes(end.cause)
@@ -375,7 +273,7 @@ def _start_pacemaker_on_peers(end: _End) -> NextSteps | None:
     return NextSteps((NextStep(f"next, on {listed(idle)}", "", (FIX_COMMAND,)),))
 
 
-def _cure_failed_resource(end: _End) -> NextSteps | None:
+def _cure_failed_resource(end: RunEnd) -> NextSteps | None:
     """Returns what a person must correct for a resource, unless hadoctor has an open job for that."""
     declined = end.jobs(Reason.DECLINED)
     has_repair = any(not job.cleanups and job not in declined for job in end.open_jobs)
@@ -389,7 +287,7 @@ def _cure_failed_resource(end: _End) -> NextSteps | None:
     return NextSteps((step,)) if step else None
 
 
-def _accept_declined_job(end: _End) -> NextSteps | None:
+def _accept_declined_job(end: RunEnd) -> NextSteps | None:
     """Returns the same run again, if the person has said no to the fix. If all works, nothing follows."""
     if not end.jobs(Reason.DECLINED):
         return None
@@ -397,7 +295,7 @@ def _accept_declined_job(end: _End) -> NextSteps | None:
     return NextSteps((again,) if has_problem(end.diagnosis) else ())
 
 
-def _run_open_job(end: _End) -> NextSteps | None:
+def _run_open_job(end: RunEnd) -> NextSteps | None:
     """Returns the run that may make the change which this one could only show."""
     if not (end.cause and end.open_jobs):
         return None
@@ -405,20 +303,20 @@ def _run_open_job(end: _End) -> NextSteps | None:
     return NextSteps((NextStep(label, "", (end.fix_again,)),))
 
 
-def _run_postponed_job(end: _End) -> NextSteps | None:
+def _run_postponed_job(end: RunEnd) -> NextSteps | None:
     """Returns the same run again, if the fix has only waited for the end of the outage."""
     if not (end.cause and end.jobs(Reason.POSTPONED)):
         return None
     return NextSteps((NextStep(commands=(end.fix_again,)),))
 
 
-def _follow_procedure(end: _End) -> NextSteps | None:
+def _follow_procedure(end: RunEnd) -> NextSteps | None:
     """Returns the steps by hand that the plan has for the cause."""
     work = _procedure(end)
     return NextSteps((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
 
 
-def _check_silent_nodes(end: _End) -> NextSteps | None:
+def _check_silent_nodes(end: RunEnd) -> NextSteps | None:
     """Returns a look at the missing nodes, if ssh has got no answer from them. The fix of that cause would
     only be to run something there."""
     nodes = end.silent_nodes
@@ -431,23 +329,23 @@ def _check_hardware(nodes: Sequence[str]) -> str:
     return f"check the power, console and network of {listed(nodes)}"
 
 
-def _follow_diagnosis(end: _End) -> NextSteps | None:
+def _follow_diagnosis(end: RunEnd) -> NextSteps | None:
     """Returns the fix of the cause, or a command that shows more, much as a plain `diagnose` ends."""
     return NextSteps(tuple(_by_diagnosis(end.cause, end))) if end.cause else None
 
 
-def _follow_hint(end: _End) -> NextSteps | None:
+def _follow_hint(end: RunEnd) -> NextSteps | None:
     """Returns what a plain `diagnose` advises although it has found nothing."""
     step = None if end.diagnosis.report.causes else step_for_a_person(end.diagnosis)
     return NextSteps((NextStep(step.label, step.advice),)) if isinstance(step, Cure) else None
 
 
-def _look_after_failure(end: _End) -> NextSteps | None:
+def _look_after_failure(end: RunEnd) -> NextSteps | None:
     """Returns a new diagnosis, if a change has failed and no cause is known."""
     return NextSteps((_new_diagnosis(end),)) if end.outcome.failed else None
 
 
-_IN_ORDER: tuple[Callable[[_End], NextSteps | None], ...] = (
+_IN_ORDER: tuple[Callable[[RunEnd], NextSteps | None], ...] = (
     # While these last, nothing else can help.
     _take_way_back,
     _make_fencing_work,
@@ -475,43 +373,6 @@ _IN_ORDER: tuple[Callable[[_End], NextSteps | None], ...] = (
 )
 
 
-def _first_cause(outcome: RepairOutcome, diagnosis: Diagnosis) -> Cause | None:
-    """Returns the first cause that needs a step.
-
-    What may be intentional needs none. Nor does advice, after a run that has done its work."""
-    left_alone = {cure.code for job in outcome.jobs(Reason.LEFT_ALONE) for cure in job.cures}
-    causes = [cause for cause in diagnosis.report.causes if cause.finding.code not in left_alone]
-    urgent = [
-        cause for cause in causes if is_current_problem(cause.findings) or failed_nodes(cause)
-    ]
-    if urgent and is_only_absence(urgent[0]) and outcome.ssh_failed and not outcome.ssh_denied:
-        # A node that is off keeps no service down, if only Pacemaker is missing here.
-        urgent.sort(
-            key=lambda cause: not causal_role(cause.finding).shows & Condition.PACEMAKER_DOWN
-        )
-    is_done = outcome.results and not outcome.failed
-    return next(iter(urgent if is_done else urgent or causes), None)
-
-
-def _may_cure(cures: Sequence[CuredSymptom], cause: Cause | None) -> bool:
-    """Returns whether work with these cures can end the cause.
-
-    Work for a consequence cannot, if the cause has a fix of its own."""
-    if cause is None or not cures or cause.finding.finding.fix is None:
-        return True
-    codes = {cause.finding.code}
-    if failed_nodes(cause):
-        codes.update(item.code for item in cause.findings)
-    return any(cure.code in codes for cure in cures)
-
-
-def _may_end(refused: Procedure, cause: Cause | None) -> bool:
-    """Returns whether the way forward of a refusal leads to the end of the cause."""
-    changed = thing.resources(*(name for unmet in refused.unmet for name in unmet.resources))
-    about = {part for item in cause.findings for part in item.finding.about} if cause else set()
-    return _may_cure(refused.cures, cause) or not about.isdisjoint(changed)
-
-
 def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     """Returns the way back for services that ran before a repair, an undo or a drill."""
     commands = tuple(dict.fromkeys(command for outage in outages for command in outage.way_back))
@@ -524,7 +385,7 @@ def step_after_outages(outages: Sequence[Outage], fix_command: str) -> NextStep:
     return NextStep("next", "restore the service now, as root on a node", commands)
 
 
-def _cure_of_failure(cause: Cause, end: _End) -> NextStep | None:
+def _cure_of_failure(cause: Cause, end: RunEnd) -> NextStep | None:
     """Returns the correction for a resource, and what follows it.
 
     The cleanup is left to the next run, which predicts it, wherever that run will offer it."""
@@ -573,7 +434,7 @@ def _unless_corrected(cause: Cause, outcome: RepairOutcome, diagnosis: Diagnosis
     return f"that error is older than the retry. Unless you have already corrected it on {nodes}: "
 
 
-def _will_offer_cleanup(cause: Cause, end: _End) -> bool:
+def _will_offer_cleanup(cause: Cause, end: RunEnd) -> bool:
     """Returns whether the same command will offer the cleanup, once the cause is corrected."""
     offers = (retry_offer(resource, end.diagnosis.snapshots) for resource in failed_nodes(cause))
     return RetryOffer.BY_HAND not in offers
@@ -600,7 +461,7 @@ def _with_predicted_cleanup(
     )
 
 
-def _procedure(end: _End) -> ManualWork | None:
+def _procedure(end: RunEnd) -> ManualWork | None:
     """Returns the procedure for the cause, unless the gate has refused it."""
     cause, diagnosis, remainder = end.cause, end.diagnosis, end.remainder
     # The steps to follow are those for the report's first cause.
@@ -611,7 +472,7 @@ def _procedure(end: _End) -> ManualWork | None:
         is_general = is_search(procedure) and not has_outage(diagnosis.snapshots)
         if (
             procedure.steps
-            and _may_cure(procedure.cures, cause)
+            and may_cure(procedure.cures, cause)
             and not (end.has_fix and is_general)
         ):
             return None if procedure.way_forward else work
@@ -627,7 +488,7 @@ def _procedure_step(work: ManualWork, diagnosis: Diagnosis, remainder: Remainder
     return NextStep(f"next{place}, as root", advice, instructions=procedure.steps)
 
 
-def _by_diagnosis(cause: Cause, end: _End) -> Iterator[NextStep]:
+def _by_diagnosis(cause: Cause, end: RunEnd) -> Iterator[NextStep]:
     """Yields the fix of the cause, or the command that shows more about it."""
     outcome, diagnosis = end.outcome, end.diagnosis
     causes = diagnosis.report.causes
@@ -682,7 +543,7 @@ def _after_failed_fix(
     return Cure(f"find out why the repair has failed ({why}), and correct that", then=FIX_COMMAND)
 
 
-def _new_diagnosis(end: _End) -> NextStep:
+def _new_diagnosis(end: RunEnd) -> NextStep:
     return NextStep(commands=(end.run.diagnose_command(),))
 
 
@@ -691,13 +552,13 @@ def _command_step(step: NextCommand, diagnosis: Diagnosis) -> NextStep:
     return NextStep(step.label, "", (step.command,), (), step.has_condition, needs_root)
 
 
-def _steps_for_other_nodes(referral: Referral, end: _End) -> Iterator[NextStep]:
+def _steps_for_other_nodes(referral: Referral, end: RunEnd) -> Iterator[NextStep]:
     outcome, diagnosis, cause, refusal = end.outcome, end.diagnosis, end.cause, end.refusal
     fix = cause.finding.finding.fix if cause and referral.may_need_ssh and not refusal else None
     # A fix that has another wording with all nodes only says to look at them.
     if fix and fix.with_all_nodes in ("", fix.title):
         yield NextStep("to repair it manually", fix.title)
-    if step := _without_sudo(outcome, diagnosis):
+    if step := repair_with_own_login(outcome, diagnosis):
         yield _command_step(step, diagnosis)
     else:
         yield from _steps_of(referral, outcome)
@@ -746,53 +607,3 @@ def _announcements(outcome: RepairOutcome) -> Iterator[NextStep]:
             advice = f"update the clients that still send to the previous holder of {item.address}"
             label = f"now, as root on {item.node or 'any node that has it'}"
             yield NextStep(label, f"{advice} (gratuitous ARP)", (sh("{}", item.command),))
-
-
-def _command_with_saved_plan(end: _End) -> NextCommand | None:
-    """Returns the command that approves this run's plan, or saves one for what a script has left."""
-    outcome, run = end.outcome, end.run
-    if run.consent.plan_file and outcome.shown:
-        return NextCommand(run.same_command("--fix", "--approve", run.consent.plan_file))
-    # If a missed change is refused now, a new plan would not have it either.
-    is_plannable = outcome.open_jobs or (outcome.missed and outcome.last_plan.jobs)
-    if outcome.failed or run.is_asked or not is_plannable:
-        return None
-    return NextCommand(run.same_command("--fix", "--dry-run", "--output", "plan=repair.json"))
-
-
-def _command_with_ssh(end: _End) -> NextCommand | None:
-    """Returns the same --yes for all nodes, if a run on one node has left work that needs the others."""
-    outcome, consent = end.outcome, end.run.consent
-    if not consent.yes or outcome.failed or end.diagnosis.snapshots.ssh_results:
-        return None
-    unchecked = (job for job in outcome.last_plan.jobs if job.needs_other_nodes)
-    jobs = (*unchecked, *outcome.jobs(Reason.OUT_OF_SCOPE))
-    # The command never allows more than the user has. A saved plan can.
-    if not any(job.disruption <= consent.allowed or _may_be_harmless(job) for job in jobs):
-        return None
-    options = ["--dry-run"] if consent.dry_run else ["--yes"]
-    options += ["--allow", consent.allowed.word] if consent.allowed else []
-    return NextCommand(end.run.same_command("--fix-cluster", *options))
-
-
-def _may_be_harmless(job: Job) -> bool:
-    """Returns whether a job only counts as a failover because of what one node cannot show."""
-    return job.prediction.disruption is Disruption.FAILOVER and not job.prediction.interrupts
-
-
-def _safe_command(end: _End) -> NextCommand | None:
-    """Returns the command that a program may run next, as it needs no check by a person."""
-    outcome, diagnosis, referral = end.outcome, end.diagnosis, end.remainder.referral
-    if referral and (step := _without_sudo(outcome, diagnosis)):
-        return step
-    if referral and not referral.manual_fix:
-        return NextCommand(FIX_COMMAND, referral.nodes[0])
-    is_stuck = not any(result.verified for result in outcome.results)
-    return next_command(diagnosis, after_fix=True, ssh_denied=outcome.ssh_denied, is_stuck=is_stuck)
-
-
-def _without_sudo(outcome: RepairOutcome, diagnosis: Diagnosis) -> NextCommand | None:
-    """Returns the repair with the user's own login, if root's was denied and this node could do nothing."""
-    if not (outcome.ssh_denied and diagnosis.sudo_user) or outcome.results:
-        return None
-    return repair_without_sudo(diagnosis)

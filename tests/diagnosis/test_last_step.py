@@ -15,12 +15,13 @@ from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, selection_of
 from hadoctor.finding import Severity
 from hadoctor.phrase import FIX_COMMAND
-from hadoctor.repair.next_steps import Invocation, choose_next_steps
+from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.run_end import Invocation
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.decisions.fakes import repair

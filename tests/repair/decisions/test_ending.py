@@ -13,7 +13,7 @@ from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Unchecked
-from hadoctor.repair.next_steps import Invocation, choose_next_steps
+from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
@@ -27,6 +27,7 @@ from hadoctor.repair.remainder import (
     needs_all_steps,
     remainder_of,
 )
+from hadoctor.repair.run_end import Invocation
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import (
     COROSYNC,

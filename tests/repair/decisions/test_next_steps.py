@@ -13,7 +13,7 @@ from hadoctor.phrase import FIX_COMMAND, LIVE_CIB
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
-from hadoctor.repair.next_steps import Invocation, choose_next_steps
+from hadoctor.repair.next_steps import choose_next_steps
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.outcome import Reason, RepairOutcome, not_run
@@ -22,6 +22,7 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.retry_offer import RetryOffer
 from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.run_end import Invocation
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.retries import RetryResult
