@@ -238,20 +238,17 @@ def second_primaries(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
 
 
 def rejected_clones(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
-    """Yields each resource whose agent would reject its clone's new meta attributes.
+    """Yields each resource whose agent cannot work with its clone's new meta attributes.
 
-    Unlike parameters, these apply to the running instances at once. The agent then fails their monitors and
-    their stops, so every node that has an instance is fenced."""
+    Unlike parameters, these apply to the running instances at once. An agent that checks them then fails
+    its monitors and stops, so every node that has an instance is fenced."""
     stopped = _surely_stopped(old)
     for before in old.primitives:
         after = new.resources.get(before.id)
         if after is None or after.kind != "primitive" or before.id in stopped:
             continue
-        for rejected, way in _rejected_settings(old, before, new, after):
-            text = (
-                f"the agent of '{after.id}' rejects {rejected}, so its stop would fail, which can get"
-                " each of its nodes fenced"
-            )
+        for fault, way in _rejected_settings(old, before, new, after):
+            text = f"the agent of '{after.id}' {fault}"
             at = original_span((after.clone or after).span)
             yield FileRefusal(Obstacle.UNSAFE, text, at, (way,))
 
@@ -274,16 +271,19 @@ def _surely_stopped(cluster: Pacemaker) -> set[str]:
 def _rejected_settings(
     old: Pacemaker, before: Resource, new: Pacemaker, after: Resource
 ) -> Iterator[tuple[str, str]]:
-    """Yields what an agent rejects only in the new configuration, with the way around it."""
+    """Yields what goes wrong with an agent only in the new configuration, with the way around it."""
+    rejects = "rejects {}, so its stop would fail, which can get each of its nodes fenced".format
     needs_roles = after.agent_traits.required_clone_kind == "promotable clone"
     if needs_roles and before.promotable and after.promotable is False:
-        yield "running outside a promotable clone", "Keep that clone, or stop the resource first."
+        way = "Keep that clone, or stop the resource first."
+        yield rejects("running outside a promotable clone"), way
     known = {unmet.requirement for unmet in unmet_requirements(old, before)}
     # The stop has the old parameters, so a new waiver comes too late.
     for requirement, _, value in unmet_requirements(new, after, with_parameters_of=before):
-        if requirement not in known and not requirement.malfunction:
+        if requirement not in known:
+            setting, effect = f"{requirement.name}={value}", requirement.malfunction
             way = f"Set {requirement.name}={requirement.allowed_values[0]} in the file."
-            yield f"{requirement.name}={value}", way
+            yield f"does not work with {setting}: {effect}" if effect else rejects(setting), way
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

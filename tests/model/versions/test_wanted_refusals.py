@@ -271,7 +271,8 @@ def test_other_ways_to_a_second_primary(cluster, file, expected):
         ),
         "a stopped PAF": ("ocf:heartbeat:pgsqlms", "notify=true target-role=Stopped", "", []),
         "the cluster has that fault": ("ocf:heartbeat:pgsqlms", "", "priority=1", []),
-        "an agent that does not check": ("ocf:heartbeat:redis", "notify=true", "", []),
+        "an agent that does not check": ("ocf:heartbeat:redis", "notify=true", "", ["unsafe"]),
+        "an agent that needs nothing": ("ocf:pacemaker:Stateful", "notify=true", "", []),
     },
 )
 def test_a_running_clone_gets_no_attribute_that_its_agent_rejects(agent, before, after, expected):
