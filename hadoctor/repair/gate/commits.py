@@ -20,6 +20,7 @@ from hadoctor.model.versions.removal import (
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.gate.shorter_timeouts import shorter_timeouts
 from hadoctor.repair.observe.health import LossKind, ResourceHealth
 from hadoctor.repair.observe.live_cib import LiveCib
 from hadoctor.repair.observe.status import ClusterStatus
@@ -144,6 +145,7 @@ def lasting_effects(
                 " the old parameters, and leave the old instance running next to the new one"
             )
             risks.append(Risk(text, needs_person=True, harm=Harm.PLANNED_WORK, subjects=restarted))
+    risks += shorter_timeouts(old, new, (*prediction.reactions, *later))
     for loss in prediction.lasting_losses:
         resource = new.resources.get(loss.subject)
         if loss.kind is LossKind.OUTAGE and resource and not resource.is_left_inactive:

@@ -256,3 +256,8 @@ def test_a_renamed_resource_that_starts_elsewhere_is_not_checked(make_site, node
     start = react(containing('id="shop"'), APP._replace(id="shop", on=node))
     site = make_site(script=[stop, start])
     assert len(predict(site, "primitive app => primitive shop").unchecked) == gaps
+
+
+def test_a_restart_with_a_shorter_timeout_may_get_the_node_fenced(make_site):
+    site = make_site("op_defaults timeout=60s", script=[react(EDITED, "restart app n1")])
+    assert set(predict(site, EDIT).subjects_of(Harm.FENCING)) == {"app"}
