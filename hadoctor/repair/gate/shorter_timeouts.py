@@ -13,7 +13,11 @@ from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.transition import ClusterAction
 
-_OPERATIONS = {"restart": ("stop", "start"), "move": ("stop", "start")}
+_OPERATIONS = {
+    "restart": ("stop", "start"),
+    "move": ("stop", "start"),
+    "migrate": ("migrate_to", "migrate_from", "stop"),
+}
 
 
 def shorter_timeouts(

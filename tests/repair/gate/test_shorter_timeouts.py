@@ -20,6 +20,7 @@ UNFENCED = "30s\nproperty stonith-enabled=false"
     {
         "a restart": (("op_defaults timeout=60s", ""), "restart", [Harm.FENCING]),
         "a move": (("60s", "30s"), "move", [Harm.FENCING]),
+        "a live migration": (("60s", "30s"), "migrate", [Harm.FENCING]),
         "no fencing": (("60s\nproperty stonith-enabled=true", UNFENCED), "stop", [Harm.OUTAGE]),
         "a start": (("50s", "5s"), "start", [Harm.OUTAGE]),
         "a promotion": (("70s", "5s"), "promote", [Harm.OUTAGE]),
