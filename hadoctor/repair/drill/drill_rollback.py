@@ -5,6 +5,8 @@ The node decides whether the standby may end (`on_node/standby_end.py`)."""
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 
 from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, in_order
@@ -19,6 +21,8 @@ from hadoctor.repair.on_node.agent_result import Result, Status
 
 MAX_RETRIES = 6
 RETRY_PAUSE = 5.0
+LONGEST_GAP = 10.0
+"""After so many seconds without a poll, another node may have been promoted, taken writes and failed."""
 
 
 class PrimaryWatch:
@@ -40,6 +44,12 @@ class PrimaryWatch:
             for id_, place in self._plan.handover.before.items()
             if place.promoted == (self._plan.node,) and may_restart(id_, place, self.seen)
         )
+
+    @contextmanager
+    def looking_away(self) -> Iterator[None]:
+        start = time.monotonic()
+        yield
+        self._may_have_missed_one |= time.monotonic() - start > LONGEST_GAP
 
     def watch(self, seconds: float) -> None:
         """Waits, and notes the promotions meanwhile."""
@@ -63,9 +73,11 @@ def roll_back(
     primaries: PrimaryWatch | None = None,
 ) -> Result:
     """Rolls back the change that has given `result`, with retries."""
-    result = session.decide(why) if result.status is Status.WAITING else result
-    if result.status is Status.HELD and primaries and primaries.unchanged:
-        result = session.roll_back(result.entry, why, primaries.unchanged)
+    looking_away = primaries.looking_away if primaries else nullcontext
+    with looking_away():
+        result = session.decide(why) if result.status is Status.WAITING else result
+        if result.status is Status.HELD and primaries and primaries.unchanged:
+            result = session.roll_back(result.entry, why, primaries.unchanged)
     if result.status is Status.HELD:
         notify(f"waiting until it is safe to end the standby: {result.why}")
     pause = primaries.watch if primaries else time.sleep
@@ -75,7 +87,8 @@ def roll_back(
         elif result.status is not Status.HELD:
             break
         pause(RETRY_PAUSE)
-        result = session.roll_back(result.entry, why, primaries.unchanged if primaries else ())
+        with looking_away():
+            result = session.roll_back(result.entry, why, primaries.unchanged if primaries else ())
     return result
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts import Unknown
+from hadoctor.repair.drill import drill_rollback
 from hadoctor.repair.drill.drill_rollback import MAX_RETRIES
 from hadoctor.repair.on_node import apply, crm_mon, executor, rollback_timer
 from hadoctor.repair.on_node.agent import RepairRunner
@@ -181,6 +182,7 @@ def test_which_primaries_the_drill_vouches_for(monkeypatch, before, state, uncha
     "another node is promoted": lambda cluster: cluster.running(APP._replace(on="2", promoted="2")),
     "a node is lost": lambda cluster: cluster.on("2", daemons=""),
     "Pacemaker is silent": lambda cluster: cluster.on("3", daemons=""),
+    "an attempt is slow": lambda _: drill_rollback.time.sleep(drill_rollback.LONGEST_GAP + 1),
 })  # fmt: skip
 def test_it_keeps_watching_between_the_attempts(monkeypatch, event):
     trial = Drill(monkeypatch)
