@@ -40,6 +40,12 @@ _RENAME_MANUALLY = (
     "Stop the resource, rename it with crm or pcs, and start it.",
     "End the standbys only when that node is the primary again.",
 )
+_CHANGE_UNIQUE_MANUALLY = (
+    "Keep globally-unique if you can. Since Pacemaker 3.0, clone-node-max above 1 implies it.",
+    "Otherwise plan an outage, and put all nodes but the primary's in standby.",
+    "Stop the resource, change it with crm or pcs, and start it.",
+    _RENAME_MANUALLY[-1],
+)
 _CHARACTER_REFERENCE = re.compile(r"&#\d+;")
 _STATE_PHRASES = {
     StateKind.MAINTENANCE: "is in maintenance",
@@ -207,8 +213,8 @@ def _renamed_instances(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:
                 f"the instances of the promotable resource '{after.clone.id}' would get other names,"
                 " and its agent would forget which node has the newest data"
             )
-            way = "Keep globally-unique as it is. Since Pacemaker 3.0, clone-node-max above 1 implies it."
-            yield FileRefusal(Obstacle.PROMOTABLE, text, original_span(after.clone.span), (way,))
+            at = original_span(after.clone.span)
+            yield FileRefusal(Obstacle.PROMOTABLE, text, at, _CHANGE_UNIQUE_MANUALLY)
 
 
 def _is_globally_unique(resource: Resource, pacemaker: Pacemaker) -> bool:
@@ -282,7 +288,7 @@ def _rejected_settings(
     for requirement, _, value in unmet_requirements(new, after, with_parameters_of=before):
         if requirement not in known:
             setting, effect = f"{requirement.name}={value}", requirement.malfunction
-            way = f"Set {requirement.name}={requirement.allowed_values[0]} in the file."
+            way = f"Use {requirement.name}={requirement.allowed_values[0]}, or stop the resource first."
             yield f"does not work with {setting}: {effect}" if effect else rejects(setting), way
 
 
