@@ -236,7 +236,8 @@ def test_what_cannot_be_mended_comes_from_another_node() -> None:
     assert repairs(made) == []
     (procedure,) = procedures(made)
     assert {cure.code for cure in procedure.cures} == {"COR024"}
-    assert procedure.lines[2] == f"  scp -p root@n2:{CONF} {CONF}.new"
+    copy = procedure.lines[2].partition("    # ")[0]
+    assert copy == f"  ssh root@n2 'pidof corosync' && scp -p root@n2:{CONF} {CONF}.new"
 
 
 @pytest.mark.real

@@ -304,6 +304,7 @@ def test_a_standby_ends_only_after_the_node_has_joined(all_are_members: bool) ->
     assert "crm_standby --node n1 --update on" in [command for _, command in earlier]
     assert end == "crm_standby --node n1 --delete"
     assert "crm_mon" in last.condition
+    assert ("standby" in last.condition) is all_are_members
 
 
 def test_a_change_of_this_node_without_a_check_is_safe_to_paste() -> None:

@@ -191,6 +191,9 @@ def transfer_commands(transfer: Transfer) -> TransferCommands:
         sh("mv -fv -- {} {}", new, path),
     )
     copy = fetch(order.origin.node, order.origin.path, new, mode)
+    if not order.after.digest:
+        # No check could tell the copy from a file that an earlier attempt has left.
+        copy = sh("rm -f -- {} && {}", new, copy)
     return TransferCommands(copy, checks, joined(" && ", install))
 
 

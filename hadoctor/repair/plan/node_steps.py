@@ -45,6 +45,7 @@ _WHEN_ENDED = "when that has ended everywhere"
 _WHEN_MEMBERS = "when 'corosync-quorumtool' lists all nodes"
 _WHEN_REACHED = f"{_WHEN_MEMBERS} that are running, as Pacemaker may fence the others"
 WHEN_ONLINE = "when 'crm_mon -1' shows all nodes as online"
+_WHEN_BACK = f"{WHEN_ONLINE} or in standby"
 _WHEN_ELECTED = "when 'crm_mon -1' shows a DC"
 _NO_OBSTACLE = "must only object to the fault that you repair; check what it cannot tell"
 _WAIT_FOR_IDLE = sh("crm_resource --wait --timeout=300s    # must show no error")
@@ -175,7 +176,8 @@ class NodeSteps:
                 over_ssh(source, sh("pidof corosync")),
                 fetch(source, file.path, _new(file), _mode(file)),
             )
-            self._append(file.nodes, (copy,), "", f"copy it from {origin}.")
+            others = f" If {source} fails, use another name in the command." if sources[1:] else ""
+            self._append(file.nodes, (copy,), "", f"copy it from {origin}.{others}")
         else:
             self._copy_manually(file, f"{file.path} from {origin},", file.nodes)
         if not file.check:
@@ -227,7 +229,7 @@ class NodeSteps:
                 self._restart(action)
             case InMaintenance(inner):
                 self.run(self._tool_node, shell.set_property("maintenance-mode", "true"))
-                self._when_idle(inner)
+                self._when_idle(inner, WHEN_ONLINE)
                 if not self._cluster.maintenance:
                     self.run(self._tool_node, shell.set_property("maintenance-mode", "false"))
             case OnStandby(node, inner):
@@ -235,19 +237,19 @@ class NodeSteps:
                 question = stop_question([name], ["--all"] if self._cluster.has_ssh else [])
                 self.check(self._tool_node, sh("{}    # {}", question, _NO_OBSTACLE))
                 self.run(self._tool_node, *shell.standby_commands(name))
-                self._when_idle(inner)
+                self._when_idle(inner, _WHEN_BACK)
                 self.run(self._tool_node, shell.online(name))
             case _:
                 # mypy rejects a kind of action that is missing above.
                 _: NoReturn = action
 
-    def _when_idle(self, actions: Iterable[Action]) -> None:
+    def _when_idle(self, actions: Iterable[Action], when_joined: str) -> None:
         self.check(self._tool_node, _WAIT_FOR_IDLE)
         for action in actions:
             self._add_action(action)
             if isinstance(action, WhileStopped):
                 # systemctl returns before Pacemaker has joined.
-                self._awaited = WHEN_ONLINE if self._cluster.all_are_members else _WHEN_ELECTED
+                self._awaited = when_joined if self._cluster.all_are_members else _WHEN_ELECTED
 
     def _compare_members(self) -> None:
         """Each member reloads its own files, and leaves the cluster if they differ."""

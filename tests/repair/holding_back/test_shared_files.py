@@ -396,6 +396,13 @@ def test_the_new_mcastaddr_is_none_that_a_node_uses_or_has_seen():
     assert _free_group([first, node(2, UDP, runs=with_link(UDP, f"mcastaddr: {usual}"))]) != usual
 
 
+def test_a_manual_copy_without_a_digest_first_removes_an_earlier_one():
+    transfer = key_transfer(host(1), host(2, key=KEY[::-1]))
+    order = transfer.order._replace(after=transfer.order.after._replace(digest=""))
+    commands = transfer_commands(transfer._replace(order=order))
+    assert commands.copy.startswith(f"rm -f {order.path}.new && scp ")
+
+
 def test_a_manual_copy_checks_both_files_before_it_replaces_one():
     transfer = key_transfer(host(1), host(2, key=KEY[::-1]))
     order = transfer.order
