@@ -323,6 +323,15 @@ def test_the_requests_before_and_after(before, after, expected, monkeypatch):
     assert summary(Baseline(running(APP).access, [].append).losses(FAILOVER)) == expected
 
 
+def test_maintenance_mode_is_the_only_loss_if_it_holds_back_a_request(monkeypatch):
+    answers = iter([PAGE, PAGE._replace(outcome=Outcome.NOT_TRIED)])
+    monkeypatch.setattr(client_requests, "send_requests", lambda *_: Requests((next(answers),)))
+    cluster = running(APP)
+    baseline = Baseline(cluster.access, [].append)
+    cluster.having(properties={"maintenance-mode": "true"})
+    assert [loss.kind for loss in baseline.losses(NOTHING)] == [LossKind.PAUSE]
+
+
 def test_an_accepted_outage_needs_no_answer(monkeypatch):
     answers = iter([ANSWER, UNTRIED])
     monkeypatch.setattr(client_requests, "send_requests", lambda *_: Requests((next(answers),)))

@@ -191,8 +191,15 @@ class Baseline:
             if is_certain:
                 kind = LossKind.REQUEST_AFTER_MOVE if resource in moved else LossKind.REQUEST
                 yield LiveLoss(kind, resource, text)
-            elif not has_outage:
+            elif not (has_outage or _is_paused(resource, state)):
                 yield LiveLoss(LossKind.UNCHECKED, resource, text)
+
+
+def _is_paused(name: str, state: ResourceHealth) -> bool:
+    """A web server gets no request while the cluster does not manage it. Maintenance mode that nobody has
+    accepted is a loss of its own."""
+    resource = state.pacemaker.resources.get(name)
+    return state.cluster.maintenance or bool(resource and resource.is_left_inactive)
 
 
 def unit_losses(
