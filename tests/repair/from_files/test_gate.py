@@ -141,6 +141,11 @@ PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta pro
     {
         "a second primary": (PROMOTABLE, "promotable=true += promoted-max=2", {Harm.WRITES}),
         "still one": (PROMOTABLE, "promotable=true += promoted-max=1", set()),
+        "a first replica": (
+            [*PROMOTABLE, "promotable=true += clone-max=1"],
+            "clone-max=1 => clone-max=2",
+            set(),
+        ),
         "more instances": (
             ["clone web-clone web meta clone-max=1"],
             "clone-max=1 => clone-max=2",
