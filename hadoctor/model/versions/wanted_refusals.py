@@ -283,6 +283,11 @@ def _rejected_settings(
     if needs_roles and before.promotable and after.promotable is False:
         way = "Keep that clone, or stop the resource first."
         yield rejects("running outside a promotable clone"), way
+    # These agents also run alone, so their traits require nothing of a clone.
+    has_replicas = after.promotable and service_of(after).replication in ("mysql", "pgsql")
+    if has_replicas and _has_notifications(before) and not _has_notifications(after):
+        way = "Use notify=true, or stop the resource first."
+        yield "needs notify=true, because its replicas must be told of a promotion", way
     known = {unmet.requirement for unmet in unmet_requirements(old, before)}
     # The stop has the old parameters, so a new waiver comes too late.
     for requirement, _, value in unmet_requirements(new, after, with_parameters_of=before):
@@ -290,6 +295,10 @@ def _rejected_settings(
             setting, effect = f"{requirement.name}={value}", requirement.malfunction
             way = f"Use {requirement.name}={requirement.allowed_values[0]}, or stop the resource first."
             yield f"does not work with {setting}: {effect}" if effect else rejects(setting), way
+
+
+def _has_notifications(resource: Resource) -> bool:
+    return bool(resource.clone and values.boolean(setting_text(resource.clone.meta("notify"))))
 
 
 def edits_of_unmanaged(old: Pacemaker, new: Pacemaker) -> Iterator[FileRefusal]:

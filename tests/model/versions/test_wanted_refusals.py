@@ -272,6 +272,8 @@ def test_other_ways_to_a_second_primary(cluster, file, expected):
         "a stopped PAF": ("ocf:heartbeat:pgsqlms", "notify=true target-role=Stopped", "", []),
         "the cluster has that fault": ("ocf:heartbeat:pgsqlms", "", "priority=1", []),
         "an agent that does not check": ("ocf:heartbeat:redis", "notify=true", "", ["unsafe"]),
+        "PostgreSQL": ("ocf:heartbeat:pgsql", "notify=true", "", ["unsafe"]),
+        "MySQL": ("ocf:heartbeat:mysql", "notify=true", "notify=false", ["unsafe"]),
         "an agent that needs nothing": ("ocf:pacemaker:Stateful", "notify=true", "", []),
     },
 )
