@@ -205,7 +205,7 @@ def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
         if after.has_several_primaries and not before.has_several_primaries:
             text = f"{name} will be promoted on several nodes at once, which may each accept writes"
             yield Risk(text, needs_person=True, harm=Harm.WRITES, subjects=(name,))
-        elif before.promotable and after.promotable:
+        elif before.promotable and after.has_single_primary:
             continue  # Its further instances are replicas.
         elif _allows_several_instances(after) and not _allows_several_instances(before):
             text = f"{name} will be cloned, so it will run on several nodes at once"

@@ -146,6 +146,11 @@ PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta pro
             "clone-max=1 => clone-max=2",
             set(),
         ),
+        "room for a second primary": (
+            [*PROMOTABLE, "promotable=true += clone-max=1 promoted-max=2"],
+            "clone-max=1 => clone-max=2",
+            {Harm.SECOND_INSTANCE},
+        ),
         "more instances": (
             ["clone web-clone web meta clone-max=1"],
             "clone-max=1 => clone-max=2",
