@@ -76,7 +76,8 @@ def roll_back(
     looking_away = primaries.looking_away if primaries else nullcontext
     with looking_away():
         result = session.decide(why) if result.status is Status.WAITING else result
-        if result.status is Status.HELD and primaries and primaries.unchanged:
+    if result.status is Status.HELD and primaries and primaries.unchanged:
+        with looking_away():
             result = session.roll_back(result.entry, why, primaries.unchanged)
     if result.status is Status.HELD:
         notify(f"waiting until it is safe to end the standby: {result.why}")

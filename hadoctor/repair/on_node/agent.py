@@ -37,7 +37,14 @@ from hadoctor.repair.on_node.records import (
     Record,
     RunRecord,
 )
-from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo, undo_or_stuck
+from hadoctor.repair.on_node.rollback import (
+    EntryInfo,
+    list_entries,
+    recover,
+    undo,
+    undo_or_stuck,
+    why_held,
+)
 from hadoctor.repair.on_node.rollback_timer import remove_timer
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
@@ -157,6 +164,9 @@ class RepairRunner:
                 return Result(Status.UNCHANGED, f"unknown repair {identity!r}")
             if entry.state is EntryState.UNDONE:
                 return Result(Status.UNDONE, entry=identity)
+            held = why_held(entry)
+            if held:
+                return Result(Status.UNCHANGED, f"the standby must stay: {held}", identity)
             try:
                 return self._result(undo(self.journal, entry))
             except RefusedError as error:

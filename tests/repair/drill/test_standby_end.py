@@ -102,6 +102,8 @@ def test_a_repeated_rollback(monkeypatch, tmp_path, state, unchanged, expected):
     node.status = DEAD
     entry = node.agent.decide("over").entry
     node.status = state
+    if expected is Status.HELD:
+        assert node.agent.undo(entry).status is Status.UNCHANGED
     assert node.agent.roll_back(entry, "over", unchanged).status is expected
     node.agent.finish()
     assert bool(node.standby) is (expected is Status.HELD)
@@ -199,6 +201,19 @@ def test_it_keeps_watching_between_the_attempts(monkeypatch, event):
     trial.roll_back = attempt
     trial.run()
     assert (set(trial.unchanged[:2]), set(trial.unchanged[2:])) == ({("app",)}, {()})
+
+
+def test_it_vouches_for_no_primary_after_a_slow_first_attempt(monkeypatch):
+    trial = Drill(monkeypatch)
+    places = {"app": ActiveNodes(("n1", "n2"), ("n1",))}
+    trial.preview = trial.expected = trial.expected._replace(before=places)
+    trial.away = lambda cluster: cluster.having(controller="S_TRANSITION_ENGINE")
+    trial.endings, decide = [HELD] * (MAX_RETRIES + 1), trial.decide
+    trial.decide = lambda why: (
+        drill_rollback.time.sleep(drill_rollback.LONGEST_GAP + 1) or decide(why)
+    )
+    trial.run()
+    assert set(trial.unchanged) == {()}
 
 
 @table("answers, is_read", {
