@@ -323,13 +323,16 @@ def test_the_requests_before_and_after(before, after, expected, monkeypatch):
     assert summary(Baseline(running(APP).access, [].append).losses(FAILOVER)) == expected
 
 
-def test_maintenance_mode_is_the_only_loss_if_it_holds_back_a_request(monkeypatch):
-    answers = iter([PAGE, PAGE._replace(outcome=Outcome.NOT_TRIED)])
+@table(
+    "answer, further", {"a web page": (PAGE, []), "a health check": (ANSWER, [LossKind.UNCHECKED])}
+)
+def test_maintenance_mode_only_holds_back_the_request_for_a_page(answer, further, monkeypatch):
+    answers = iter([answer, answer._replace(outcome=Outcome.NOT_TRIED)])
     monkeypatch.setattr(client_requests, "send_requests", lambda *_: Requests((next(answers),)))
     cluster = running(APP)
     baseline = Baseline(cluster.access, [].append)
     cluster.having(properties={"maintenance-mode": "true"})
-    assert [loss.kind for loss in baseline.losses(NOTHING)] == [LossKind.PAUSE]
+    assert [loss.kind for loss in baseline.losses(NOTHING)] == [LossKind.PAUSE, *further]
 
 
 def test_an_accepted_outage_needs_no_answer(monkeypatch):

@@ -187,11 +187,13 @@ class Baseline:
         moved = {resource for resource, _ in new - old}
         # An outage is a loss of its own, which the user may have accepted.
         has_outage = bool(find_stopped(earlier.cluster, state.cluster, earlier.pacemaker))
+        always_sent = {item.resource for item in before.results if item.is_site_request}
         for resource, text, is_certain in lost_answers(before, now):
+            is_held_back = resource not in always_sent and _is_paused(resource, state)
             if is_certain:
                 kind = LossKind.REQUEST_AFTER_MOVE if resource in moved else LossKind.REQUEST
                 yield LiveLoss(kind, resource, text)
-            elif not (has_outage or _is_paused(resource, state)):
+            elif not (has_outage or is_held_back):
                 yield LiveLoss(LossKind.UNCHECKED, resource, text)
 
 
