@@ -53,7 +53,7 @@ def said(node, *words):
 
 
 def follow(node, out):
-    (steps, *_) = re.findall(r"(?ms)^ +scp -p .*?mv -fv .*?$", out)
+    (steps, *_) = re.findall(r"(?ms)^ +(?:rm -f \S+ && )?scp -p .*?mv -fv .*?$", out)
     for command in (line for line in steps.splitlines() if line.startswith(" " * 7)):
         node.sh(command, check=True)
 

@@ -30,7 +30,6 @@ ABOUT_THE_NOTATION = {
     "PCM025 Bad 0": "only the crm shell reads the word as a keyword",
     "PCM275 Bad 0": "placeholders are normal in commands",
     "SEC018 Bad 0": "commands without resources are only a part",
-    "fixtures/corpus/crm/settings-032.crm": "the crm shell creates no level from this statement",
     "fixtures/corpus/crm/mut-05-extra-booth-geo-tickets.crm": "the crm shell rejects the text",
     "fixtures/released/5dcbf26/generate/web/cluster.crm": "converting drops its suppression",
     "fixtures/released/ad235615/generate/shop/cluster.crm": "converting drops its suppression",

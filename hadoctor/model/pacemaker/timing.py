@@ -79,6 +79,14 @@ def action_timeouts(pacemaker: Pacemaker, resource: Resource) -> tuple[ActionTim
     return pacemaker.cached(TimeoutCache).of(resource)
 
 
+def timeout_of(pacemaker: Pacemaker, resource: Resource, action: str) -> ActionTimeout | None:
+    """Returns the timeout of any action, such as a migration; None if a `<rule>` decides it."""
+    if all(operation.name != action for operation in resource.operations):
+        return _action_timeout(pacemaker, resource, action, None)
+    timeouts = action_timeouts(pacemaker, resource)
+    return next((timeout for timeout in timeouts if timeout.action == action), None)
+
+
 def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
     """Returns whether pcs adds operations that are unknown here: it adds those that the agent recommends,
     but hadoctor lacks the agent's meta-data."""

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import action_timeouts
+from hadoctor.model.pacemaker.timing import timeout_of
 from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.transition import ClusterAction
@@ -47,5 +47,5 @@ def _timeout(pacemaker: Pacemaker, name: str, operation: str) -> int | None:
     resource = pacemaker.resources.get(name)
     if resource is None or resource.kind != "primitive" or resource.is_fencing:
         return None
-    timeouts = action_timeouts(pacemaker, resource)
-    return next((item.milliseconds for item in timeouts if item.action == operation), None)
+    timeout = timeout_of(pacemaker, resource, operation)
+    return timeout.milliseconds if timeout else None

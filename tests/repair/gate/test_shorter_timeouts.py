@@ -7,7 +7,7 @@ from tests.repair.tables import table
 from tests.scheduler.plan.test_drift import model
 
 TEXT = """\
-primitive db ocf:pacemaker:Stateful op start timeout=50s op promote timeout=70s
+primitive db ocf:pacemaker:Stateful op start timeout=50s op promote timeout=70s op migrate_to timeout=10min
 clone db-clone db meta promotable=true
 op_defaults timeout=60s
 property stonith-enabled=true
@@ -20,7 +20,12 @@ UNFENCED = "30s\nproperty stonith-enabled=false"
     {
         "a restart": (("op_defaults timeout=60s", ""), "restart", [Harm.FENCING]),
         "a move": (("60s", "30s"), "move", [Harm.FENCING]),
-        "a live migration": (("60s", "30s"), "migrate", [Harm.FENCING]),
+        "a live migration": (("60s", "30s"), "migrate", [Harm.OUTAGE, Harm.FENCING]),
+        "its own timeout is removed": (
+            (" op migrate_to timeout=10min", ""),
+            "migrate",
+            [Harm.OUTAGE],
+        ),
         "no fencing": (("60s\nproperty stonith-enabled=true", UNFENCED), "stop", [Harm.OUTAGE]),
         "a start": (("50s", "5s"), "start", [Harm.OUTAGE]),
         "a promotion": (("70s", "5s"), "promote", [Harm.OUTAGE]),
