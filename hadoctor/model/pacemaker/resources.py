@@ -218,7 +218,17 @@ class Resource:
 
     @property
     def has_several_primaries(self) -> bool:
-        return self._promoted_max not in ("0", "1")
+        return self._promoted_max not in ("0", "1") and self.allows_several_instances
+
+    @property
+    def allows_several_instances(self) -> bool:
+        clone = self.clone
+        if clone is None:
+            return False
+        limit = setting_text(clone.meta("clone-max"))
+        if clone.kind == "bundle":
+            limit = clone.container_attribute("replicas", "promoted-max", "masters") or "1"
+        return limit.strip() not in ("0", "1")
 
     @property
     def _promoted_max(self) -> str:

@@ -10,8 +10,6 @@ from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.versions.removal import (
     continued_primitives,
     removed_resources,
@@ -205,21 +203,11 @@ def _second_instances(old: Pacemaker, new: Pacemaker) -> Iterator[Risk]:
         if after.has_several_primaries and not before.has_several_primaries:
             text = f"{name} will be promoted on several nodes at once, which may each accept writes"
             yield Risk(text, needs_person=True, harm=Harm.WRITES, subjects=(name,))
-        elif before.promotable and after.has_single_primary:
+        elif before.promotable and after.promotable:
             continue  # Its further instances are replicas.
-        elif _allows_several_instances(after) and not _allows_several_instances(before):
+        elif after.allows_several_instances and not before.allows_several_instances:
             text = f"{name} will be cloned, so it will run on several nodes at once"
             yield Risk(text, needs_person=True, harm=Harm.SECOND_INSTANCE, subjects=(name,))
-
-
-def _allows_several_instances(resource: Resource) -> bool:
-    clone = resource.clone
-    if clone is None:
-        return False
-    limit = setting_text(clone.meta("clone-max"))
-    if clone.kind == "bundle":
-        limit = clone.container_attribute("replicas", "promoted-max", "masters") or "1"
-    return limit.strip() not in ("0", "1")
 
 
 def _less_fencing(old: Pacemaker, new: Pacemaker, prediction: Prediction) -> Iterator[Risk]:

@@ -251,6 +251,11 @@ IN_BUNDLE = (
     {
         "a new clone": ([], TWO_PRIMARIES, ["promotable"]),
         "a bundle": ([REDIS, IN_BUNDLE], [REDIS, IN_BUNDLE, "-max=1 => -max=2"], ["promotable"]),
+        "room for the second": (
+            [*TWO_PRIMARIES, "promoted-max=2 += clone-max=1"],
+            TWO_PRIMARIES,
+            ["promotable"],
+        ),
         "the cluster has two already": (TWO_PRIMARIES, [*TWO_PRIMARIES, EDIT], []),
     },
 )

@@ -149,7 +149,7 @@ PROMOTABLE = ["primitive db ocf:pacemaker:Stateful", "clone db-clone db meta pro
         "room for a second primary": (
             [*PROMOTABLE, "promotable=true += clone-max=1 promoted-max=2"],
             "clone-max=1 => clone-max=2",
-            {Harm.SECOND_INSTANCE},
+            {Harm.WRITES},
         ),
         "more instances": (
             ["clone web-clone web meta clone-max=1"],
