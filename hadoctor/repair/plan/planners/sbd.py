@@ -190,7 +190,7 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
         script(
             cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))
         ).for_human_only(),
-        # A pacemakerd that starts meanwhile would take this process for the daemon, and wait for it.
+        # If pacemakerd starts while `sbd list` runs, it mistakes that process for the daemon, and waits.
         on_nodes(
             [cluster.local],
             "",
