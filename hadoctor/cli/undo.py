@@ -202,6 +202,10 @@ class _UndoDialogue(Dialogue):
     def list_command(self) -> str:
         return as_typed(sh("hadoctor undo {}", [*self._node_options, "--list"]))
 
+    @property
+    def fix_command(self) -> str:
+        return self._diagnose_command("--fix")
+
     def _diagnose_command(self, *words: str) -> str:
         return as_typed(sh("hadoctor {}", ["diagnose", *self._node_options, *words]))
 
@@ -239,7 +243,7 @@ class _UndoDialogue(Dialogue):
             earlier,
             untried,
             diagnose_command=self._diagnose_command(),
-            fix_command=self._diagnose_command("--fix"),
+            fix_command=self.fix_command,
         )
         ending = without_values(ending, self.withheld)
         if outcome.regressions:

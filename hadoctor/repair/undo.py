@@ -27,6 +27,7 @@ from hadoctor.repair.verify.commits import unexpected_outages
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.verification import unit_losses
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
+from hadoctor.repair.work.standby import risks_of_ending
 from hadoctor.repair.work.step import ClusterEvent, Commit, Disruption, Repair, commit_of
 from hadoctor.repair.work.step_events import work_events
 from hadoctor.scheduler.transition import ClusterAction
@@ -55,6 +56,10 @@ class UndoOperator(Operator, Protocol):
     @property
     def list_command(self) -> str:
         """Returns the command with which this person can list the repairs."""
+
+    @property
+    def fix_command(self) -> str:
+        """Returns the command with which this person can repair the same nodes."""
 
     def confirm_undo(self, planned: PlannedUndo) -> bool:
         """Asks whether to undo a change."""
@@ -307,6 +312,13 @@ class UndoRun:
             result = self._sessions[node].undo(item.identity)
         if result.status is Status.UNCHANGED:
             raise RefusedError(result.why)
+        if result.status is Status.HELD:
+            advice = (
+                f"the standby must stay for now, because {result.why}. Bring back the node or the"
+                " primary that has failed, and try again. If that is not possible,"
+                f" {risks_of_ending('the node in standby')}"
+            )
+            raise RefusedError(in_order(advice, self._operator.fix_command))
         if result.status is Status.LOST:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
         regressions = describe_losses(baseline.losses(prediction.approval(prediction.disruption)))

@@ -112,13 +112,15 @@ def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:
     irreversible = not entry.state.is_unfinished and not reversibility.is_possible
     # A journal of an older release may list a repair as undone although it cannot be undone.
     state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
+    # Any other unfinished repair was rolled back when its node was locked.
+    is_held = entry.standby is not None and entry.state.is_unfinished
     return UndoItem(
         identity=entry.identity,
         title=entry.title,
         state=state.value,
         node=node,
         notes="; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
-        in_effect=entry.state in (EntryState.KEPT, EntryState.STUCK),
+        in_effect=is_held or entry.state in (EntryState.KEPT, EntryState.STUCK),
         lasting_effects=""
         if reversibility.is_possible
         else "; ".join(reversibility.lasting_effects),

@@ -13,6 +13,7 @@ from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.repair.next_steps import NextStep
 from hadoctor.repair.on_node.standby_end import PATIENCE
+from hadoctor.repair.work.standby import risks_of_ending
 from hadoctor.report.ending import Ending
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
@@ -131,8 +132,7 @@ def _steps_while_held(outcome: DrillOutcome) -> Iterator[NextStep]:
     )
     yield NextStep(
         "if that is not possible",
-        f"make sure that each lost node is powered off. A replica on {node} will lack the writes"
-        " since the drill began. If you accept that, run",
+        risks_of_ending(node),
         commands=(sh("hadoctor diagnose {}", [*outcome.on_options, "--fix"]),),
         has_condition=True,
     )

@@ -106,7 +106,7 @@ class NodeSession:
         )
 
     def undo(self, identity: str) -> Result:
-        """Undoes a repair. The status is UNCHANGED if refused; a partial undo is UNDONE with a `why`."""
+        """Undoes a repair. A refusal is UNCHANGED or HELD, and a partial undo is UNDONE with a `why`."""
         return self._result("undo", identity, limit=UNDO_LIMIT)
 
     def roll_back(self, identity: str, why: str, unchanged: tuple[str, ...]) -> Result:

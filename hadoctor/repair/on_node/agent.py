@@ -166,7 +166,7 @@ class RepairRunner:
                 return Result(Status.UNDONE, entry=identity)
             held = why_held(entry)
             if held:
-                return Result(Status.UNCHANGED, f"the standby must stay: {held}", identity)
+                return Result(Status.HELD, held, identity)
             try:
                 return self._result(undo(self.journal, entry))
             except RefusedError as error:

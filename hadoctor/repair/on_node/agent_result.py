@@ -15,7 +15,7 @@ class Status(Enum):
     UNDONE = "undone"
     STUCK = "stuck"  # the rollback or the undo has failed
     HELD = "held"
-    """A drill's standby stays, because its end could do harm. The rollback timer waits for a safe state."""
+    """A drill's standby stays, because its end could do harm."""
     LOST = "lost"
     """The connection ended before the node had reported the result."""
 

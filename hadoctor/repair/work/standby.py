@@ -39,6 +39,14 @@ def standby_query(node: str) -> Argv:
     return _standby_attribute(node, "--query")
 
 
+def risks_of_ending(node: str) -> str:
+    """Returns what a person must check and accept before a repair ends a standby that hadoctor has held."""
+    return (
+        f"make sure that each lost node is powered off. A replica on {node} will lack the writes"
+        " since the drill began. If you accept that, run"
+    )
+
+
 def drill_standby(node: str, members: tuple[str, ...], primaries: tuple[str, ...]) -> DrillStandby:
     return DrillStandby(node, members, primaries, (*standby_query(node), "--quiet"))
 

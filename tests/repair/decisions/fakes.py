@@ -465,6 +465,7 @@ class FakeOperator:
     typed name, or a function that returns one of these."""
 
     list_command = "hadoctor undo --list"
+    fix_command = sh("hadoctor diagnose --fix")
 
     def __init__(self, *answers, present=True):
         self.answers, self._present = list(answers), present

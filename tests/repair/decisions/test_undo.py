@@ -6,6 +6,7 @@ from contextlib import nullcontext
 
 import pytest
 
+from hadoctor.command import commands_in
 from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import RunState
@@ -18,6 +19,7 @@ from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.undo import UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.standby import drill_standby
 from hadoctor.repair.work.step import Disruption
 from tests.repair.tables import table
 
@@ -181,6 +183,17 @@ def test_an_unclear_choice_undoes_nothing(state, arguments, error, why):
     with pytest.raises(error, match=why):
         undo(cluster, **arguments)
     assert cluster.orders == []
+
+
+def test_a_standby_that_a_drill_has_held_is_the_latest_change_and_names_the_next_step():
+    drill = listed_entry(NEW, EntryState.APPLIED)
+    standby = drill_standby("n2", ("n1", "n2"), ("db",))
+    drill = drill._replace(entry=drill.entry._replace(standby=standby))
+    cluster = FakeCluster(journals={"n1": [KEPT_OLD, drill]}, answer=Status.HELD)
+    with pytest.raises(RefusedError) as refusal:
+        undo(cluster)
+    assert cluster.orders == [f"undo n1:{NEW}"]
+    assert commands_in(refusal.value.args[0]) == ["hadoctor diagnose --fix"]
 
 
 def test_a_node_that_is_lost_before_the_prediction_undoes_nothing():

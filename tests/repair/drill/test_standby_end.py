@@ -103,7 +103,7 @@ def test_a_repeated_rollback(monkeypatch, tmp_path, state, unchanged, expected):
     entry = node.agent.decide("over").entry
     node.status = state
     if expected is Status.HELD:
-        assert node.agent.undo(entry).status is Status.UNCHANGED
+        assert node.agent.undo(entry).status is Status.HELD
     assert node.agent.roll_back(entry, "over", unchanged).status is expected
     node.agent.finish()
     assert bool(node.standby) is (expected is Status.HELD)
