@@ -198,9 +198,8 @@ class _UndoDialogue(Dialogue):
         )
         return survey
 
-    @property
-    def list_command(self) -> str:
-        return as_typed(sh("hadoctor undo {}", [*self._node_options, "--list"]))
+    def undo_command(self, word: str) -> str:
+        return as_typed(sh("hadoctor undo {}", [*self._node_options, word]))
 
     @property
     def fix_command(self) -> str:

@@ -53,9 +53,8 @@ class PlannedUndo(NamedTuple):
 
 
 class UndoOperator(Operator, Protocol):
-    @property
-    def list_command(self) -> str:
-        """Returns the command with which this person can list the repairs."""
+    def undo_command(self, word: str) -> str:
+        """Returns this person's `hadoctor undo` for the same nodes, with an ID or --list."""
 
     @property
     def fix_command(self) -> str:
@@ -166,7 +165,8 @@ class UndoRun:
             where = listed(missing)
             raise RefusedError(
                 in_order(
-                    f"the latest repair may be on {where}, so specify an ID", operator.list_command
+                    f"the latest repair may be on {where}, so specify an ID",
+                    operator.undo_command("--list"),
                 )
             )
         candidates = self._candidates(undo_items(journals, runs), identity)
@@ -193,7 +193,7 @@ class UndoRun:
             return candidates
         candidates = [item for item in items if identity in (item.name, item.identity)]
         if not candidates:
-            how_to_list = self._operator.list_command
+            how_to_list = self._operator.undo_command("--list")
             raise UsageError(
                 in_order(f"unknown repair {identity!r}; to list all repairs", how_to_list)
             )
@@ -313,17 +313,22 @@ class UndoRun:
         if result.status is Status.UNCHANGED:
             raise RefusedError(result.why)
         if result.status is Status.HELD:
-            advice = (
-                f"the standby must stay for now, because {result.why}. Bring back the node or the"
-                " primary that has failed, and try again. If that is not possible,"
-                f" {risks_of_ending('the node in standby')}"
-            )
-            raise RefusedError(in_order(advice, self._operator.fix_command))
+            raise RefusedError(self._steps_while_held(item, result.why))
         if result.status is Status.LOST:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
         regressions = describe_losses(baseline.losses(prediction.approval(prediction.disruption)))
         ending = _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
         return ending._replace(outages=baseline.outages, may_have_interrupted=planned.may_interrupt)
+
+    def _steps_while_held(self, item: UndoItem, why: str) -> str:
+        return in_order(
+            f"the standby must stay for now, because {why}.",
+            "If a node or a primary has failed, bring it back. Then try again",
+            # The timer may end the standby first, and an undo without the ID would choose an older repair.
+            self._operator.undo_command(item.name),
+            f"if that is not possible, {risks_of_ending('the node in standby')}",
+            self._operator.fix_command,
+        )
 
     def _undo_rollout(self, item: UndoItem, run: RolloutRun, *, is_named: bool) -> UndoOutcome:
         sessions, operator = self._sessions, self._operator

@@ -464,12 +464,14 @@ class FakeOperator:
     """Gives the answers in their order, and fails at any further question. An answer is True, False, a
     typed name, or a function that returns one of these."""
 
-    list_command = "hadoctor undo --list"
     fix_command = sh("hadoctor diagnose --fix")
 
     def __init__(self, *answers, present=True):
         self.answers, self._present = list(answers), present
         self.events, self.notes = [], []
+
+    def undo_command(self, word):
+        return sh("hadoctor undo {}", word)
 
     def can_be_asked(self):
         return self._present

@@ -193,7 +193,10 @@ def test_a_standby_that_a_drill_has_held_is_the_latest_change_and_names_the_next
     with pytest.raises(RefusedError) as refusal:
         undo(cluster)
     assert cluster.orders == [f"undo n1:{NEW}"]
-    assert commands_in(refusal.value.args[0]) == ["hadoctor diagnose --fix"]
+    assert commands_in(refusal.value.args[0]) == [
+        f"hadoctor undo n1:{NEW}",
+        "hadoctor diagnose --fix",
+    ]
 
 
 def test_a_node_that_is_lost_before_the_prediction_undoes_nothing():
