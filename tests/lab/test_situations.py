@@ -156,7 +156,7 @@ FAULTS = (
         break_start(TAKE_WEB_PORT),
         "systemctl is-active squatter",
         "systemctl stop squatter",
-        r"stop and disable (?:squatter|what listens on port 80)\b",
+        r"stop (?:and disable squatter|the process that listens on port 80)\b",
     ),
     Fault(
         "closed-port",
