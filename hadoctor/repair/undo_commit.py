@@ -7,7 +7,11 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.compared_cib import CibReader
 from hadoctor.command import in_order
+from hadoctor.diagnosis.finding_changes import Version, compare_pacemaker_findings
+from hadoctor.engine.pipeline import run
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts.serialize import LoadError, load
+from hadoctor.finding import Reported
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.reversal import reverted
 from hadoctor.model.versions.wanted_refusals import uncertain_states
@@ -16,7 +20,7 @@ from hadoctor.repair.file_jobs import separate_risks
 from hadoctor.repair.gate.commit_job import commit_job
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.gate.later_harm import failover_risks
+from hadoctor.repair.gate.later_harm import failover_risks, new_finding_risks
 from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.live_cib import LiveCib, model_of, read_live_cib
 from hadoctor.repair.observe.status import poll
@@ -86,7 +90,23 @@ class CommitUndo:
                 for side in (live.pacemaker, undo.result)
             )
             risks += failover_risks(old, new, self._sessions.access.routes[live.node])
+            risks += new_finding_risks(self._new_findings(live, undo.result), "")
         return Reversal(commit_job(repair, live, gate, risks), live, undo.result)
+
+    def _new_findings(self, live: LiveCib, result: Pacemaker) -> list[Reported]:
+        """Returns the findings that only the later changes and the undo have together. The user knows that
+        those from before the change come back."""
+        targets, rules = self._sessions.access.targets[live.node], select_rules()
+
+        def added_to(old: Pacemaker) -> list[Reported]:
+            versions = Version(old.configuration, None), Version(result.configuration, None)
+            return compare_pacemaker_findings(
+                *versions, (), lambda subjects: run(subjects, rules, targets).findings, targets
+            )[0]
+
+        added = added_to(live.pacemaker)
+        unknown = {item.finding.message for item in added_to(self._before)} if added else ()
+        return [item for item in added if item.finding.message in unknown]
 
     def why_not_verified(self, reversal: Reversal, notify: Notify) -> str:
         job, access = reversal.job, self._sessions.access

@@ -1,4 +1,4 @@
-"""`hadoctor apply` on replicated databases that Pacemaker has found running instead of starting them."""
+"""`hadoctor apply` and its undo on real databases, in states that Pacemaker or a colleague has left."""
 
 from __future__ import annotations
 
@@ -13,23 +13,32 @@ from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
 from .layout import LIMIT
+from .node import Node
 from .polling import until
-from .services import PAF, REDIS, options, settle
+from .services import MARIADB, PAF, REDIS, options, settle
+from .silent_failures import configured
 from .terminal import UNDO_ROW
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 FILE = "/root/files/cluster.crm"
+REST = r"(?:.*\\\n)*.*\n"
+"""The rest of a statement, with its continuation lines."""
 
 
-def apply(cluster: Cluster, pattern: str, replacement: str) -> list[str]:
-    """Exports the cluster, edits the file and applies it. Returns the arguments for the undo."""
-    node = cluster.nodes[0]
+def edit(node: Node, pattern: str, replacement: str, times: int = 1) -> None:
+    """Exports the cluster, and edits the file."""
     sh(node, "rm -rf /root/files")
     assert node.hadoctor("show", "files", "cluster.crm", "-o", "/root/files").code == 0
     text, count = re.subn(pattern, replacement, node.read(FILE))
-    assert count == 1, text
+    assert count == times, text
     node.write(FILE, text)
+
+
+def apply(cluster: Cluster, pattern: str, replacement: str, times: int = 1) -> list[str]:
+    """Applies an edit, and returns the arguments for the undo."""
+    node = cluster.nodes[0]
+    edit(node, pattern, replacement, times)
     session = in_person(node, "apply", FILE, "--all")
     assert session.code == 0
     return shlex.split(UNDO_ROW.findall("\n".join(session.lines))[0])
@@ -68,3 +77,31 @@ def test_a_replica_that_is_meant_to_stop_is_not_waited_for(lab: Lab) -> None:
         assert PAF.write(cluster, "before")
         apply(cluster, "promotable=true", r"\g<0> clone-max=2")
         assert "before" in PAF.read(cluster)
+
+
+def test_an_undo_never_mounts_the_disk_that_a_colleague_uses_by_now(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(MARIADB) | {"links": 1}) as cluster:
+        node = cluster["n1"]
+        device = node.sh("crm_resource -r mariadb-fs -g device", check=True).out.strip()
+
+        def mounts() -> list[bool]:
+            return [" /srv/db " in each.read("/proc/mounts") for each in cluster.nodes]
+
+        # Pacemaker does not stop what an unmanaged member of a group needs.
+        sh(node, "crm_resource -r mariadb --meta -p is-managed -v false")
+        edit(node, rf"(?m)^primitive mariadb-fs {REST}| mariadb-fs(?= mariadb)", "", times=2)
+        refused = in_person(node, "apply", FILE, "--all")
+        assert (refused.code, refused.accepted) == (3, "")
+        sh(node, "crm_resource -r mariadb --meta -d is-managed")
+
+        sh(node, "crm configure location mariadb-here mariadb-group 200: n1")
+        settle(cluster)
+        undo = apply(cluster, rf"(?m)^\w+ mariadb\S* {REST}", "", times=5)
+        assert mounts() == [False, False]
+        disk = f"primitive other Filesystem params device={device} directory=/srv/db fstype=ext4"
+        sh(node, configured(disk, "location elsewhere other -inf: n1"))
+        assert until(mounts, [False, True].__eq__) == [False, True]
+        settle(cluster)
+        assert in_person(node, *undo).code == 5
+        assert mounts() == [False, True]

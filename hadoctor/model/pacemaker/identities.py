@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Hashable, Iterator
 from enum import Enum, auto
+from functools import cache
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral, parse
@@ -141,6 +142,26 @@ def shared_things(pacemaker: Pacemaker) -> list[SharedThing]:
         if len(same) > 1
         for rivals in (_by_node(pacemaker, same) if row and row.scope is Scope.NODE else [same])
         if len(rivals) > 1 and not (row and _may_share(row, rivals))
+    ]
+
+
+def cluster_wide_things(
+    pacemaker: Pacemaker,
+) -> Iterator[tuple[tuple[Identity, Hashable], Resource]]:
+    """Yields each thing that only one resource of a cluster may use, with a service that manages it. An
+    unmanaged service counts too, as it keeps its disk or address."""
+    for service in pacemaker.services:
+        name = service.agent.original_name.removeprefix("ocf:heartbeat:") if service.agent else ""
+        rows = _cluster_wide_identities(name)
+        for row, key, _ in _things_of(service, rows) if rows else ():
+            if row:
+                yield (row, key), service
+
+
+@cache
+def _cluster_wide_identities(agent: str) -> list[Identity]:
+    return [
+        row for row in IDENTITIES if row.scope is Scope.CLUSTER and re.fullmatch(row.agents, agent)
     ]
 
 

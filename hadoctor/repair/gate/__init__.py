@@ -11,6 +11,7 @@
   restart does. `new_probes` says what a probe or a resumed monitor may set off.
 * `commits` judges a change of the CIB from a file, and `commit_job` makes it a job.
   `later_harm` finds the findings and the broken failovers that a file brings, and `new_parameters`
-  the starts that may fail. `shorter_timeouts` finds the actions that get less time than before.
+  the starts that may fail. `shorter_timeouts` finds the actions that get less time than before,
+  and `shared_holders` the disks and addresses that two resources would use at once.
 * `end_of_maintenance` searches for what somebody has done by hand meanwhile.
 * `unseen_join` predicts if the nodes that run the services cannot be asked."""

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator
 from hadoctor.collect.probe.tasks.cib_secrets import STAND_IN
 from hadoctor.command import instruction, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.removal import (
     continued_primitives,
@@ -64,6 +64,19 @@ def commit_preconditions(commit: Commit, live: LiveCib, status: ClusterStatus) -
             yield Unmet(f"{state.id} is blocked, {end}", _FIND_CAUSE)
         elif not state.managed:
             yield Unmet(f"{state.id} is unmanaged or in maintenance, {end}", _END_STATE)
+
+
+def blocked_stops(commit: Commit, stopped: ClusterState) -> Iterator[str]:
+    """Yields an objection if a resource still runs after the simulated stop, because Pacemaker may not stop
+    another one first."""
+    active = {without_instance_number(item.id): item for item in stopped.resources if item.active}
+    running = [name for name in commit.to_stop if name in active]
+    stuck = [name for name, item in active.items() if item.blocked or not item.managed]
+    if running and stuck and set(running).isdisjoint(stuck):
+        yield (
+            f"{listed(running)} must be stopped first, which Pacemaker would not do while"
+            f" {listed(stuck)} {'are' if stuck[1:] else 'is'} unmanaged or blocked"
+        )
 
 
 def patched_cib(before: bytes, patch: str) -> bytes:

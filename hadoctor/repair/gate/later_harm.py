@@ -19,6 +19,8 @@ from hadoctor.thing import ThingKind
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
 
+_HARMS = {"RES035": Harm.SECOND_MOUNT}
+"""The findings that stand for worse than a failed action."""
 _IF_AGENT_REJECTS = (
     ". The predicted effects assume that every action succeeds. If this makes one fail, the service may stay"
     " down, and a failed stop gets its node fenced"
@@ -34,13 +36,20 @@ def new_finding_risks(added: Sequence[Reported], file: str) -> Iterator[Risk]:
     withheld = withheld_values(places_of(shown))
     for reported in shown:
         at, is_error = reported.finding.at, reported.severity is Severity.ERROR
-        place = f"{reported.code} in {file}:{at.line}" if at.source.name == file else reported.code
+        place = (
+            f"{reported.code} in {file}:{at.line}"
+            if file and at.source.name == file
+            else reported.code
+        )
         text = f"new {'error' if is_error else 'warning'} {place}: {reported.finding.message}"
-        if is_error and any(thing.kind is ThingKind.RESOURCE for thing in reported.finding.about):
+        if reported.code in _HARMS:
+            text += f"; {reported.finding.why}"
+        elif is_error and any(thing.kind is ThingKind.RESOURCE for thing in reported.finding.about):
             text += _IF_AGENT_REJECTS
         yield Risk(
             withheld.mask(text),
             needs_person=is_error,
+            harm=_HARMS.get(reported.code, Harm.OTHER),
             subjects=(reported.code,),
             excuses=reported.code if is_error else "",
         )

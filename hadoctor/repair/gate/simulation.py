@@ -33,6 +33,7 @@ from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
 from hadoctor.repair.gate.second_copies import stop_of_possible_primary
+from hadoctor.repair.gate.shared_holders import used_twice
 from hadoctor.repair.gate.simulated_resources import SimulatedResources
 from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.cib_choice import unread_nodes
@@ -241,7 +242,11 @@ class Simulation(SimulatedResources):
         for patch in filter(None, (commit.stop_patch, commit.patch)):
             cib = commits.patched_cib(cib, patch)
             self._react_to(model_of(cib, self._access.targets[live.node]))
+            assert self._latest is not None
+            if patch is commit.stop_patch:
+                self._objections += commits.blocked_stops(commit, self._latest.cluster)
         assert self._latest is not None
+        self._objections += used_twice(first, self._latest, commit.to_stop)
         if commit.stop_patch:
             self._check_handover_since(first)
         postponed = commits.postponed_actions(self._scheduler, first, self._latest.pacemaker)

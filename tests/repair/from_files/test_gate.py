@@ -1,17 +1,23 @@
 """What the gate refuses about a commit, and what it leaves to a person. The scheduler is scripted."""
 
+import re
+from types import SimpleNamespace
+
 import pytest
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.repair.gate import commits, simulation
 from hadoctor.repair.gate.commits import modes_lost_with_restarts
 from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.shared_holders import used_twice
 from hadoctor.repair.observe.health import LiveLoss, LossKind, ResourceHealth
 from hadoctor.repair.plan import commit as planned_commit
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
 from hadoctor.repair.work.step import Disruption, Harm
 from hadoctor.scheduler.moves import find_moves
 from hadoctor.util.formats import TEMPORARY_STOP
+from tests.model.pacemaker.read import pacemaker
 from tests.repair.fake_cluster import Resource
 from tests.repair.gate.answers import assert_answer
 from tests.repair.gate.scripted_scheduler import after_maintenance, containing, react
@@ -75,6 +81,56 @@ def test_the_preconditions(make_site, event, refuses_edit, refuses_removal):
 )
 def test_the_reaction(make_site, reaction, expected):
     assert_answer(predict(make_site(script=[reaction]), EDIT), expected)
+
+
+DISK = "primitive {0} ocf:heartbeat:Filesystem params device=/dev/sd{1} directory=/{0} fstype=ext4"
+ADDRESS = "primitive {0} ocf:heartbeat:IPaddr2 params ip=10.0.0.{1}"
+
+
+def holding(primitive, text):
+    """In `text`, "a=7@n1" is the resource a, which has the thing 7 and runs on n1. "!" makes it unmanaged."""
+    found = re.findall(r"(\w)=(\d)@(\w*)(!?)", text)
+    lines = (
+        primitive.format(name, thing) + " meta is-managed=false" * bool(mark)
+        for name, thing, _, mark in found
+    )
+    resources = (
+        ResourceState(name, "", "Started", tuple(node.split())) for name, _, node, _ in found
+    )
+    nodes = tuple(NodeState(name, online=True) for name in ("n1", "n2"))
+    cluster = ClusterState("n1", nodes=nodes, resources=tuple(resources))
+    return SimpleNamespace(cluster=cluster, pacemaker=pacemaker("\n".join(lines) + "\n"))
+
+
+@table("primitive", {"a disk": DISK, "an address": ADDRESS})
+@table(
+    "before, after, stopped_first, is_refused",
+    {
+        "a second one starts elsewhere": ("a=7@n1", "a=7@n1 b=7@n2", "", True),
+        "the first is unmanaged": ("a=7@n1!", "a=7@n1! b=7@n2", "", True),
+        "they move apart": ("a=7@n1 b=7@n1", "a=7@n1 b=7@n2", "", True),
+        "they swap": ("a=7@n1 b=8@n2", "a=8@n1 b=7@n2", "", True),
+        "a new one takes over": ("a=7@n1", "a=8@n1 b=7@n1", "", True),
+        "a rename": ("a=7@n1", "b=7@n2", "a", False),
+        "it starts on the same node": ("a=7@n1", "a=7@n1 b=7@n1", "", False),
+        "it does not start": ("a=7@n1", "a=7@n1 b=7@", "", False),
+        "they were apart before": ("a=7@n1 b=7@n2", "a=7@n1 b=7@n2", "", False),
+        "another value": ("a=7@n1", "a=7@n1 b=8@n2", "", False),
+    },
+)
+def test_two_resources_never_begin_to_use_one_thing(
+    primitive, before, after, stopped_first, is_refused
+):
+    objections = used_twice(holding(primitive, before), holding(primitive, after), [*stopped_first])
+    assert bool([*objections]) is is_refused
+
+
+@table("stops", {"the stop is blocked": False, "the stop does not depend on it": True})
+def test_a_removal_beside_an_unmanaged_resource(make_site, stops):
+    script = [react(containing(TEMPORARY_STOP), WEB._replace(on=""))] if stops else []
+    site = make_site(script=script)
+    site.flag("app", managed="false")
+    assert bool(predict(site, WITHOUT_WEB).objections) is not stops
 
 
 def test_the_stop_before_a_removal_is_predicted_with_what_depends_on_it(make_site):

@@ -135,6 +135,23 @@ def test_what_only_a_person_may_undo(changed, edit):
     assert (undo(site, True).succeeded, site.has()) == (True, True)
 
 
+DISK = "primitive {} ocf:heartbeat:Filesystem params device={} directory=/{} fstype=ext4"
+
+
+@table("device, needs_person", {"the old disk": ("/dev/sdb", True), "another": ("/dev/sdd", False)})
+def test_an_error_that_only_the_undo_and_a_later_change_have_together(
+    make_site, device, needs_person
+):
+    first = DISK.format("a", "/dev/sdb", "a")
+    site = make_site(first)
+    write_files(first, "/dev/sdb => /dev/sdc")
+    apply(site, "--all --dry-run --output plan=saved.json")
+    assert apply(site, "--all --approve saved.json").code == 0
+    site.load(first, "/dev/sdb => /dev/sdc", DISK.format("b", device, "b"))
+    with pytest.raises(RefusedError, match="RES035") if needs_person else nullcontext():
+        assert undo(site).succeeded
+
+
 def test_an_undo_that_does_harm_is_reported_and_stays(changed):
     site = changed(EDIT)
     site.before("patch", lambda: site.losses.append(OUTAGE))
