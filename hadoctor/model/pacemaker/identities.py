@@ -55,11 +55,14 @@ def _is_only_copy(address: Resource) -> bool:
     )
 
 
+_BLOCK_DEVICE = re.compile(r"/dev/|(?:PART)?(?:UUID|LABEL)=|-[UL]")
+
+
 def _is_exclusive_mount(filesystem: Resource) -> bool:
     options = setting_text(filesystem.param("options"))
     return (
-        setting_text(filesystem.param("device")).startswith("/dev/")
-        and setting_text(filesystem.param("fstype")).lower() in LOCAL_FILE_SYSTEMS
+        bool(_BLOCK_DEVICE.match(setting_text(filesystem.param("device"))))
+        and setting_text(filesystem.param("fstype")).lower() in {*LOCAL_FILE_SYSTEMS, "", "auto"}
         and not filesystem.clone
         and {"bind", "ro"}.isdisjoint(options.split(","))
         and "subvol" not in options

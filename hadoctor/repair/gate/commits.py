@@ -74,7 +74,7 @@ def blocked_stops(commit: Commit, stopped: ClusterState) -> Iterator[str]:
     stuck = [name for name, item in active.items() if item.blocked or not item.managed]
     if running and stuck and set(running).isdisjoint(stuck):
         yield (
-            f"{listed(running)} must be stopped first, which Pacemaker would not do while"
+            f"{listed(running)} must be stopped first, but Pacemaker would not do that, probably because"
             f" {listed(stuck)} {'are' if stuck[1:] else 'is'} unmanaged or blocked"
         )
 

@@ -4,49 +4,64 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterator
 
-from hadoctor.model.pacemaker.identities import Identity, cluster_wide_things
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.model.pacemaker.identities import LOCAL_DEVICE, Identity, cluster_wide_things
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.health import ResourceHealth
-from hadoctor.scheduler.moves import active_nodes
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 
-_Users = dict[str, tuple[str, ...]]
-"""The nodes of the running resources that manage one thing."""
+_Holders = dict[str, tuple[str, ...]]
+"""The resources that manage one thing, each with the nodes on which it runs."""
+_IF_LOCAL = "; if each node has its own disk with that name, use the names in /dev/disk/by-id"
 
 
 def used_twice(
     before: ResourceHealth, after: ResourceHealth, stopped_first: Collection[str]
 ) -> Iterator[str]:
     """Yields the objections. Where the resources would run decides, so losing a colocation counts too."""
-    earlier = _users(before)
-    for thing, users in _users(after).items():
-        old, name = earlier.get(thing, {}), thing[0].thing
-        leaving = sorted(old.keys() - users.keys() - {*stopped_first})
-        coming = sorted(users.keys() - old.keys())
-        if _are_apart(users) and (coming or not _are_apart(old)):
+    earlier, later = _holders(before), _holders(after)
+    unmanaged = {
+        without_instance_number(item.id) for item in before.cluster.resources if not item.managed
+    }
+    for thing in {**earlier, **later}:
+        old, new, identity = earlier.get(thing, {}), later.get(thing, {}), thing[0]
+        users, old_users = _running(new), _running(old)
+        leaving = sorted(old_users.keys() - new.keys() - {*stopped_first})
+        # During maintenance, these only start later.
+        coming = sorted(new.keys() - old.keys())
+        if _are_apart(users) and (users.keys() - old_users.keys() or not _are_apart(old_users)):
             yield (
-                f"{listed(sorted(users))} would use the same {name} on {listed(_nodes(users))} at the"
-                " same time"
+                f"{listed(sorted(users))} would use the same {identity.thing} on"
+                f" {listed(_nodes(users))} at the same time{_IF_LOCAL if identity is LOCAL_DEVICE else ''}"
+            )
+        elif (paused := unmanaged.intersection(leaving)) and (coming or identity is LOCAL_DEVICE):
+            yield (
+                f"{listed(sorted(paused))} would keep its old {identity.thing} while it is unmanaged or in"
+                " maintenance, and nothing would keep another resource from using it, so end that state first"
             )
         elif leaving and coming:
             # Nothing orders the start of one resource after the stop of the other.
             yield (
-                f"{listed(coming)} could take the {name} of {listed(leaving)} before that has released it,"
-                " so free it in a change of its own"
+                f"{listed(coming)} could take the {identity.thing} of {listed(leaving)} before that has"
+                " released it, so free it in a change of its own"
             )
 
 
-def _users(state: ResourceHealth) -> dict[tuple[Identity, Hashable], _Users]:
+def _holders(state: ResourceHealth) -> dict[tuple[Identity, Hashable], _Holders]:
     places = active_nodes(state.cluster, state.pacemaker)
-    found: dict[tuple[Identity, Hashable], _Users] = {}
+    found: dict[tuple[Identity, Hashable], _Holders] = {}
     for thing, resource in cluster_wide_things(state.pacemaker):
-        if resource.id in places and places[resource.id].nodes:
-            found.setdefault(thing, {})[resource.id] = places[resource.id].nodes
+        found.setdefault(thing, {})[resource.id] = places.get(resource.id, ActiveNodes()).nodes
     return found
 
 
-def _nodes(users: _Users) -> list[str]:
+def _running(holders: _Holders) -> _Holders:
+    return {name: nodes for name, nodes in holders.items() if nodes}
+
+
+def _nodes(users: _Holders) -> list[str]:
     return sorted({node for nodes in users.values() for node in nodes})
 
 
-def _are_apart(users: _Users) -> bool:
+def _are_apart(users: _Holders) -> bool:
     return len(users) > 1 and len(_nodes(users)) > 1

@@ -95,14 +95,23 @@ def holding(primitive, text):
         for name, thing, _, mark in found
     )
     resources = (
-        ResourceState(name, "", "Started", tuple(node.split())) for name, _, node, _ in found
+        ResourceState(name, "", "Started", tuple(node.split()), managed=not mark)
+        for name, _, node, mark in found
     )
     nodes = tuple(NodeState(name, online=True) for name in ("n1", "n2"))
     cluster = ClusterState("n1", nodes=nodes, resources=tuple(resources))
     return SimpleNamespace(cluster=cluster, pacemaker=pacemaker("\n".join(lines) + "\n"))
 
 
-@table("primitive", {"a disk": DISK, "an address": ADDRESS})
+@table(
+    "primitive",
+    {
+        "a disk": DISK,
+        "a disk by its label": DISK.replace("/dev/sd{1}", '"LABEL=disk{1}"'),
+        "a disk without a type": DISK.replace(" fstype=ext4", ""),
+        "an address": ADDRESS,
+    },
+)
 @table(
     "before, after, stopped_first, is_refused",
     {
@@ -111,6 +120,8 @@ def holding(primitive, text):
         "they move apart": ("a=7@n1 b=7@n1", "a=7@n1 b=7@n2", "", True),
         "they swap": ("a=7@n1 b=8@n2", "a=8@n1 b=7@n2", "", True),
         "a new one takes over": ("a=7@n1", "a=8@n1 b=7@n1", "", True),
+        "it takes over after maintenance": ("a=7@n1!", "a=8@n1! b=7@", "", True),
+        "the first was stopped": ("a=7@", "a=8@ b=7@n2", "", False),
         "a rename": ("a=7@n1", "b=7@n2", "a", False),
         "it starts on the same node": ("a=7@n1", "a=7@n1 b=7@n1", "", False),
         "it does not start": ("a=7@n1", "a=7@n1 b=7@", "", False),
@@ -122,6 +133,12 @@ def test_two_resources_never_begin_to_use_one_thing(
     primitive, before, after, stopped_first, is_refused
 ):
     objections = used_twice(holding(primitive, before), holding(primitive, after), [*stopped_first])
+    assert bool([*objections]) is is_refused
+
+
+@table("primitive, is_refused", {"a disk": (DISK, True), "an address": (ADDRESS, False)})
+def test_a_disk_that_stays_mounted_keeps_its_name_in_the_cib(primitive, is_refused):
+    objections = used_twice(holding(primitive, "a=7@n1!"), holding(primitive, "a=8@n1!"), ())
     assert bool([*objections]) is is_refused
 
 
