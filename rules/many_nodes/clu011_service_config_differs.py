@@ -22,7 +22,8 @@ cannot tell which node is right, and skips the settings that must differ, such a
 The comparison misses:
 
 * a mistake that all nodes share, or a value that was changed only in the running server;
-* differences after a word such as `password`, `key`, `auth` or `user`, or after the 100th character of a line;
+* differences after a word such as `password`, `key`, `auth` or `user`, or after the 100th character of a line. It
+  only notices if two settings have the same password on one node, and different ones on another;
 * the same lines in another order or block, also in pg_hba.conf;
 * files that a configuration only names, such as certificates;
 * a configuration that only a wrapper knows, as with Debian's `postgresql@.service`.

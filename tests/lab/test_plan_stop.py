@@ -93,6 +93,13 @@ def synchronous(names):
     return make
 
 
+def change_password_on_replica(cluster: Cluster) -> None:
+    """The replica still follows, because its masterauth is right."""
+    replica = REDIS.standby(cluster)
+    REDIS.ask(cluster, "CONFIG SET requirepass old", replica)
+    replica.sh(f"sed -i 's/^requirepass.*/requirepass old/' {REDIS.config}", check=True)
+
+
 def lock_clients_out_of_replica(cluster):
     PAF.standby(cluster).run("sed", "-i", "/^host app/d", PAF.hba, check=True)
     PAF.as_postgres(PAF.standby(cluster), RELOAD)
@@ -379,6 +386,14 @@ STATES = (
         lambda cluster: PAF.as_postgres(PAF.standby(cluster), "SELECT pg_wal_replay_pause()"),
     ),
     State("redis-stale", options(REDIS), "unsafe", fault("redis-old-masterauth"), says="replica"),
+    State(
+        "redis-other-password",
+        options(REDIS),
+        "unknown",
+        change_password_on_replica,
+        says="requirepass",
+        loss_harms=True,
+    ),
     State("paf", options(PAF), "moves", comes_back=True, says='"replica_current": true'),
     State("paf-stale", options(PAF), "unsafe", fault("paf-replica-rejected"), says="replica"),
     State(

@@ -148,6 +148,8 @@ def test_a_line_of_one_node(tmp_path, monkeypatch, service, path, line, place):
         ("mysql", "main", "skip_name_resolve = ON", "", False),
         ("mysql", "main", "key_buffer_size = 1M", "key_buffer_size = 9M", True),
         ("redis", "main", "", "requirepass other", False),
+        ("redis", "main", f"masterauth {SECRET}", None, False),
+        ("redis", "main", f"masterauth {SECRET}", f"masterauth {SECRET}\nrequirepass old", True),
         ("pgsql", "main", "cluster_name = 'a'", "primary_conninfo = 'a=b'", False),
         (
             "pgsql",

@@ -78,7 +78,8 @@ def digest_settings(
                 short_digest(address.lower()) for address in IP_ADDRESS.findall(plain)
             )
             nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
-            exact, neutral = short_digest(plain), short_digest(general)
+            twins = _settings_with_secret(lines, name, value) if _is_masked(keyword) else ""
+            exact, neutral = short_digest(plain + twins), short_digest(general + twins)
             digests.append(
                 SettingDigest(
                     name=name,
@@ -94,6 +95,17 @@ def digest_settings(
         unread.update(place.rpartition(":")[0] for _, _, place in lines[COMPARED_MAX:])
         results.append((tuple(digests), tuple(sorted(unread))))
     return tuple(results)
+
+
+def _is_masked(name: str) -> bool:
+    return redact_line(f"{name} value") != f"{name} value"
+
+
+def _settings_with_secret(lines: list[tuple[str, str, str]], name: str, secret: str) -> str:
+    """Returns the other settings that have the same secret. That shows a password which was changed in only
+    one of two places, such as Redis's requirepass and masterauth, and tells nothing about the password."""
+    same = (other.lower() for other, value, _ in lines if value == secret and other != name)
+    return " ".join(sorted(filter(_is_masked, same)))
 
 
 def _effective_lines(
