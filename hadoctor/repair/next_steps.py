@@ -19,7 +19,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.command import in_order, instruction, prefixed, sh
+from hadoctor.command import commands_in, in_order, instruction, prefixed, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm, without_confirmation
 from hadoctor.diagnosis.cures import (
@@ -316,6 +316,20 @@ def _follow_procedure(end: RunEnd) -> NextSteps | None:
     return NextSteps((_procedure_step(work, end.diagnosis, end.remainder),), work) if work else None
 
 
+def _show_procedure(end: RunEnd) -> NextSteps | None:
+    """Returns the command that prints the steps for the cause, if its fix only leads back to this run."""
+    cause = end.cause
+    fix = cause.finding.finding.fix if cause else None
+    if not (cause and fix and FIX_COMMAND in commands_in(fix.title)):
+        return None
+    for work in end.remainder.to_mention:
+        procedure = work.procedure
+        if procedure.steps and any(cure.code == cause.finding.code for cure in procedure.cures):
+            command = end.run.diagnose_command("--fix", "--select", cause.finding.code)
+            return NextSteps((NextStep("next, to see the steps", "", (command,)),), work)
+    return None
+
+
 def _check_silent_nodes(end: RunEnd) -> NextSteps | None:
     """Returns a look at the missing nodes, if ssh has got no answer from them. The fix of that cause would
     only be to run something there."""
@@ -365,6 +379,7 @@ _IN_ORDER: tuple[Callable[[RunEnd], NextSteps | None], ...] = (
     _run_postponed_job,
     _follow_procedure,
     _check_silent_nodes,
+    _show_procedure,
     # This applies to any cause, so a new choice about one belongs above it.
     _follow_diagnosis,
     # No cause is left.

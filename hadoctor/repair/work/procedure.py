@@ -185,7 +185,7 @@ def _after_condition(steps: Iterable[str]) -> tuple[str, ...]:
     for position, step in enumerate(result):
         first = step.steps[0] if isinstance(step, Instructions) else None
         if isinstance(first, Instruction) and first.node:
-            text = first.text[:1].lower() + first.text[1:]
+            text = "" if first.text == "Then" else first.text[:1].lower() + first.text[1:]
             result[position] = from_steps([first._replace(text=text, condition="Only then")])
             break
     return tuple(result)

@@ -1,7 +1,7 @@
 """The last line of `diagnose --fix`, for each way in which a run can end."""
 
 from hadoctor.collect.snapshots import Snapshots
-from hadoctor.command import sh
+from hadoctor.command import in_order, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis import advice
 from hadoctor.diagnosis.next_command import step_for_a_person
@@ -9,7 +9,7 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.finding import Severity, by_repair, cure_and_cleanup, guided
-from hadoctor.phrase import FIX_COMMAND, LIVE_CIB
+from hadoctor.phrase import FIX_COMMAND, LIVE_CIB, repair_step
 from hadoctor.repair import next_steps, remainder
 from hadoctor.repair.gate.jobs import RepairPlan, TypedCleanup
 from hadoctor.repair.gate.prediction import Prediction, Risk
@@ -268,6 +268,13 @@ def test_a_cleanup_that_no_run_will_offer_is_printed_with_its_prediction(
     typed = (TypedCleanup("db", (("clear", "db"),), warning), TypedCleanup("ip", (), "it moves ip"))
     outcome = outcome._replace(last_plan=outcome.last_plan._replace(typed_cleanups=typed))
     assert last_lines(outcome, (failure(),), Consent(yes=True))[0].endswith(ending)
+
+
+def test_a_fix_that_leads_back_to_this_run_is_replaced_by_the_way_to_its_steps(monkeypatch):
+    monkeypatch.setattr(remainder, "_steps_to_follow", lambda *_: ())
+    stale = cause("RUN061", guided(in_order("copy it", repair_step("then restart with"))))
+    _, way = last_lines(ended(procedures=(steps("RUN061"),)), (stale,))
+    assert [step.commands for step in way.steps] == [("diagnose --fix --select RUN061",)]
 
 
 def test_a_program_gets_a_command_where_a_person_gets_the_fix():
