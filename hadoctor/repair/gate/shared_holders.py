@@ -26,10 +26,11 @@ def used_twice(
     for thing in {**earlier, **later}:
         old, new, identity = earlier.get(thing, {}), later.get(thing, {}), thing[0]
         users, old_users = _running(new), _running(old)
-        leaving = sorted(old_users.keys() - new.keys() - {*stopped_first})
-        # During maintenance, these only start later.
-        coming = sorted(new.keys() - old.keys())
-        if _are_apart(users) and (users.keys() - old_users.keys() or not _are_apart(old_users)):
+        leaving = sorted(old_users.keys() - users.keys() - {*stopped_first})
+        starting = users.keys() - old_users.keys()
+        # During maintenance, a new resource only starts later.
+        coming = sorted(starting | (new.keys() - old.keys()))
+        if _are_apart(users) and (starting or not _are_apart(old_users)):
             yield (
                 f"{listed(sorted(users))} would use the same {identity.thing} on"
                 f" {listed(_nodes(users))} at the same time{_IF_LOCAL if identity is LOCAL_DEVICE else ''}"

@@ -121,6 +121,8 @@ def holding(primitive, text):
         "they swap": ("a=7@n1 b=8@n2", "a=8@n1 b=7@n2", "", True),
         "a new one takes over": ("a=7@n1", "a=8@n1 b=7@n1", "", True),
         "it takes over after maintenance": ("a=7@n1!", "a=8@n1! b=7@", "", True),
+        "one stops while the other starts": ("a=7@n1 b=7@", "a=7@ b=7@n2", "", True),
+        "one stops for a new one": ("a=7@n1", "a=7@ b=7@n2", "", True),
         "the first was stopped": ("a=7@", "a=8@ b=7@n2", "", False),
         "a rename": ("a=7@n1", "b=7@n2", "a", False),
         "it starts on the same node": ("a=7@n1", "a=7@n1 b=7@n1", "", False),
