@@ -104,6 +104,8 @@ class UndoOutcome(NamedTuple):
     """Whether a move or a restart was accepted, and so is not among the regressions."""
     postponed: tuple[ClusterAction, ...] = ()
     """What the undo will make Pacemaker do at the end of maintenance."""
+    failed_services: tuple[str, ...] = ()
+    """The resources that stay down after the undo of a commit, until their failures are cleared."""
 
     @property
     def succeeded(self) -> bool:
@@ -262,7 +264,12 @@ class UndoRun:
         if is_committed:
             worse = tuple(filter(None, (why, *regressions)))
             outcome = UndoOutcome(
-                item, UndoState.UNDONE, "", worse, postponed=job.prediction.postponed
+                item,
+                UndoState.UNDONE,
+                "",
+                worse,
+                postponed=job.prediction.postponed,
+                failed_services=undo.failed_services(),
             )
         else:
             outcome = UndoOutcome(item, UndoState.FAILED, why, tuple(regressions))

@@ -8,8 +8,10 @@ from typing import Any, NamedTuple
 from hadoctor.collect.compared_cib import CibReader
 from hadoctor.command import in_order
 from hadoctor.diagnosis.finding_changes import Version, compare_pacemaker_findings
+from hadoctor.engine.fingerprint import fingerprint
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
+from hadoctor.facts.node.instances import stopped_resources
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.finding import Reported
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -105,8 +107,19 @@ class CommitUndo:
             )[0]
 
         added = added_to(live.pacemaker)
-        unknown = {item.finding.message for item in added_to(self._before)} if added else ()
-        return [item for item in added if item.finding.message in unknown]
+        unknown = set(map(fingerprint, added_to(self._before))) if added else ()
+        return [item for item in added if fingerprint(item) in unknown]
+
+    def failed_services(self) -> tuple[str, ...]:
+        """Returns the resources that their failures keep down. The change may have caused those, and no
+        configuration clears them."""
+        status = poll(self._sessions.access, [self._node]).pacemaker()
+        stopped = stopped_resources(status[1].cluster) if status else {}
+        return tuple(
+            name
+            for name, item in stopped.items()
+            if item.should_run and item.fail_counts_at_threshold
+        )
 
     def why_not_verified(self, reversal: Reversal, notify: Notify) -> str:
         job, access = reversal.job, self._sessions.access

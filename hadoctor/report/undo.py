@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.command import in_order
+from hadoctor.phrase import listed
 from hadoctor.repair.next_steps import NextStep, step_after_outages
 from hadoctor.repair.undo import PlannedUndo, UndoOutcome, UndoState
 from hadoctor.repair.undo_items import UndoItem
@@ -83,6 +84,8 @@ def undo_ending(
     if outcome.outages:
         step = step_after_outages(outcome.outages, fix_command)
         return with_outages(ending, outcome.outages)._replace(steps=(step,))
+    if outcome.failed_services and not outcome.regressions:
+        return ending._replace(steps=(NextStep("next, to try it again", "", (fix_command,)),))
     if outcome.regressions or had_outage or outcome.state in _INCOMPLETE:
         step = NextStep("next", "find out what is wrong now", (diagnose_command,))
         return ending._replace(steps=(step,))
@@ -95,6 +98,11 @@ def _state(outcome: UndoOutcome, earlier: Sequence[UndoOutcome]) -> Iterator[Pie
     outcomes = (*earlier, outcome)
     if outcome.regressions:
         yield "error", f"the cluster is not as before: {'; '.join(outcome.regressions)}"
+    elif names := outcome.failed_services:
+        yield (
+            "error",
+            f"still down, because Pacemaker does not retry a failed start: {listed(names)}",
+        )
     elif outcome.state in _NOT_UNDONE:
         yield "plain", f"{'nothing more' if earlier else 'nothing'} was undone"
     elif outcome.state is UndoState.LOST:

@@ -14,6 +14,7 @@ from .fixtures import lab
 from .lab import Lab
 from .layout import LIMIT
 from .node import Node
+from .obedient import next_command
 from .polling import until
 from .services import MARIADB, PAF, REDIS, options, settle
 from .silent_failures import configured
@@ -105,3 +106,20 @@ def test_an_undo_never_mounts_the_disk_that_a_colleague_uses_by_now(lab: Lab) ->
         settle(cluster)
         assert in_person(node, *undo).code == 5
         assert mounts() == [False, True]
+
+
+def test_an_undo_says_that_a_failed_start_keeps_the_database_down(lab: Lab) -> None:
+    lab.close()
+    with lab.cluster(**options(MARIADB) | {"links": 1}) as cluster:
+        node = cluster["n1"]
+        assert MARIADB.write(cluster, "before")
+        edit(node, 'directory="/srv/db"', 'directory="/srv/data"')
+        applied = in_person(node, "apply", FILE, "--all")
+        assert applied.code == 5
+        undone = in_person(node, *shlex.split(UNDO_ROW.findall("\n".join(applied.lines))[0]))
+        assert not MARIADB.answers(cluster)
+        step = next_command(undone.rows, node.name)
+        assert step == (node.name, "hadoctor diagnose --all --fix")
+        in_person(node, *step.line.split()[1:])
+        assert until(partial(MARIADB.answers, cluster), bool, LIMIT)
+        assert "before" in MARIADB.read(cluster)

@@ -155,10 +155,8 @@ def cluster_wide_things(
     unmanaged service counts too, as it keeps its disk or address."""
     for service in pacemaker.services:
         name = service.agent.original_name.removeprefix("ocf:heartbeat:") if service.agent else ""
-        rows = _cluster_wide_identities(name)
-        for row, key, _ in _things_of(service, rows) if rows else ():
-            if row:
-                yield (row, key), service
+        if rows := _cluster_wide_identities(name):
+            yield from (((row, key), service) for row, key, _ in _things_of(service, rows) if row)
 
 
 @cache

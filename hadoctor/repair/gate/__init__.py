@@ -12,6 +12,7 @@
 * `commits` judges a change of the CIB from a file, and `commit_job` makes it a job.
   `later_harm` finds the findings and the broken failovers that a file brings, and `new_parameters`
   the starts that may fail. `shorter_timeouts` finds the actions that get less time than before,
-  and `shared_holders` the disks and addresses that two resources would use at once.
+  and `shared_holders` the disks and addresses that two resources would use at once. `fence_targets` finds
+  the nodes for which a fence device would switch another machine.
 * `end_of_maintenance` searches for what somebody has done by hand meanwhile.
 * `unseen_join` predicts if the nodes that run the services cannot be asked."""

@@ -17,7 +17,9 @@ from hadoctor.model.versions.removal import (
 )
 from hadoctor.model.versions.wanted_refusals import END_STATE
 from hadoctor.phrase import listed
+from hadoctor.repair.gate.fence_targets import changed_fence_targets
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.gate.shared_holders import taken_from_others
 from hadoctor.repair.gate.shorter_timeouts import shorter_timeouts
 from hadoctor.repair.observe.health import LossKind, ResourceHealth
 from hadoctor.repair.observe.live_cib import LiveCib
@@ -145,7 +147,12 @@ def lasting_effects(
     """Returns what only a person may accept, and what must be running afterwards."""
     old, new = before.pacemaker, after.pacemaker
     places = active_nodes(after.cluster, new)
-    risks = [*_less_fencing(old, new, prediction), *_second_instances(old, new)]
+    risks = [
+        *_less_fencing(old, new, prediction),
+        *changed_fence_targets(old, new),
+        *_second_instances(old, new),
+        *taken_from_others(before, after),
+    ]
     if later := tuple(action for action in postponed if action not in prediction.reactions):
         names = tuple(dict.fromkeys(action.resource or action.node for action in later))
         text = f"these actions will wait for the end of maintenance: {'; '.join(map(str, later))}"

@@ -7,7 +7,9 @@ from collections.abc import Collection, Hashable, Iterator
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.identities import LOCAL_DEVICE, Identity, cluster_wide_things
 from hadoctor.phrase import listed
+from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.health import ResourceHealth
+from hadoctor.repair.work.step import Harm
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 
 _Holders = dict[str, tuple[str, ...]]
@@ -46,6 +48,24 @@ def used_twice(
                 f"{listed(coming)} could take the {identity.thing} of {listed(leaving)} before that has"
                 " released it, so free it in a change of its own"
             )
+
+
+def taken_from_others(before: ResourceHealth, after: ResourceHealth) -> Iterator[Risk]:
+    """Yields a risk if a resource releases what another one on the same node goes on using. A second mount
+    of a disk does not depend on the first."""
+    later = _holders(after)
+    for thing, old in _holders(before).items():
+        users, name = _running(later.get(thing, {})), thing[0].thing
+        released = {node for holder, nodes in old.items() if holder not in users for node in nodes}
+        losing = tuple(
+            sorted(holder for holder in users if released.intersection(old.get(holder, ())))
+        )
+        if losing and thing[0] is not LOCAL_DEVICE:
+            text = (
+                f"{listed(losing)} will lose its {name} too, until its monitor notices that. Pacemaker"
+                " will then restart it with all that depends on it"
+            )
+            yield Risk(text, is_failover=True, needs_person=True, harm=Harm.OUTAGE, subjects=losing)
 
 
 def _holders(state: ResourceHealth) -> dict[tuple[Identity, Hashable], _Holders]:

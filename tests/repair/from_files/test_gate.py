@@ -9,8 +9,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.repair.gate import commits, simulation
 from hadoctor.repair.gate.commits import modes_lost_with_restarts
+from hadoctor.repair.gate.fence_targets import changed_fence_targets
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.shared_holders import used_twice
+from hadoctor.repair.gate.shared_holders import taken_from_others, used_twice
 from hadoctor.repair.observe.health import LiveLoss, LossKind, ResourceHealth
 from hadoctor.repair.plan import commit as planned_commit
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Reload, Rollout, WhileStopped
@@ -23,7 +24,7 @@ from tests.repair.gate.answers import assert_answer
 from tests.repair.gate.scripted_scheduler import after_maintenance, containing, react
 from tests.repair.tables import table
 
-from .site import EDIT, MAINTENANCE, WITHOUT_WEB
+from .site import EDIT, MAINTENANCE, WITHOUT_WEB, text_with
 
 APP, WEB = (
     Resource("app", agent="ocf:pacemaker:Dummy"),
@@ -142,6 +143,44 @@ def test_two_resources_never_begin_to_use_one_thing(
 def test_a_disk_that_stays_mounted_keeps_its_name_in_the_cib(primitive, is_refused):
     objections = used_twice(holding(primitive, "a=7@n1!"), holding(primitive, "a=8@n1!"), ())
     assert bool([*objections]) is is_refused
+
+
+@table(
+    "primitive, before, after, losing",
+    {
+        "the duplicate leaves": (ADDRESS, "a=7@n1 b=7@n1", "a=7@n1", [("a",)]),
+        "it gets another address": (ADDRESS, "a=7@n1 b=7@n1", "a=7@n1 b=8@n1", [("a",)]),
+        "it is on another node": (ADDRESS, "a=7@n1 b=7@n2", "a=7@n1", []),
+        "it was stopped": (ADDRESS, "a=7@n1 b=7@", "a=7@n1", []),
+        "a second mount": (DISK, "a=7@n1 b=7@n1", "a=7@n1", []),
+    },
+)
+def test_a_stop_takes_a_shared_address_from_the_other_resource(primitive, before, after, losing):
+    risks = taken_from_others(holding(primitive, before), holding(primitive, after))
+    assert [risk.subjects for risk in risks if risk.needs_person] == losing
+
+
+@table(
+    "edits, nodes",
+    {
+        "the map swaps the nodes": (
+            ['pcmk_host_list="n1 n2" => pcmk_host_map="n1:n2;n2:n1"'],
+            ("n1", "n2"),
+        ),
+        "one node gets a plug": (['pcmk_host_list="n1 n2" => pcmk_host_map="n1:7;n2:n2"'], ("n1",)),
+        "another address": (['"n1 n2" += ip=10.0.0.9'], ("n1", "n2")),
+        "a further device has the other node's plug": (
+            ["primitive spare stonith:fence_dummy params pcmk_host_list=n2 plug=n1"],
+            ("n2",),
+        ),
+        "a further device": ([f"{SPARE} ip=10.0.0.9"], None),
+        "a delay": (['"n1 n2" += pcmk_delay_max=5s'], None),
+        "a rename": (["primitive power => primitive ipmi"], None),
+    },
+)
+def test_another_machine_for_a_fence_device_needs_a_person(edits, nodes):
+    risks = changed_fence_targets(pacemaker(text_with()), pacemaker(text_with(*edits)))
+    assert [risk.subjects for risk in risks if risk.needs_person] == [*filter(None, [nodes])]
 
 
 @table("stops", {"the stop is blocked": False, "the stop does not depend on it": True})

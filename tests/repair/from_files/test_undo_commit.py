@@ -4,11 +4,15 @@ from contextlib import nullcontext
 
 import pytest
 
+from hadoctor.facts.node.cluster import ClusterState, FailCount, ResourceState
+from hadoctor.facts.node.instances import stopped_resources
+from hadoctor.repair import undo_commit
 from hadoctor.repair.gate import end_of_maintenance, later_harm
 from hadoctor.repair.observe.supervised_processes import SupervisedProcess
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.undo import UndoRun, UndoState
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.report.undo import undo_ending
 from hadoctor.util.formats import TEMPORARY_STOP
 from tests.model.versions.building import value_of
 from tests.repair.decisions.fakes import OUTAGE, FakeOperator
@@ -150,6 +154,17 @@ def test_an_error_that_only_the_undo_and_a_later_change_have_together(
     site.load(first, "/dev/sdb => /dev/sdc", DISK.format("b", device, "b"))
     with pytest.raises(RefusedError, match="RES035") if needs_person else nullcontext():
         assert undo(site).succeeded
+
+
+@table("fail_count, expected", {"a failed start": (1000000, ("web",)), "no failure": (0, ())})
+def test_what_its_failures_keep_down_is_named(changed, monkeypatch, fail_count, expected):
+    down = ResourceState("web", "ocf:heartbeat:Delay", "Stopped")
+    state = ClusterState("n1", resources=(down,), fail_counts=(FailCount("web", "n1", fail_count),))
+    monkeypatch.setattr(undo_commit, "stopped_resources", lambda _: stopped_resources(state))
+    outcome = undo(changed(EDIT), True)
+    ending = undo_ending(outcome, (), (), diagnose_command="look", fix_command="fix")
+    assert outcome.failed_services == expected
+    assert [step.commands for step in ending.steps] == [("fix",)] * len(expected)
 
 
 def test_an_undo_that_does_harm_is_reported_and_stays(changed):
