@@ -160,7 +160,7 @@ def _undo_repair(
         )
         _print_result(outcome, dialogue)
         # The way back from an outage must not wait for the next undo.
-        if outcome.outages or not (later and outcome.succeeded):
+        if outcome.outages or outcome.failed_services or not (later and outcome.succeeded):
             dialogue.print_ending(outcome, earlier, () if outcome.succeeded else later)
     if not outcome.succeeded:
         sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.CHANGE_FAILED)

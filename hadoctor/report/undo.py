@@ -101,7 +101,7 @@ def _state(outcome: UndoOutcome, earlier: Sequence[UndoOutcome]) -> Iterator[Pie
     elif names := outcome.failed_services:
         yield (
             "error",
-            f"still down, because Pacemaker does not retry a failed start: {listed(names)}",
+            f"still down after failures that an undo does not clear: {listed(names)}",
         )
     elif outcome.state in _NOT_UNDONE:
         yield "plain", f"{'nothing more' if earlier else 'nothing'} was undone"

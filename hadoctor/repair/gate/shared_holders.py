@@ -57,9 +57,8 @@ def taken_from_others(before: ResourceHealth, after: ResourceHealth) -> Iterator
     for thing, old in _holders(before).items():
         users, name = _running(later.get(thing, {})), thing[0].thing
         released = {node for holder, nodes in old.items() if holder not in users for node in nodes}
-        losing = tuple(
-            sorted(holder for holder in users if released.intersection(old.get(holder, ())))
-        )
+        staying = {holder: set(nodes) & set(old.get(holder, ())) for holder, nodes in users.items()}
+        losing = tuple(sorted(holder for holder, nodes in staying.items() if nodes & released))
         if losing and thing[0] is not LOCAL_DEVICE:
             text = (
                 f"{listed(losing)} will lose its {name} too, until its monitor notices that. Pacemaker"

@@ -151,6 +151,7 @@ def test_a_disk_that_stays_mounted_keeps_its_name_in_the_cib(primitive, is_refus
         "the duplicate leaves": (ADDRESS, "a=7@n1 b=7@n1", "a=7@n1", [("a",)]),
         "it gets another address": (ADDRESS, "a=7@n1 b=7@n1", "a=7@n1 b=8@n1", [("a",)]),
         "it is on another node": (ADDRESS, "a=7@n1 b=7@n2", "a=7@n1", []),
+        "the other moves away": (ADDRESS, "a=7@n1 b=7@n1", "a=7@n2", []),
         "it was stopped": (ADDRESS, "a=7@n1 b=7@", "a=7@n1", []),
         "a second mount": (DISK, "a=7@n1 b=7@n1", "a=7@n1", []),
     },
@@ -181,6 +182,25 @@ def test_a_stop_takes_a_shared_address_from_the_other_resource(primitive, before
 def test_another_machine_for_a_fence_device_needs_a_person(edits, nodes):
     risks = changed_fence_targets(pacemaker(text_with()), pacemaker(text_with(*edits)))
     assert [risk.subjects for risk in risks if risk.needs_person] == [*filter(None, [nodes])]
+
+
+BOARDS = [
+    f"primitive ipmi{n} stonith:fence_ipmilan params ip=10.0.0.9 ipport=623{n} pcmk_host_list=n{n}"
+    for n in (1, 2)
+]
+
+
+@table(
+    "edit, nodes",
+    {
+        "another port": ("ipport=6231 => ipport=6233", [("n1",)]),
+        "it loses its list of nodes": ("6231 pcmk_host_list=n1 => 6231", [("n2",)]),
+        "another login": ("ipport=6231 += username=admin", []),
+    },
+)
+def test_a_management_board_is_one_machine(edit, nodes):
+    old, new = pacemaker(text_with(*BOARDS)), pacemaker(text_with(*BOARDS, edit))
+    assert [risk.subjects for risk in changed_fence_targets(old, new)] == nodes
 
 
 @table("stops", {"the stop is blocked": False, "the stop does not depend on it": True})
