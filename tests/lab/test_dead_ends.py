@@ -79,11 +79,16 @@ def test_a_missing_key(lab: Lab) -> None:
     one, two = cluster.nodes
     starts_after(f"rm {KEY}")(cluster, two)
 
-    def copy_key(_) -> None:
+    def copy_key(steps) -> None:
         key = one.run("base64", "-w0", KEY, check=True).out
-        sh(two, f"echo {key} | base64 -d | install -m 400 /dev/stdin {KEY}")
+        copy = f"echo {key} | base64 -d | install -m 400 /dev/stdin {steps['new']}"
+        sh(two, copy, steps["check"], steps["install"])
 
-    advice = InWords(f"Copy {KEY} from n1 to n2, with owner root and mode 400", copy_key)
+    advice = InWords(
+        rf"Copy {KEY} from n1, .*?to (?P<new>\S+) on n2, with owner root and mode 400\."
+        r".*?(?P<check>test -s \S+) .*?has passed, on n2: (?P<install>mv \S+ \S+)",
+        copy_key,
+    )
     screens = obey(cluster, two, lambda: serves(cluster), advice, policy=WITHOUT_SSH, patience=5)
     assert not any("root@" in screen.text for screen in screens)
 
