@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
-    from hadoctor.facts.node.cluster import Failure
+    from hadoctor.facts.node.cluster import Failure, Observation
 
 
 class AwaitedCommands:
@@ -14,9 +14,10 @@ class AwaitedCommands:
 
     def __init__(self) -> None:
         self._awaited: dict[tuple[str, str, str], str] = {}
+        self._connections: dict[tuple[str, str, str], Observation] = {}
 
     def recall(self, node: NodeSnapshot) -> NodeSnapshot:
-        """Takes note of the pending actions, and adds to each timeout what an earlier snapshot showed."""
+        """Takes note of the pending actions, and adds to each failure what an earlier snapshot showed."""
         from hadoctor.facts.node.cluster import ClusterState
 
         state = node.facts.get(ClusterState)
@@ -25,7 +26,13 @@ class AwaitedCommands:
         self._awaited.update(
             (item[:3], item.awaited) for item in state.pending_operations if item.awaited
         )
-        if not self._awaited:
+        self._connections.update(
+            (item[:3], seen)
+            for item in state.pending_operations
+            for seen in item.observed
+            if seen.is_about_connection
+        )
+        if not (self._awaited or self._connections):
             return node
         state = state._replace(failures=tuple(map(self._explained, state.failures)))
         return node._replace(facts={**node.facts, ClusterState: state})
@@ -34,9 +41,10 @@ class AwaitedCommands:
         from hadoctor.facts.node.action_failures import timed_out
         from hadoctor.facts.node.cluster import Observation
 
-        awaited = self._awaited.get(failure[:3])
-        if not (awaited and timed_out(failure)):
-            return failure
-        advice = f"on {failure.node}, check the server, lock or disk that this needs, or raise that timeout"
+        # An agent may give up on a connection before Pacemaker's timeout.
+        watched = [*filter(None, [self._connections.get(failure[:3])])]
+        if (awaited := self._awaited.get(failure[:3])) and timed_out(failure):
+            advice = "check the server, lock or disk that this needs, or raise that timeout"
+            watched.append(Observation(f"it waited for {awaited}", f"on {failure.node}, {advice}"))
         others = (seen for seen in failure.observed if not seen.is_silence)
-        return failure._replace(observed=(*others, Observation(f"it waited for {awaited}", advice)))
+        return failure._replace(observed=(*others, *watched)) if watched else failure

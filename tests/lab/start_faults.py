@@ -17,6 +17,8 @@ RUN = "start-stop-daemon --start --make-pidfile --pidfile /run/shop.pid --starta
 END = "kill $(cat /run/shop.pid); rm /run/shop.pid"
 PLAIN_AGENT = f"cp {DUMMY} {DUMMY}2"
 MUTE_SERVER = "import socket, time; s = socket.create_server(('127.0.0.1', 8471)); time.sleep(900)"
+BLOCKED = "OUTPUT -p tcp --dport 8443 -j DROP"
+OLD_DISK = "/dev/disk/by-id/scsi-3600a"
 PYTHON_AGENT = """#!/usr/bin/python3
 import os, sys
 sys.path.append("/usr/lib/ocf/lib/heartbeat")
@@ -160,6 +162,25 @@ FAULTS = (
         BROKEN_AGENT,
     ),
     Fault(
+        "firewall-blocks-the-server-of-an-agent",
+        f"iptables -I {BLOCKED}; "
+        + python_agent("import socket; socket.create_connection(('10.10.0.99', 8443))")
+        + only_on_n1("ocf:heartbeat:Dummy2 op start timeout=200s")
+        + "; sleep 20",
+        ("blocks its connection to 10.10.0.99 port 8443", "--dport 8443"),
+        f"iptables -D {BLOCKED}; {python_agent('pass')} pkill -f 'Dummy[2] start'",
+        f"iptables -C {BLOCKED}",
+    ),
+    Fault(
+        "renamed-disk",
+        MOUNT_POINT
+        + "mkdir -p /dev/disk/by-id; ln -sf /dev/null /dev/disk/by-id/scsi-3600b; "
+        + only_on_n1(f"Filesystem params device={OLD_DISK} fstype=ext4 directory=/srv/shop"),
+        (f"{OLD_DISK} is still missing, but /dev/disk/by-id/scsi-3600b exists", "parameter device"),
+        "crm configure set shop.fstype tmpfs; " + parameter("device", "tmpfs"),
+        has_parameter("device", OLD_DISK),
+    ),
+    Fault(
         "start-leaves-a-process",
         agent(f"{RUN} /bin/sleep --background 612; sleep 60", "op start timeout=3s"),
         ("it has left sleep (PID", "raise the start timeout"),
@@ -169,7 +190,7 @@ FAULTS = (
     Fault(
         "silent-agent",
         agent(":"),
-        ("neither its agent nor the logs give a reason", f"{DUMMY}2"),
+        ("neither its agent nor the logs give a reason", "shop_start_0["),
         PLAIN_AGENT,
         BROKEN_AGENT,
     ),

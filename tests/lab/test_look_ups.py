@@ -19,7 +19,7 @@ from .node import Node
 from .obedient import Cause, InWords, obey
 from .polling import until
 from .service_faults import failed
-from .services import LIMIT, NGINX, REDIS, options, settle
+from .services import LIMIT, NGINX, PAF, REDIS, options, settle
 from .start_faults import FAULTS, PASSWORD, SERVICE_FAULTS, Fault, agent
 from .test_dead_ends import FIX
 
@@ -104,6 +104,32 @@ def test_a_retry_shows_what_the_start_has_waited_for(cluster: Cluster) -> None:
         assert 'it waited for "sleep 614"' in " ".join((ran.out + ran.err).split())
     finally:
         node.sh(REMOVE, timeout=LIMIT)
+
+
+@pytest.mark.exhaustive
+def test_postgresql_gives_up_before_it_opens_its_log(lab: Lab) -> None:
+    settings = PAF.config.replace("postgresql.conf", "conf.d/ssl.conf")
+    faults = {
+        f"{PAF.data}/server.crt is missing": (
+            f"printf \"ssl = on\\nssl_cert_file = 'server.crt'\\n\" > {settings}",
+            f"rm {settings}",
+        ),
+        f"{PAF.data} is open to other users": (f"chmod 755 {PAF.data}", f"chmod 700 {PAF.data}"),
+    }
+    with lab.cluster(**options(PAF) | {"links": 1}) as cluster:
+        node = PAF.standby(cluster)
+        clone = f"{PAF.resource}-clone"
+        for words, (fault, cure) in faults.items():
+            node.sh(
+                f"set -e; crm_resource --ban -r {clone} --node {node.name}; crm_resource --wait;"
+                f" {fault}; crm_resource --clear -r {clone}",
+                timeout=LIMIT,
+                check=True,
+            )
+            assert until(lambda: failed(cluster, node), bool)
+            assert_shown(cluster, node, (words,))
+            node.sh(f"{cure}; crm_resource --cleanup -r {clone}", timeout=LIMIT, check=True)
+            cluster.wait_sound(LIMIT)
 
 
 @pytest.mark.exhaustive

@@ -132,9 +132,11 @@ def test_the_advice_for_a_status_page_needs_no_running_server():
 def test_an_unknown_line_of_the_service_does_not_hide_the_advice_for_the_exit_reason():
     logged = LOGGED | {"logged": ("AH01276: Cannot serve directory /var/www/html/",)}
     advice = advice_for_failed_start(reason="Failed to access httpd status page.", **logged)
-    assert advice.startswith("hadoctor has no fix for this error")
+    assert advice.startswith('correct the cause of "AH01276: Cannot serve')
     assert "; or else on node2, check that <Location /server-status> has SetHandler" in advice
-    assert advice_for_failed_start(**logged).startswith("hadoctor has no fix for this error")
+    assert advice_for_failed_start(**logged).startswith(
+        'correct the cause of "AH01276: Cannot serve'
+    )
 
 
 STOPPED = WEB._replace(role="Stopped", nodes=())
@@ -172,7 +174,7 @@ UNKNOWN_CAUSES = {
         Failure(
             "web", "start", "a", 1, logged=("too many tariffs",), log="/a.log", by_service=True
         ),
-        "hadoctor has no fix",
+        'correct the cause of "too many tariffs"',
         "tail -n 30 /a.log",
     ),
 }

@@ -9,8 +9,9 @@
   if one of its queries got no answer. `node` runs all probes on a node, and asks further questions if
   `trouble` finds any. `replica_and_controller_state` asks those for planned work, and `conf_test`
   asks corosync about its configuration while it is down.
-* `commands`, `config_files`, `counters`, `xml_output`, `crm_mon_xml`, `local_cluster`, `logins` and
-  `config_tests` help the probes. `footprints` learns what services use, and checks that on the other nodes.
+* `bound_ports`, `commands`, `config_files`, `counters`, `xml_output`, `crm_mon_xml`, `local_cluster`,
+  `logins` and `config_tests` help the probes. `footprints` learns what services use, and checks that on the
+  other nodes.
 * `applications/`, `boot`, `clock/`, `configuration`, `corosync`, `fencing/`, `files/`, `firewall`,
   `host/`, `identity/`, `log/`, `network/`, `outage/`, `pacemaker`, `pings/`, `replicas`, `routes/`,
   `systemd/` and `takeover` each cover one topic. They list their probes in `PROBES`, and the commands and

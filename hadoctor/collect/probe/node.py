@@ -30,6 +30,7 @@ from hadoctor.collect.probe.trouble import has_hidden_setting, may_have_reloaded
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.readiness import Readiness
@@ -98,7 +99,7 @@ def probe_node(
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: _final_state(world, state, before))
         facts[ClusterState] = _with_look_ups(
-            FailureRecordingWorld(world, shared), facts[ClusterState], facts.get(Readiness)
+            FailureRecordingWorld(world, shared), facts[ClusterState], facts
         )
     facts[Stack] = _tested_stack(world, facts)
     facts[Services] = _explained_services(world, facts)
@@ -114,7 +115,7 @@ def probe_node(
 def _with_look_ups(
     world: FailureRecordingWorld,
     state: ClusterState | Unknown,
-    readiness: Readiness | Unknown | None,
+    facts: Mapping[type, Any],
 ) -> Any:
     """Returns the state with what the node shows about failed and hanging actions."""
     if isinstance(state, Unknown):
@@ -124,9 +125,10 @@ def _with_look_ups(
         return state
     from hadoctor.collect.probe.log.look_ups import with_look_ups
 
+    readiness, firewall = facts.get(Readiness), facts.get(Firewall)
     needs = readiness.needs if isinstance(readiness, Readiness) else {}
     return _refined(
-        world, lambda asked: with_look_ups(ignoring_failures(asked), state, needs), state
+        world, lambda asked: with_look_ups(ignoring_failures(asked), state, needs, firewall), state
     )
 
 

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.collect.probe.applications.agents import OCF_FOLDER
 from hadoctor.collect.probe.applications.config_digests import host_names_and_addresses
-from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.bound_ports import bound_ports
 from hadoctor.collect.probe.config_tests import CONFIG_ERROR, service_test
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort
@@ -48,7 +48,6 @@ from hadoctor.collect.probe.world import PROCESS_NAME_MAX, PROGRAM_FOLDERS, Moun
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.readiness import (
-    BoundPort,
     ComparedSetting,
     Need,
     NeedKind,
@@ -84,9 +83,6 @@ _STATE_FILE = re.compile(
 )
 _HTTPD_INIT = "/usr/libexec/httpd-ssl-gencerts"
 _HTTPD_INIT_FILES = (PLACEHOLDER_CERTIFICATE, "/etc/pki/tls/private/localhost.key")
-_LISTENER = re.compile(
-    r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)"(?:,pid=(\d+))?.*)?$'
-)
 
 
 class _Path(NamedTuple):
@@ -98,6 +94,8 @@ class _Path(NamedTuple):
     user: str = ""
     access: str = "r"
     certain: bool = False
+    is_private: bool = False
+    """Whether the service refuses it if other users have access."""
 
 
 def readiness(world: World) -> Readiness | Unknown:
@@ -112,6 +110,15 @@ def readiness(world: World) -> Readiness | Unknown:
         return error.unknown
 
 
+def needs_without_test(world: World, local: LocalCluster, resource: Resource) -> list[Need]:
+    """Returns what one resource needs on this node. Unlike `readiness`, it runs no program of the service
+    and connects nowhere."""
+    try:
+        return _NodeInspector(world, local, only=resource).named_needs()[0].get(resource, [])
+    except _NoAnswerError:
+        return []
+
+
 class _NoAnswerError(Exception):
     def __init__(self, unknown: Unknown) -> None:
         self.unknown = unknown
@@ -120,12 +127,12 @@ class _NoAnswerError(Exception):
 class _NodeInspector:
     """Checks the needs of all resources together, as each question to a node takes a round trip."""
 
-    def __init__(self, world: World, local: LocalCluster) -> None:
+    def __init__(self, world: World, local: LocalCluster, only: Resource | None = None) -> None:
         self.world, self.pacemaker, self.node = world, local.pacemaker, local.node
         self.node_names = [node.name for node in local.cluster.nodes]
         services = (
             service
-            for service in self.pacemaker.services
+            for service in ([only] if only else self.pacemaker.services)
             if service.outermost.kind != "bundle" and service.agent
         )
         self.resources = [service for service in services if not service.is_left_inactive][
@@ -163,7 +170,13 @@ class _NodeInspector:
         """Returns the first of these inspected paths that is not missing, or an empty string."""
         return next((path for path in alternatives if self.states[path, user].kind != MISSING), "")
 
-    def readiness(self) -> Readiness:
+    def named_needs(
+        self,
+    ) -> tuple[
+        dict[Resource, list[Need]], dict[Resource, str], dict[Resource, list[ConfigSetting]]
+    ]:
+        """Returns the needs that the CIB, the units and the configurations name, and for each resource also
+        its configuration file and its settings."""
         units = {resource: unit for resource in self.resources if (unit := resource_unit(resource))}
         shown = (
             self._ask(read_units, sorted({*units.values()}), self.hidden_folders) if units else {}
@@ -209,6 +222,10 @@ class _NodeInspector:
             ]
             for resource in self.resources
         }
+        return needs, configs, settings
+
+    def readiness(self) -> Readiness:
+        needs, configs, settings = self.named_needs()
         tested = [
             resource for resource in needs if self.entries[resource].test and configs[resource]
         ]
@@ -222,7 +239,7 @@ class _NodeInspector:
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
         ports = bound_ports(best_effort(self.world))
         compared = self._compared_settings(configs, settings)
-        users = self._mount_users(units.values())
+        users = self._mount_users(filter(None, map(resource_unit, self.resources)))
         questions = [self._question(resource, configs[resource]) for resource in self._programs]
         named = Readiness(self.node, by_id, ports, compared, users)._replace(
             hidden_folders=tuple(self.hidden_folders)
@@ -320,12 +337,18 @@ class _NodeInspector:
         if entry.config:
             yield _Path(NeedKind.FILE, entry.config, entry.name, user)
         if entry.data and agent.class_ == "ocf" and entry.user:
-            yield _Path(NeedKind.FILE, entry.data, "its data", user, "rw")
+            # Some sites give an agent the folder of the configuration instead.
+            is_private = "data" in entry.private and not is_below(entry.data[0], ["/etc"])
+            yield _Path(NeedKind.FILE, entry.data, "its data", user, "rw", is_private=is_private)
+        data = self._first_existing(entry.data)
         workers = [setting.value for setting in settings if setting.keyword == "user"]
         for keyword, value, place in settings:
             # A web server starts as root, but reads its documents as the configured user.
             has_documents = keyword in ("root", "documentroot")
             reader = workers[-1] if has_documents and workers else user
+            # A database looks for a file with a relative path in its data directory.
+            if data and keyword.endswith(("_file", "-file")):
+                value = posixpath.join(data, value)
             is_folder = any(fnmatchcase(keyword.replace("-", "_"), name) for name in entry.folders)
             # A unit or an agent may create a folder in /run right before the start.
             if is_folder and not is_below(value, ("/run", "/var/run")):
@@ -333,7 +356,8 @@ class _NodeInspector:
             elif value in self._created_at_start(resource):
                 continue
             elif value.startswith("/") and not value.startswith("/dev/"):
-                yield from _named_path(keyword, value, place, reader)
+                for path in _named_path(keyword, value, place, reader):
+                    yield path._replace(is_private=keyword in entry.private)
                 if has_documents and not is_below(value, _VOLATILE):
                     pages = tuple(f"{value}/{name}" for name in _START_PAGES)
                     yield _Path(NeedKind.FILE, pages, place, reader)
@@ -425,6 +449,8 @@ class _NodeInspector:
             return need._replace(
                 problem=problem, lines=(state.detail,), prevents_start=path.certain
             )
+        if path.is_private and state.is_exposed:
+            return need._replace(problem="is open to other users", lines=(state.detail,))
         return need._replace(problem="is empty" if state.is_empty and "w" not in access else "")
 
     def _occupied_path(self, resource: Resource) -> Iterator[Need]:
@@ -669,26 +695,6 @@ def provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
             )
 
 
-def bound_ports(world: World) -> tuple[BoundPort, ...]:
-    """Returns the listening TCP ports."""
-    result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", required_text=":")
-    lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
-    matches = (_LISTENER.match(line.split(None, 3)[-1].strip()) for line in lines if line)
-    return tuple(
-        BoundPort(match[1], int(match[2]), match[3] or "", int(match[4] or 0), _other_pids(match))
-        for match in matches
-        if match
-    )
-
-
-def _other_pids(listener: re.Match[str]) -> tuple[int, ...]:
-    pids = dict.fromkeys(re.findall(r'",pid=(\d{1,9})', listener.string))
-    return tuple(int(pid) for pid in pids if pid != listener[4])
-
-
 PROBES = (Probe(Readiness, "needs of the services", readiness, is_intrusive=True),)
-READS = (
-    "ss -H -l -t -n -p",
-    r"systemctl show --no-pager --property=[\w,]+ -- .+",
-)
+READS = (r"systemctl show --no-pager --property=[\w,]+ -- .+",)
 """The commands and files that these probes may read: see `declarations`."""

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
+from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.logs.remedies import named_setting
 from hadoctor.facts.logs.timestamps import wall_time
 from hadoctor.facts.node.cluster import Failure, Observation, without_instance_number
@@ -139,7 +140,7 @@ def advice_for(failure: Failure, instances: Instances, agent: str) -> str:
 
 
 def advice_without_cause(failure: Failure, agent: str) -> str:
-    """Returns that no correction is known for a failure, and a command that only reads and shows more."""
+    """Returns the error of a failure for which no correction is known, and a command that only shows more."""
     name, headline = without_instance_number(failure.resource), headline_of(failure)
     class_, _, unit = agent.partition(":")
     if failure.by_service and failure.log.startswith("/"):
@@ -153,7 +154,7 @@ def advice_without_cause(failure: Failure, agent: str) -> str:
     if not (headline and headline.is_specific):
         return in_order("the cause is not known", more)
     reminder = "if you change a setting, do so on every node" if failure.by_service else ""
-    return in_order("hadoctor has no fix for this error", more, reminder)
+    return in_order(f"correct the cause of {quote_line(headline.line)}", more, reminder)
 
 
 def correction_of(failure: Failure, instances: Instances, agent: str) -> str:

@@ -113,6 +113,8 @@ class Observation(NamedTuple):
     """Whether what the error names was checked again, and is in order now."""
     is_outdated: bool = False
     """Whether it says that the service's files have changed since, which may have been the correction."""
+    is_about_connection: bool = False
+    """Whether it is about a connection of the action, which ends with that action."""
 
 
 class Failure(NamedTuple):

@@ -107,6 +107,8 @@ class ServiceEntry(NamedTuple):
     """The IDs of the resources that the request is for, if not for all with its agents and units."""
     per_replica: tuple[str, ...] = ()
     """Like `per_node`, but only for a service that is cloned. A single instance has no replica."""
+    private: tuple[str, ...] = ()
+    """The settings whose files it refuses if other users have access to them, and `data` for that folder."""
 
     @property
     def has_only_request(self) -> bool:

@@ -16,17 +16,21 @@ and for at most 10 s. It neither runs nor traces an agent.
 
 * If a unit does not start, the finding names a required unit that has failed, an unmet condition, or a missing program,
   directory or account. Or it names the setting that systemd's message is about, such as `ExecStartPre`.
-* If an action hangs, it names the command that the action waits for, or a log that the service cannot write. The timeout
-  ends that command. Afterwards only `--fix` or `--watch` can name it, if they ran meanwhile.
+* If an action hangs, it names the command or the TCP connection that the action waits for, and whether the node's
+  firewall blocks that connection. The timeout ends both. Afterwards only `--fix` or `--watch` can name them, if they ran
+  meanwhile.
+* If a start has failed or hangs without an error, it checks the files, accounts and addresses that the service's
+  configuration names, with their owners and modes.
 * If a start has failed, it names the processes that are left, a missing program, or a log that cannot be written.
 * If the error has a port, it names the process that listens there, or says that the port is free now.
-* If the error has a path, it says whether the path exists now, or names its owner and mode.
+* If the error has a path, it says whether the path exists now, or names its owner and mode. For a missing path, it
+  lists similar ones.
 * If the error has a line of a configuration, it says whether the service's own test passes now. That test needs `--probe`
   or SSH. Without it, the finding says whether the file has changed since.
 * If something in the resource's group, or something that it needs, failed just before, it names that failure.
 * If a file system cannot be unmounted, it names the processes that use it, and the mounts inside it.
-* If no error was logged, it quotes the agent's last line. Otherwise it names the agent's file, and the parameter that
-  keeps the program's output, such as `logfile`.
+* If no error was logged, it quotes the agent's last line. Otherwise it names the parameter that keeps the program's
+  output, such as `logfile`, if the agent has one.
 
 If the cause is gone, the fix is only the cleanup. A missing path or a taken port counts as a lasting cause, unless the
 service's configuration, unit or agent has changed since and no longer names it. hadoctor notices such a change only in
@@ -63,7 +67,7 @@ Never. After correcting the cause, clean up the failure of this one resource.
 from hadoctor.facts import Unknown
 from hadoctor.facts.down_explainer import DownExplainer
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.instances import stopped_resources
+from hadoctor.facts.node.instances import INFINITY, stopped_resources
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -122,6 +126,8 @@ def resource_failed(
             is_fatal = any(failure.code == NOT_CONFIGURED for failure in trouble.failures)
             where = "any node" if is_fatal else banned
             retry = f"the cluster will not retry it on {where} until you clean up the failure"
+            if limits := {count.threshold for count in counts if count.failures < INFINITY}:
+                retry = f"it has reached its migration-threshold of {min(limits)}, so {retry}"
             finding = finding._replace(why="; ".join(filter(None, (finding.why, retry))))
         finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
         yield with_agent_error(finding, trouble.failures)

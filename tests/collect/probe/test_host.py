@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.probe.bound_ports import bound_ports
 from hadoctor.collect.probe.identity.host import identity, read_packages
 from hadoctor.collect.probe.network.udp import read_ss, sockets
 from hadoctor.collect.probe.routes.ip_route import routes
 from hadoctor.collect.probe.routes.names import resolve_names
-from hadoctor.collect.probe.takeover import bound_ports
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names

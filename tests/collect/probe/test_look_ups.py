@@ -11,13 +11,23 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.log import look_ups
+from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks import action_logs, failure_traces
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting
 from hadoctor.collect.probe.tasks.failure_traces import MainProcess
-from hadoctor.collect.probe.tasks.paths import FILE, FOLDER, HIDDEN, MISSING, PathState, is_below
-from hadoctor.collect.probe.tasks.processes import Process
+from hadoctor.collect.probe.tasks.paths import (
+    FILE,
+    FOLDER,
+    HIDDEN,
+    MISSING,
+    PathState,
+    is_below,
+    similar_paths,
+)
+from hadoctor.collect.probe.tasks.processes import Connection, Process
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
 from hadoctor.collect.probe.world import Mounts
+from hadoctor.command import commands_in
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import with_service
 from hadoctor.facts.logs.failed_actions import FailedAction, LogRecords
@@ -26,6 +36,7 @@ from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.unit_runs import unit_run
 from hadoctor.facts.node.action_failures import with_action_log
 from hadoctor.facts.node.cluster import ClusterState, Failure, Observation, Operation, ResourceState
+from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind
 from hadoctor.facts.node.services import Blocker, Service
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -461,13 +472,69 @@ def test_a_new_log_needs_a_writable_folder(observed):
 @pytest.mark.parametrize(
     ("primitive", "advice"),
     [
-        (OWN, "/usr/lib/ocf/resource.d/site/app"),
         ("ocf:heartbeat:anything binfile=/bin/a", "set its parameter logfile"),
         ("ocf:heartbeat:anything binfile=/bin/a logfile=/a.log", "its program in /a.log"),
     ],
 )
 def test_silence_names_where_to_look(observed, primitive, advice):
     assert advice in observed(primitive, START)[0].advice
+
+
+@pytest.mark.parametrize("failure", [START, TIMEOUT])
+def test_silence_never_ends_with_the_source_of_the_agent(observed, failure):
+    (seen,) = observed(OWN, failure)
+    assert (seen.is_silence, commands_in(seen.advice)) == (True, [])
+
+
+NO_CERTIFICATE = Need(NeedKind.FILE, "/data/server.crt", "app.conf:7", "is missing")
+
+
+@pytest.mark.parametrize(
+    ("failure", "need", "answers", "is_named"),
+    [
+        (START, NO_CERTIFICATE, {}, True),
+        (START, NO_CERTIFICATE._replace(lines=("it has the mode 777",)), {}, True),
+        (START, NO_CERTIFICATE._replace(problem=""), {}, False),
+        (START, NO_CERTIFICATE._replace(kind=NeedKind.PROGRAM), {}, False),
+        (START, NO_CERTIFICATE._replace(alternatives=("/a", "/b")), {}, False),
+        (START, NO_CERTIFICATE, AFTER_VOLUME, False),
+        (logged("cannot parse the tariffs"), NO_CERTIFICATE, {}, False),
+        (START._replace(task="monitor"), NO_CERTIFICATE, {}, False),
+    ],
+)
+def test_a_silent_start_gets_the_checks_of_a_takeover(observed, failure, need, answers, is_named):
+    seen = observed(OWN, failure, tests=(need,), **answers)
+    assert any(need.name in item.text and need.name in item.advice for item in seen) is is_named
+    assert not any(item.is_lasting for item in seen)
+
+
+def test_a_missing_path_names_its_parameter_and_similar_paths(observed):
+    answers = GONE | {"similar_paths": ("/opt/app2",)}
+    (seen,) = observed(f"{OWN} home=/opt/app", NO_FILE, **answers)
+    assert ("/opt/app2" in seen.text, "parameter home" in seen.advice) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ("by-id/scsi-3600a", ["by-id/scsi-3600b"]),
+        ("by-ip/scsi-3600b", ["by-id/scsi-3600b"]),
+        ("by-ip/other", []),
+        ("by-id/nvme", []),
+        ("by-id/scsi-3600b", []),
+        ("mounted/filf", []),
+    ],
+)
+def test_similar_paths(tmp_path, path, expected):
+    for name in "by-id/scsi-3600b", "mounted/file":
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).touch()
+    found = similar_paths(System(), f"{tmp_path}/{path}", [f"{tmp_path}/mounted"])
+    assert found == tuple(f"{tmp_path}/{name}" for name in expected)
+
+
+def test_no_other_device_is_similar():
+    assert similar_paths(System(), "/dev/nulls", []) == ()
 
 
 def test_a_line_of_the_agent_does_not_replace_the_output_of_its_program(observed):
@@ -486,7 +553,7 @@ def test_a_unit_that_hangs_is_not_blamed_for_its_previous_run():
 def test_a_sound_cluster_is_asked_nothing_more(monkeypatch, name, is_asked):
     calls = []
     monkeypatch.setattr(
-        look_ups, "with_look_ups", lambda _, state, needs: calls.append(state) or state
+        look_ups, "with_look_ups", lambda _, state, *facts: calls.append(state) or state
     )
     spy = Spy(json.loads(Path(RECORDED, f"cluster-{name}.json").read_text(encoding="utf-8")))
     node.probe_node(spy)
@@ -542,6 +609,34 @@ def test_a_timeout_keeps_what_an_earlier_diagnosis_saw():
     silent = TIMEOUT._replace(observed=(Observation(SILENCE, is_silence=True),))
     (seen,), *others = recalled(failures=(silent, START, TIMEOUT._replace(node="n2")))
     assert (seen.text, others) == ('it waited for "curl x"', [(), ()])
+
+
+def test_any_failure_keeps_the_connection_that_its_action_had():
+    memory, seen = AwaitedCommands(), Observation("no answer", is_about_connection=True)
+    pending = Operation("app", "start", "n1", 9, observed=(Observation("another thing"), seen))
+    for fields in {"pending_operations": (pending,)}, {"failures": (START, STOP)}:
+        snapshot = NodeSnapshot("n1", 0.0, {}, {ClusterState: ClusterState("n1", **fields)})
+        state = memory.recall(snapshot).facts[ClusterState]
+    assert [failure.observed for failure in state.failures] == [(seen,), ()]
+
+
+def test_only_the_outgoing_connections_of_an_action_count(monkeypatch):
+    outgoing = Connection(("10.0.0.1", 40000), ("10.0.0.9", 443), False)
+    connections = {
+        "8": outgoing,
+        "6": Connection(("10.0.0.1", 80), ("10.0.0.7", 50000), True),
+        "9": outgoing._replace(remote=("10.0.0.8", 443)),
+    }
+    replaced = {
+        "all_processes": lambda: [*AGENT, process("8", "7", 99), process("9", "1", 99)],
+        "instance_of": lambda _: "app",
+        "socket_inodes": lambda pid: {pid},
+        "listening_sockets": lambda _: [("1", Listener("tcp", "0.0.0.0", 80))],
+        "open_connections": lambda _: connections.items(),
+    }
+    for name, value in replaced.items():
+        monkeypatch.setattr(failure_traces, name, value)
+    assert failure_traces.action_connections(world(), "app", "/agent", "") == (outgoing,)
 
 
 def test_the_journal_is_read_for_the_programs_that_an_agent_names(monkeypatch):

@@ -12,17 +12,27 @@ from functools import cached_property
 from typing import NamedTuple, TypeVar
 
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
+from hadoctor.collect.probe.bound_ports import bound_ports
 from hadoctor.collect.probe.config_tests import is_only_about_text
 from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
+from hadoctor.collect.probe.log.awaited_connections import observe_connections
 from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX, local_stamp
+from hadoctor.collect.probe.log.port_holders import PortHolders, describe_processes, keep_running
+from hadoctor.collect.probe.log.unmet_needs import observe_needs
+from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.systemd.unit_failures import explain_unit
-from hadoctor.collect.probe.takeover import agent_path, bound_ports, provided_folders, resource_unit
+from hadoctor.collect.probe.takeover import (
+    agent_path,
+    needs_without_test,
+    provided_folders,
+    resource_unit,
+)
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
 from hadoctor.collect.probe.tasks.failure_traces import (
-    MainProcess,
+    action_connections,
     awaited_command,
     epoch_times,
     folder_users,
@@ -41,6 +51,7 @@ from hadoctor.collect.probe.tasks.paths import (
     account_ids,
     inspect_paths,
     is_below,
+    similar_paths,
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, Mounts, World
@@ -65,6 +76,7 @@ from hadoctor.facts.node.cluster import (
     Operation,
     without_instance_number,
 )
+from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.services import Service
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
@@ -81,6 +93,9 @@ NAMED_MAX = 3
 """How many processes or settings a message names."""
 _VOLATILE = ("/run", "/var/run")
 """An agent or a unit may create a folder there right before the start."""
+_IF_SAME_DATA = (
+    "only use a similar path if you know that it is not an old copy, or another service's"
+)
 _OUTPUT_PARAMETERS = ("errlogfile", "logfile")
 _JOB_REFUSED = "Unable to invoke systemd"
 """The beginning of Pacemaker's exit reason if systemd does not accept a job."""
@@ -113,7 +128,10 @@ class _Error(NamedTuple):
 
 
 def with_look_ups(
-    world: World, state: ClusterState, needs: Mapping[str, Sequence[Need]] | None = None
+    world: World,
+    state: ClusterState,
+    needs: Mapping[str, Sequence[Need]] | None = None,
+    firewall: Firewall | Unknown | None = None,
 ) -> ClusterState:
     """Returns the state with what this node shows about its failed and its pending actions. `needs` are
     those of `Readiness`, if they were checked."""
@@ -126,7 +144,7 @@ def with_look_ups(
         own = [action for action in actions if action.node == local.node][:ACTIONS_MAX]
         named = (local.pacemaker.resources.get(without_instance_number(a.resource)) for a in own)
         return {
-            action: _Inspector(world, local, mounts, resource)
+            action: _Inspector(world, local, mounts, resource, (needs or {}).get(resource.id))
             for action, resource in zip(own, named, strict=True)
             if resource and resource.agent and not resource.is_fencing
         }
@@ -135,16 +153,14 @@ def with_look_ups(
     pending = inspectors(state.pending_operations)
 
     def observed(failure: Failure) -> Failure:
-        own = (needs or {}).get(without_instance_number(failure.resource), ())
-        test = next((need for need in own if need.kind is NeedKind.TEST), None)
-        seen = failed[failure].observe(failure, test) if failure in failed else ()
+        seen = failed[failure].observe(failure) if failure in failed else ()
         return failure._replace(observed=seen)
 
     return state._replace(
         failures=tuple(map(observed, state.failures)),
         failed_probes=tuple(map(observed, state.failed_probes)),
         pending_operations=tuple(
-            pending[action].explain(action) if action in pending else action
+            pending[action].explain(action, firewall) if action in pending else action
             for action in state.pending_operations
         ),
     )
@@ -154,8 +170,14 @@ class _Inspector:
     """Asks a node about one resource. A question without an answer shows nothing."""
 
     def __init__(
-        self, world: World, local: LocalCluster, mounts: Mounts, resource: Resource
+        self,
+        world: World,
+        local: LocalCluster,
+        mounts: Mounts,
+        resource: Resource,
+        needs: Sequence[Need] | None,
     ) -> None:
+        self._checked_needs = needs
         self.world, self.local, self.mounts, self.resource = world, local, mounts, resource
         self.service = service_of(resource)
         self.unit, self.script = resource_unit(resource), agent_path(resource)
@@ -199,23 +221,41 @@ class _Inspector:
             return None
         return explain_unit(self.world, read_service(name, shown[self.unit]))
 
-    def explain(self, action: Operation) -> Operation:
+    def explain(self, action: Operation, firewall: Firewall | Unknown | None) -> Operation:
         unit = self._unit_state()
         if unit and unit.queued:
             return action._replace(awaited=unit.blockers[-1].unit)
-        question = self.resource.id, self.script, self.unit, action.seconds
-        if answer := masked_awaited(self._ask(awaited_command, *question), self._masks):
+        question = self.resource.id, self.script, self.unit
+        if connections := self._ask(action_connections, *question):
+            interfaces = own_interfaces(self.world)
+            seen = observe_connections(self.local.node, connections, firewall, interfaces)
+            action = action._replace(observed=tuple(seen))
+        if answer := masked_awaited(
+            self._ask(awaited_command, *question, action.seconds), self._masks
+        ):
             command, *servers = answer
             # What follows the program and its script is mostly masked.
             program = re.sub(r" [^/].*", "", command)
             asks = f"{program}, whose command names {listed(dict.fromkeys(servers), NAMED_MAX)}"
             return action._replace(awaited=asks if servers else f'"{command}"')
-        is_silent = action.task == "start" and not action.logged
-        return action._replace(observed=tuple(self._unwritable_logs())) if is_silent else action
+        if action.task != "start" or action.logged:
+            return action
+        obstacles = [*self._unwritable_logs()] or self._unmet_needs()
+        return action._replace(observed=(*obstacles, *action.observed))
 
-    def observe(self, failure: Failure, test: Need | None) -> tuple[Observation, ...]:
-        """Returns what the node shows about a failure, the most telling first. `test` is the result of the
-        service's own test, if that was run."""
+    def _unmet_needs(self) -> list[Observation]:
+        """Returns what the node lacks, by the checks of a node that would take the service over."""
+        needs = self._checked_needs
+        if needs is None:
+            needs = needs_without_test(self.world, self.local, self.resource)
+        is_ready = self._has_all_prerequisites
+        return [*observe_needs(self.local.node, needs if is_ready else ())][:NAMED_MAX]
+
+    def observe(self, failure: Failure) -> tuple[Observation, ...]:
+        """Returns what the node shows about a failure, the most telling first."""
+        test = next(
+            (need for need in self._checked_needs or () if need.kind is NeedKind.TEST), None
+        )
         if lacks_agent(failure) and self.script:
             state = self._path(self.script)
             if state.kind == FILE:
@@ -235,6 +275,8 @@ class _Inspector:
             seen = [*self._unit_obstacles(), *self._missing_program(), *self._replica_in_unit()]
             seen = seen or ([] if failure.by_service else [*self._unwritable_logs()])
             seen = seen or self._retested(failure, test)
+            if not seen and failure.task == "start" and self._is_silent(failure):
+                seen = self._unmet_needs()
             if not seen:
                 changed, seen = [*self._changed_since(failure)], [*self._unit_settings(failure)]
             if not any(item.is_lasting for item in seen):
@@ -262,27 +304,31 @@ class _Inspector:
         # The status has whole seconds.
         return _Error(headline, failure.task, failed_at and failed_at + 1)
 
+    def _is_silent(self, failure: Failure) -> bool:
+        """Returns whether nothing that was logged says why an action has failed."""
+        headline = headline_of(failure)
+        if failure.ending or failure.by_service or (headline and headline.advice):
+            return False
+        # hadoctor has read the log of a service that it knows, so the agent's line is all there is.
+        return not (headline and headline.is_specific and self._is_known)
+
     def _silence(self, failure: Failure) -> Iterator[Observation]:
         """Yields that no reason was found, if that is so."""
+        if not self._is_silent(failure):
+            return
         headline = headline_of(failure)
-        has_line = bool(headline and headline.is_specific)
-        if failure.ending or failure.by_service or (headline and headline.advice):
-            return
-        # hadoctor has read the log of a service that it knows, so the agent's line is all there is.
-        if has_line and self._is_known:
-            return
+        has_line = bool(headline and headline.is_specific) or failure.last_line
         if self._output_advice and failure.task != "stop":
             advice = f"the cause is not known; {self._output_advice}"
             yield Observation("no log has an error of its program", advice, is_silence=True)
-        elif self.script and not (has_line or failure.last_line) and failure.task != "monitor":
-            agent = sh("cat -- {}", self.script)
-            step = f"{self.here} see what its agent does for '{failure.task}'"
-            wait = "or raise that timeout; during a retry, hadoctor shows what it waits for"
-            advice = in_order(
-                "the cause is not known", step, agent, wait if timed_out(failure) else ""
+        elif self.script and not has_line and failure.task != "monitor":
+            advice = (
+                "the cause is not known; raise that timeout if the service only needs more time"
             )
             yield Observation(
-                "neither its agent nor the logs give a reason", advice, is_silence=True
+                "neither its agent nor the logs give a reason",
+                advice if timed_out(failure) else "",
+                is_silence=True,
             )
 
     def _earlier_failures(self, failure: Failure) -> Iterator[Observation]:
@@ -507,15 +553,17 @@ class _Inspector:
             return
         state = self._path(path)
         if state.kind == MISSING and self._has_all_prerequisites:
-            advice = f"{self.here} provide {path}, or correct the setting that names it"
-            if is_below(path, _VOLATILE):
-                advice = (
-                    f"{self.here} create {path}; /run is emptied at boot, so let tmpfiles.d do that"
-                )
-            if error.headline.meaning and error.headline.meaning.next_step:
-                advice = ""
+            text = f"{path} is still missing"
+            similar = (
+                ()
+                if is_below(path, _VOLATILE)
+                else self._ask(similar_paths, path, self.hidden_folders)
+            )
+            if similar:
+                text += f", but {listed(similar)} {'exist' if similar[1:] else 'exists'}"
+            advice = self._advice_for_missing(path, error, has_similar=bool(similar))
             is_named = any(is_below(item.value, [path]) for item in self._all_settings)
-            yield self._obstacle(error, f"{path} is still missing", advice, is_named=is_named)
+            yield self._obstacle(error, text, advice, is_named=is_named)
         elif state.kind not in (MISSING, HIDDEN) and not _lacks_only_its_server(error.line, path):
             if error.precedes(state.changed):
                 yield Observation(f"{path} exists now", is_gone=True)
@@ -523,6 +571,25 @@ class _Inspector:
                 # It may have come with a folder above it, or the service cannot see it.
                 advice = f"unless that was the cause, check that the service can see {path}"
                 yield Observation(f"{path} exists now", advice)
+
+    def _advice_for_missing(self, path: str, error: _Error, *, has_similar: bool) -> str:
+        is_explained = bool(error.headline.meaning and error.headline.meaning.next_step)
+        settings = (setting for setting in self.resource.own_params.all if not setting.secret)
+        advice = f"{self.here} provide {path}, or correct the setting that names it"
+        if name := next((setting.name for setting in settings if setting.value == path), ""):
+            advice = (
+                f"{self.here} provide {path}, or correct the parameter {name}, which may be wrong"
+            )
+            advice = in_order(
+                advice, error.headline.advice if is_explained and not has_similar else ""
+            )
+        elif is_explained:
+            advice = error.headline.advice if has_similar else ""
+        elif is_below(path, _VOLATILE):
+            advice = (
+                f"{self.here} create {path}; /run is emptied at boot, so let tmpfiles.d do that"
+            )
+        return in_order(advice, _IF_SAME_DATA) if has_similar else advice
 
     def _denied_path(self, error: _Error) -> Iterator[Observation]:
         path, user = denied_path(error.line), next(iter(self.service.user), "")
@@ -555,65 +622,25 @@ class _Inspector:
             yield Observation(f"port {number} is free now", is_gone=True)
         if not holders:
             return
-        groups = _by_program(holders)
+        judge = PortHolders(self.resource, self.local.pacemaker, self._active_resources)
         verb = "listen" if len(holders) > 1 else "listens"
-        text = f"{listed(map(_processes, groups))} {verb} on port {number}"
-        steps = dict.fromkeys(map(self._advice_for_holders, groups))
-        advice = prefixed(f"{self.here} ", in_order(*steps))
-        may_be_adopted = all(self._may_be_adopted(holder, error) for holder in holders)
+        text = f"{describe_processes(holders)} {verb} on port {number}"
+        advice = prefixed(f"{self.here} ", judge.advice(holders))
+        may_be_adopted = all(
+            judge.may_be_adopted(holder, is_new=error.precedes(holder.started))
+            for holder in holders
+        )
         if may_be_adopted or not (named or any(port.is_on_all_addresses for port in bound)):
             yield Observation(text, advice)
         else:
             is_named = any(item[:2] == ("port", number) for item in self._all_settings)
             yield self._obstacle(error, text, advice, is_named=is_named)
 
-    def _is_copy(self, process: MainProcess) -> bool:
-        return process.name in {name[:PROCESS_NAME_MAX] for name in self.service.processes}
-
-    def _may_be_adopted(self, process: MainProcess, error: _Error) -> bool:
-        """Returns whether Pacemaker may take a process for its resource, as a copy that has started since."""
-        is_new_copy = self._is_copy(process) and error.precedes(process.started)
-        return is_new_copy or self._is_in_own_unit(process)
-
-    def _is_in_own_unit(self, process: MainProcess) -> bool:
-        return bool(self.unit) and process.unit == self.unit
-
-    def _advice_for_holders(self, holders: Sequence[MainProcess]) -> str:
-        """Returns what to do about the processes of one program that hold a port."""
-        holder, process = holders[0], _processes(holders)
-        managed = {resource_unit(other) for other in self.local.pacemaker.primitives} - {""}
-        if holder.pid == "1":
-            return instruction(
-                "stop and disable the socket unit that has this port", sh("systemctl list-sockets")
-            )
-        is_own = self._is_copy(holder) or self._is_in_own_unit(holder)
-        if is_own and self.resource.promotable is not False:
-            return _keep_running(process)
-        if holder.unit and holder.unit not in managed:
-            return f"stop and disable {holder.unit}, or use another port"
-        if (owner := self._possible_owner(holder)) and not self._is_in_own_unit(holder):
-            return f"use another port, as {process} may belong to the resource {owner}"
-        if is_own:
-            command = sh("kill {}", [item.pid for item in holders])
-            return instruction(f"end {process}, which may be left over from this resource", command)
-        if holder.unit or holder.is_from_agent:
-            return f"use another port, or end {process} if no resource of the cluster needs it"
-        return f"end {process}, or use another port"
-
     @cached_property
     def _active_resources(self) -> list[Resource]:
         states = (state for state in self.local.cluster.resources if self.local.node in state.nodes)
         active = {without_instance_number(state.id) for state in states}
         return [item for item in self.local.pacemaker.primitives if item.id in active]
-
-    def _possible_owner(self, process: MainProcess) -> str:
-        """Returns another resource on this node that has the unit of a process, or runs its program."""
-        for other in self._active_resources:
-            names = {name[:PROCESS_NAME_MAX] for name in service_of(other).processes}
-            is_in_unit = bool(process.unit) and process.unit == resource_unit(other)
-            if other.id != self.resource.id and (is_in_unit or process.name in names):
-                return other.id
-        return ""
 
     def _left_processes(self, failure: Failure) -> Iterator[Observation]:
         others = self._active_resources
@@ -628,7 +655,7 @@ class _Inspector:
                 remedy = "raise the start timeout if the service only needs more time"
             action = "stop what it has left"
             if self.resource.promotable is not False:
-                action = _keep_running(listed(left, NAMED_MAX))
+                action = keep_running(listed(left, NAMED_MAX))
             yield Observation(
                 f"Pacemaker counts it as stopped, but it has left {listed(left, NAMED_MAX)} running",
                 f"{self.here} {action}, and {remedy}",
@@ -652,27 +679,6 @@ class _Inspector:
         for path in filter(None, (setting_text(self.resource.param(name)) for name in known)):
             return f"{self.here} read the output of its program in {path}"
         return f"set its parameter {known[-1]} to keep the output of its program" if known else ""
-
-
-def _by_program(processes: Sequence[MainProcess]) -> list[list[MainProcess]]:
-    groups: dict[str, list[MainProcess]] = {}
-    for process in processes:
-        groups.setdefault(process.name, []).append(process)
-    # The first process of a unit stands for the others.
-    return [sorted(group, key=lambda item: not item.unit) for group in groups.values()]
-
-
-def _keep_running(process: str) -> str:
-    """Returns the advice for a process of a replicated service that is in the way."""
-    return (
-        f"{process} may be a primary with the only copy of recent writes, so leave it running until you have"
-        " backed up its data, and only then make room for the cluster's instance"
-    )
-
-
-def _processes(group: Sequence[MainProcess]) -> str:
-    pids = [process.pid for process in group]
-    return f"{group[0].name} ({'PIDs' if len(pids) > 1 else 'PID'} {listed(pids, NAMED_MAX + 1)})"
 
 
 def _lacks_only_its_server(line: str, folder: str) -> bool:

@@ -5,7 +5,8 @@ also runs under Python 3.6.
 
 * `recent_logs` and `old_logs` read logs, `action_logs` those about failed actions, and `refusals` those of
   a service that refuses its clients. `replication_errors` reads that of a replica.
-* `failure_traces` finds the processes and the unit settings behind a failed or hanging action.
+* `agent_processes` finds the processes and sockets of resources whose programs are not known.
+* `failure_traces` finds the processes, connections and unit settings behind a failed or hanging action.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
   line.
 * `web_ports` finds where a web server or proxy speaks HTTP, and `request_entries` which requests are set.

@@ -24,6 +24,8 @@ PATH_VALUE = re.compile(
     r"""(?:([\w-]+)[\s=]+)?(?<![^\s="'])["']?((?:/[\w.@+-]+){2,20})/?(?=$|[\s"';,])"""
 )
 _KEYWORD = re.compile(r"[a-z][\w.-]{0,60}")
+_FILE_KEYWORD = re.compile(r"[_-]file$")
+_RELATIVE_FILE = re.compile(r"(?:\w[\w.-]*/){0,5}\w[\w.-]*\.[a-z]{2,4}")
 ACCOUNT_NAME = re.compile(r"[a-z_][\w.-]{0,31}")
 _BIND_KEYWORD = re.compile(r"(?:bind|listen)(?:[_-]address(?:es)?)?")
 IP_ADDRESS = re.compile(
@@ -118,6 +120,8 @@ def _settings(world: World, config: str, hidden_folders: Sequence[str]) -> Itera
             # Elsewhere, a path with a single name is more likely to be that of a URL.
             if keyword.endswith(("dir", "root")) and re.fullmatch(r"/[\w.@+-]+/?", value):
                 yield ConfigSetting(keyword, value.rstrip("/"), place)
+            if _FILE_KEYWORD.search(keyword) and _RELATIVE_FILE.fullmatch(value):
+                yield ConfigSetting(keyword, value, place)
             yield from path_settings(keyword, line, place)
     existing = [path for path in files if inspect_path(path, "", hidden_folders).kind == FILE]
     # Agents write included files there, as pgsql does at each start.

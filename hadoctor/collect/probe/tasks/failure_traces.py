@@ -11,7 +11,14 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.tasks.local_files import LocalFiles
 from hadoctor.collect.probe.tasks.paths import folders_in_use
-from hadoctor.collect.probe.tasks.processes import Process, all_processes
+from hadoctor.collect.probe.tasks.processes import (
+    Connection,
+    Process,
+    all_processes,
+    listening_sockets,
+    open_connections,
+    socket_inodes,
+)
 from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.collect.probe.tasks.resource_processes import (
     CLUSTER_UNITS,
@@ -29,6 +36,7 @@ from hadoctor.facts.logs.timestamps import line_time
 from hadoctor.util.masks import Masks
 from hadoctor.util.secrets import mask_command
 
+CONNECTIONS_MAX = 16
 _SERVER = (
     r"(?<!\S)(?P<option>--?[\w-]{1,40}[= ])?(?:(?P<scheme>[a-z][a-z0-9+]{1,15})://(?:[^\s/?#]{0,300}@)?"
     r"(?P<host>[\w.-]{1,253}|\[[0-9a-fA-F:]{2,39}\])|(?P<address>\d{1,3}(?:\.\d{1,3}){3}))"
@@ -85,14 +93,7 @@ def awaited_command(
     if not isinstance(uptime, bytes):
         return ()
     old = [item for item in processes if float(uptime.split()[0]) - item.started >= seconds / 2]
-    executors = {item.pid for item in processes if item.name in EXECUTORS}
-    agents = [
-        item
-        for item in processes
-        if item.parent in executors
-        # An init script gets no variables.
-        if instance_of(item) == resource or (not instance_of(item) and script in arguments_of(item))
-    ]
+    agents = _agents(processes, resource, script)
     chain = [item for item in old if unit_of(item) == unit][:1] if unit else agents[:1]
     for process in old:
         if chain and process.parent == chain[-1].pid:
@@ -101,6 +102,37 @@ def awaited_command(
     if not chain or (not unit and arguments_of(chain[-1]) == arguments_of(chain[0])):
         return ()
     return (" ".join(arguments_of(chain[-1])),)
+
+
+def _agents(processes: Sequence[Process], resource: str, script: str) -> list[Process]:
+    """Returns the processes that Pacemaker has started for the actions of a resource."""
+    executors = {item.pid for item in processes if item.name in EXECUTORS}
+    return [
+        item
+        for item in processes
+        if item.parent in executors
+        # An init script gets no variables.
+        if instance_of(item) == resource or (not instance_of(item) and script in arguments_of(item))
+    ]
+
+
+def action_connections(
+    world: World, resource: str, script: str, unit: str
+) -> tuple[Connection, ...]:
+    """Returns the connections that an action has opened. Young processes count too, as an agent may try
+    again and again."""
+    processes = all_processes()
+    if unit:
+        pids = {item.pid for item in processes if unit_of(item) == unit}
+    else:
+        pids = {item.pid for item in _agents(processes, resource, script)}
+    for process in processes:
+        if process.parent in pids:
+            pids.add(process.pid)
+    inodes = {inode for pid in pids for inode in socket_inodes(pid)}
+    served = {item.port for _, item in listening_sockets(world) if item.protocol == "tcp"}
+    own = (item for inode, item in open_connections(world) if inode in inodes)
+    return tuple(item for item in own if item.local[1] not in served)[:CONNECTIONS_MAX]
 
 
 def left_processes(world: World, resource: str, names: list[str]) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ network file system, where any access can hang."""
 
 from __future__ import annotations
 
+import difflib
 import glob
 import grp
 import os
@@ -22,6 +23,7 @@ from hadoctor.facts import Unknown
 
 MISSING, HIDDEN, FILE, FOLDER, OTHER = "missing", "hidden", "file", "folder", "other"
 LINKS_MAX = 40
+NAMES_MAX = 2000
 
 
 class PathState(NamedTuple):
@@ -39,6 +41,8 @@ class PathState(NamedTuple):
     """The path after following the links."""
     changed: float = 0.0
     """When it, or a link that leads to it, was created or last changed."""
+    is_exposed: bool = False
+    """Whether its mode allows more than a server accepts for its data or its key."""
 
 
 def is_below(path: str, folders: Iterable[str]) -> bool:
@@ -94,6 +98,27 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
         is_trusted=is_trusted,
         real_path=current,
         changed=max(linked, info.st_ctime),
+        # The group may read a folder, or a file that belongs to root.
+        is_exposed=bool(info.st_mode & (0o077 if kind == FILE and info.st_uid else 0o027)),
+    )
+
+
+def similar_paths(world: World, path: str, hidden_folders: list[str]) -> tuple[str, ...]:
+    """Returns up to three existing paths that differ from a missing one in a single, similar name."""
+    folder, rest = path, ""
+    while folder.strip("/") and inspect_path(folder, "", hidden_folders).kind == MISSING:
+        folder, name = os.path.split(folder)
+        rest = os.path.join(name, rest) if rest else name
+    # All of the kernel's names for disks are alike, so they give no hint.
+    is_folder = folder != "/dev" and inspect_path(folder, "", hidden_folders).kind == FOLDER
+    names = world.names(folder) if rest and is_folder else ()
+    name, separator, below = rest.partition("/")
+    close = difflib.get_close_matches(name, [] if isinstance(names, Unknown) else names[:NAMES_MAX])
+    paths = (os.path.join(folder, other + separator + below) for other in close)
+    return tuple(
+        item
+        for item in paths
+        if item != path and inspect_path(item, "", hidden_folders).kind not in (MISSING, HIDDEN)
     )
 
 

@@ -31,6 +31,14 @@ class ServiceProcesses(NamedTuple):
     listeners: tuple[Listener, ...]
 
 
+class Connection(NamedTuple):
+    """A TCP connection, with the address and the port of both ends."""
+
+    local: tuple[str, int]
+    remote: tuple[str, int]
+    is_established: bool
+
+
 class Process(NamedTuple):
     """A process of this node."""
 
@@ -65,21 +73,26 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
             if process.name in names
             or (group and re.search(re.escape(group) + "[/\n]", process.groups))
         ]
-        inodes = {inode for process in own[:PROCESSES_MAX] for inode in socket_inodes(process.pid)}
-        listeners = {
-            listener
-            for inode, listener in sockets.items()
-            if inode in inodes or ports is None or listener.port in ports
-        }
-        results.append(
-            ServiceProcesses(
-                len(own),
-                bool(own) and all(process.state == "T" for process in own),
-                float(uptime.split()[0]) - own[0].started if own else 0.0,
-                tuple(sorted(listeners)),
-            )
-        )
+        results.append(summarized(own, sockets, uptime, ports))
     return tuple(results)
+
+
+def summarized(
+    processes: list[Process], sockets: dict[str, Listener], uptime: bytes, ports: list[int] | None
+) -> ServiceProcesses:
+    """Describes the processes of one service. Its sockets include those with `ports`, or all for None."""
+    inodes = {inode for item in processes[:PROCESSES_MAX] for inode in socket_inodes(item.pid)}
+    listeners = {
+        listener
+        for inode, listener in sockets.items()
+        if inode in inodes or ports is None or listener.port in ports
+    }
+    return ServiceProcesses(
+        len(processes),
+        bool(processes) and all(process.state == "T" for process in processes),
+        float(uptime.split()[0]) - processes[0].started if processes else 0.0,
+        tuple(sorted(listeners)),
+    )
 
 
 def all_processes() -> list[Process]:
@@ -180,11 +193,19 @@ def unix_listeners(world: World) -> dict[str, str]:
 def tcp_connections(world: World) -> Iterator[tuple[str, tuple[str, int], tuple[str, int]]]:
     """Yields each established TCP connection: its inode, and the address and port of both ends, the local
     one first."""
+    for inode, connection in open_connections(world):
+        if connection.is_established:
+            yield inode, connection.local, connection.remote
+
+
+def open_connections(world: World) -> Iterator[tuple[str, Connection]]:
+    """Yields the TCP connections that are established or wait for the first answer, by their inode."""
     for table in ("tcp", "tcp6"):
         for fields in _socket_table(world, table):
-            if fields[3:4] == ["01"]:
+            # The state 01 is ESTABLISHED, and 02 is SYN-SENT.
+            if fields[3:4] in (["01"], ["02"]):
                 local, remote = (
                     (re.sub(r"^::ffff:(?=.*\.)", "", address), port)
                     for address, port in map(_endpoint, fields[1:3])
                 )
-                yield fields[9], local, remote
+                yield fields[9], Connection(local, remote, fields[3] == "01")

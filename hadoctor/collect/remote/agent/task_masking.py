@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
+from hadoctor.collect.probe.tasks.agent_processes import agent_processes
 from hadoctor.collect.probe.tasks.change_times import changed_since, monotonic_origin
 from hadoctor.collect.probe.tasks.changed_files import diff_with_copy, find_changed_files
 from hadoctor.collect.probe.tasks.cib_backups import StoredCib, heads_since_split, stored_cibs
@@ -15,6 +16,7 @@ from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
 from hadoctor.collect.probe.tasks.drbd_config import drbd_links
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.tasks.failure_traces import (
+    action_connections,
     awaited_command,
     epoch_times,
     folder_users,
@@ -26,7 +28,12 @@ from hadoctor.collect.probe.tasks.failure_traces import (
 )
 from hadoctor.collect.probe.tasks.mysql import MysqlAnswer, mysql_replica_status
 from hadoctor.collect.probe.tasks.old_logs import OldLogs, read_old_logs
-from hadoctor.collect.probe.tasks.paths import account_ids, foreign_users, inspect_paths
+from hadoctor.collect.probe.tasks.paths import (
+    account_ids,
+    foreign_users,
+    inspect_paths,
+    similar_paths,
+)
 from hadoctor.collect.probe.tasks.processes import service_processes
 from hadoctor.collect.probe.tasks.recent_logs import (
     LogExcerpt,
@@ -108,6 +115,8 @@ def _mysql_answer(answer: MysqlAnswer, masks: Masks) -> MysqlAnswer:
 
 MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     account_ids: _ONLY_NAMES,
+    action_connections: _ONLY_NAMES,
+    agent_processes: _ONLY_NAMES,
     awaited_command: masked_awaited,
     changed_since: _NO_TEXT,
     check_footprints: _ONLY_NAMES,
@@ -146,6 +155,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     request_entries: _MASKS_ITSELF,
     run_config_test: _config_test,
     service_processes: _ONLY_NAMES,
+    similar_paths: _ONLY_NAMES,
     stored_cibs: _stored_cibs,
     timed_resolve: _ONLY_NAMES,
     unit_settings: masked_settings,
