@@ -97,8 +97,8 @@ def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
         verdict = judge_health(report)
         if verdict.status is not HealthStatus.HEALTHY and not verdict.has_findings:
             texts[verdict.status] = describe_verdict(verdict)[1]
-        if verdict.unexamined:
-            texts[verdict.unexamined] = describe_unexamined(verdict)
+        if unchecked := describe_unexamined(verdict):
+            texts[verdict.unexamined, verdict.unproven] = unchecked
     return texts
 
 

@@ -9,7 +9,7 @@ from hadoctor.cli.repair_log import left_out_jobs, log_lines
 from hadoctor.command import in_order, instruction, joined, sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import conditions_of
-from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.health import judge_operation
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
@@ -19,7 +19,6 @@ from hadoctor.phrase import listed
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.next_steps import NextSteps, choose_next_steps
 from hadoctor.repair.outcome import Reason, RepairOutcome
-from hadoctor.repair.permit.needs import has_unchecked_services
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
@@ -204,10 +203,7 @@ def _state(
         sentences = state_sentences(diagnosis, before, unconfirmed=unconfirmed) if is_down else []
         return [*sentences, is_changed]
     problem = _intended_standby(outcome, diagnosis)
-    is_partial = not outcome.results and has_unchecked_services(diagnosis.report)
-    return state_sentences(
-        diagnosis, before, problem, unconfirmed=unconfirmed, lasts=lasts, is_partial=is_partial
-    )
+    return state_sentences(diagnosis, before, problem, unconfirmed=unconfirmed, lasts=lasts)
 
 
 def _how_to_enable(to_enable: Mapping[str, tuple[str, ...]]) -> Iterator[str]:
@@ -283,7 +279,7 @@ def _remarks(
         yield f"this node will continue automatically as soon as it sees {listed(remainder.referral.nodes)}"
     yield from _doubt_after_join(outcome, dialogue)
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
-    if operation is Operation.WORKS and (unexamined := unexamined_remark(diagnosis)):
+    if operation.is_running and (unexamined := unexamined_remark(diagnosis)):
         yield unexamined
     for item in outcome.announcements:
         if item.is_sent:

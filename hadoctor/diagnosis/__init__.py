@@ -11,7 +11,7 @@ which has the steps of `hadoctor check`.
 * `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
 * `troubled_resources` finds the warnings about a resource that is in trouble.
 * `services` gives the first part of a report, and `next_command` the last. `cures` says what a person must
-  do about a cause.
+  do about a cause. `served_clients` finds the resources for which nothing shows that clients are served.
 * `proxmox/` has the services of Proxmox VE, and the ways out of its outages.
 * `without_ssh` says how the repair of one node continues on the others.
 * `root_causes/` arranges the findings as root causes with their consequences.

@@ -10,6 +10,7 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import best_member_view, matching_node, pacemaker_name
 from hadoctor.diagnosis.proxmox import may_only_look_writable
+from hadoctor.diagnosis.served_clients import unproven_services
 from hadoctor.engine import Cause, Coverage, UnexaminedNode
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.node.firewall import Firewall
@@ -33,6 +34,7 @@ def coverage_of(snapshots: Snapshots, causes: Sequence[Cause]) -> Coverage:
         tuple(unexamined_nodes(snapshots)),
         tuple(_caveats(snapshots, causes)),
         without_replica=tuple(_without_fit_replica(snapshots)),
+        unproven=tuple(unproven_services(snapshots)),
     )
 
 

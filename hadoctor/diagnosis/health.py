@@ -1,7 +1,7 @@
 """Decides whether a cluster is healthy. Every format prints this verdict, and decides nothing itself.
 
 A service on a node that was not asked is named, but does not count against the verdict: otherwise no run
-without ssh could ever be OK.
+without ssh could ever be OK. The claim that the cluster works does need evidence from that node.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.diagnosis.urgency import is_current_problem
-from hadoctor.engine import Coverage, Report, UnexaminedNode
+from hadoctor.engine import Coverage, Report, UnexaminedNode, Unproven
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 
@@ -45,10 +45,17 @@ class HealthVerdict(NamedTuple):
     """How the user's choice of input or rules keeps the run from showing that the cluster is healthy."""
     unexamined: tuple[UnexaminedNode, ...]
     """The nodes that the verdict does not cover."""
+    unproven: tuple[Unproven, ...] = ()
+    """The resources that may not serve their clients, although they run."""
 
     @property
     def has_findings(self) -> bool:
         return bool(self.errors or self.warnings)
+
+    @property
+    def is_about_this_node(self) -> bool:
+        """Returns whether clients are served on a node that only `--all` would examine."""
+        return any(item.needs_all for item in self.unproven)
 
     @property
     def status(self) -> HealthStatus:
@@ -93,6 +100,7 @@ def judge_health(report: Report) -> HealthVerdict:
         unobserved=tuple(dict.fromkeys(unobserved)),
         limits=tuple(limits),
         unexamined=coverage.unexamined,
+        unproven=coverage.unproven,
     )
 
 
@@ -100,10 +108,21 @@ class Operation(Enum):
     """Whether a cluster does its job now. Advice on its configuration does not count."""
 
     WORKS = "works"
+    RUNNING = "running"
+    """Nothing is down, but there is no evidence that all clients are served."""
     IMPAIRED = "impaired"
     """No service is known to be down, but something else is."""
     OUTAGE = "outage"
     UNKNOWN = "unknown"
+
+    @property
+    def is_running(self) -> bool:
+        return self in (Operation.WORKS, Operation.RUNNING)
+
+    @property
+    def works(self) -> bool | None:
+        """Returns None if there is no evidence either way."""
+        return None if self in (Operation.RUNNING, Operation.UNKNOWN) else self is Operation.WORKS
 
 
 def judge_operation(report: Report, overview: ServiceOverview) -> Operation:
@@ -116,4 +135,6 @@ def judge_operation(report: Report, overview: ServiceOverview) -> Operation:
     if overview.why_unknown or is_undecided or verdict.unobserved or verdict.limits:
         return Operation.UNKNOWN
     # A rule that has crashed may be the one that would have found an outage.
-    return Operation.UNKNOWN if report.broken else Operation.WORKS
+    if report.broken:
+        return Operation.UNKNOWN
+    return Operation.RUNNING if verdict.unproven else Operation.WORKS

@@ -78,6 +78,7 @@ def _combined_coverage(reports: Sequence[Report]) -> Coverage | None:
     return Coverage(
         tuple(node for part in parts for node in part.unexamined),
         tuple(caveat for part in parts for caveat in part.caveats),
+        unproven=tuple(item for part in parts for item in part.unproven),
     )
 
 

@@ -40,6 +40,7 @@ from hadoctor.engine.diagnosis_results import (
     PlannedState,
     UnexaminedNode,
     Unmet,
+    Unproven,
     Wait,
 )
 from hadoctor.engine.results import (
@@ -66,6 +67,7 @@ __all__ = [
     "Skipped",
     "UnexaminedNode",
     "Unmet",
+    "Unproven",
     "Unused",
     "Upgrade",
     "Wait",

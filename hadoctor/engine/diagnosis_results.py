@@ -85,6 +85,16 @@ class UnexaminedNode(NamedTuple):
     """Whether `diagnose --all` would examine it."""
 
 
+class Unproven(NamedTuple):
+    """A running resource for which nothing shows that clients are served."""
+
+    resource: str
+    node: str
+    why: str
+    needs_all: bool = False
+    """Whether `diagnose --all` would examine its node."""
+
+
 class Coverage(NamedTuple):
     """What a diagnosis does not cover. See `diagnosis/coverage.py`."""
 
@@ -95,6 +105,7 @@ class Coverage(NamedTuple):
     """Whether the input is pasted text."""
     without_replica: tuple[str, ...] = ()
     """The promoted resources whose replicas are all known to be unfit to take over."""
+    unproven: tuple[Unproven, ...] = ()
 
 
 class Account(NamedTuple):

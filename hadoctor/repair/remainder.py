@@ -105,11 +105,11 @@ def is_left_alone(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
 
 
 def has_worked(outcome: RepairOutcome, diagnosis: Diagnosis) -> bool:
-    """Returns whether the cluster was seen to work after the changes of a run, and none is refused."""
+    """Returns whether the cluster was seen to run after the changes of a run, and none is refused."""
     if any(work.procedure.unmet for work in manual_work(outcome.last_plan.by_hand)):
         return False
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
-    return bool(outcome.results) and not outcome.failed and operation is Operation.WORKS
+    return bool(outcome.results) and not outcome.failed and operation.is_running
 
 
 def codes_left_on_other_nodes(outcome: RepairOutcome, scope: Scope) -> list[str]:

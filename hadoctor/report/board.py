@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.diagnosis.advice import fencing_after_fix, nodes_to_confirm
 from hadoctor.diagnosis.graph import endangers_takeover
-from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
+from hadoctor.diagnosis.health import HealthVerdict, judge_health
 from hadoctor.diagnosis.next_command import page_of
 from hadoctor.diagnosis.urgency import (
     count_urgent,
@@ -47,7 +47,7 @@ from hadoctor.report.layer_status import (
     why_unverified,
 )
 from hadoctor.report.next_step import more_lines, next_rows
-from hadoctor.report.services import WORKS, services_line
+from hadoctor.report.services import all_clear, services_line
 from hadoctor.report.short_entry import short_lines
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
@@ -119,7 +119,7 @@ def body_lines(
     short = board_info.short_report
     yield services_line(short.services)
     is_configured = bool(report.health and report.health.status(Invariant.FENCING) is Status.HOLDS)
-    works = short.operation is Operation.WORKS and not verdict.errors
+    works = short.operation.is_running and not verdict.errors
     yield from fencing_lines(short.plugs, seems_fine=is_configured and (works or verbose))
     yield []
     causes = short.causes
@@ -411,7 +411,7 @@ def _closing_lines(
     if not verbose and (hidden := [*_hidden_parts(report, board_info, counted)]):
         more.append(f"-v ({', '.join(hidden)})")
     # The verdict's line suggests --all itself if it names a service.
-    names_all = any(node.needs_all for node in verdict.unexamined)
+    names_all = any(node.needs_all for node in verdict.unexamined) or verdict.is_about_this_node
     if board_info.is_local_only and not (
         report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
@@ -429,9 +429,9 @@ def _closing_lines(
         )
     ]
     if verdict.has_findings:
-        works = short.operation is Operation.WORKS
         style, counts = describe_verdict(verdict)
         counts += covered_note([cause for cause in short.causes if cause not in counted])
-        yield from (*unseen, verdict_line(verdict, (style, counts), WORKS if works else ""))
+        ending = all_clear(short.operation, short.services)
+        yield from (*unseen, verdict_line(verdict, (style, counts), ending))
     else:
         yield from (verdict_line(verdict, describe_verdict(verdict, board_info.state)), *unseen)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from hadoctor.diagnosis.health import ONLY_SOME_RULES, PARTLY_CHECKED, HealthStatus, HealthVerdict
+from hadoctor.engine import UnexaminedNode, Unproven
 from hadoctor.phrase import listed
 from hadoctor.report.text import HANG, Piece, plural, printable
 
@@ -25,7 +26,8 @@ def verdict_line(
 def describe_verdict(verdict: HealthVerdict, state: str = "") -> Piece:
     """Returns the verdict with its style. `state` describes the cluster, in case it is healthy."""
     if verdict.status is HealthStatus.HEALTHY:
-        return "good", f"healthy: {state}" if state else "healthy"
+        healthy = "this node is healthy" if verdict.is_about_this_node else "healthy"
+        return "good", f"{healthy}: {state}" if state else healthy
     if verdict.has_findings:
         style = "error" if verdict.errors else "warning"
         return style, describe_counts(verdict.errors, verdict.warnings)
@@ -60,17 +62,36 @@ def describe_ill_health(verdict: HealthVerdict) -> str:
 
 
 def describe_unexamined(verdict: HealthVerdict) -> str:
-    """Returns a phrase such as `not examined: nginx on n2 (use --all)`; empty if nothing is missing."""
+    """Returns a phrase such as `not checked: nginx on n2 (use --all)`; empty if nothing is missing."""
+    nodes = {node.name for node in verdict.unexamined if node.services}
+    services = {name for node in verdict.unexamined for name in node.services}
+    unproven = (
+        item
+        for item in verdict.unproven
+        if item.node not in nodes and item.resource not in services
+    )
+    parts = _node_phrase(verdict.unexamined), _clients_phrase(unproven)
+    return printable(f"not checked: {'; '.join(filter(None, parts))}") if any(parts) else ""
+
+
+def _node_phrase(unexamined: Collection[UnexaminedNode]) -> str:
     nodes: dict[tuple[str, ...], list[str]] = {}
-    for node in verdict.unexamined:
+    for node in unexamined:
         nodes.setdefault(node.services, []).append(node.name)
-    if not nodes:
-        return ""
     phrases = [
         " on ".join(filter(None, (listed(services, MAX_NAMES), listed(names, MAX_NAMES))))
         for services, names in nodes.items()
     ]
     if rest := [name for names in list(nodes.values())[MAX_NAMES:] for name in names]:
         phrases[MAX_NAMES:] = [plural(len(rest), "more node")]
-    how = " (use --all)" if any(node.needs_all for node in verdict.unexamined) else ""
-    return printable(f"not checked: {', '.join(phrases)}{how}")
+    how = " (use --all)" if any(node.needs_all for node in unexamined) else ""
+    return ", ".join(phrases) + how
+
+
+def _clients_phrase(unproven: Iterable[Unproven]) -> str:
+    resources: dict[str, set[str]] = {}
+    for item in sorted(unproven):
+        why = f"use --all to examine {item.node}" if item.needs_all else item.why
+        resources.setdefault(why, set()).add(item.resource)
+    phrases = [f"{listed(sorted(names), MAX_NAMES)} ({why})" for why, names in resources.items()]
+    return f"whether clients reach {', or '.join(phrases)}" if phrases else ""

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.collect.inputs.quotations import quote_line
-from hadoctor.diagnosis.health import Operation, judge_health
+from hadoctor.diagnosis.health import judge_health
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report.causes import MAX_EVIDENCE, FoldedCause, main_consequences
 from hadoctor.report.entry import cited_outputs, has_lines, marks_of
@@ -45,7 +45,7 @@ def summary_object(diagnosis: Diagnosis) -> dict[str, Any]:
         describe_unexamined(verdict),
     )
     return {
-        "works": None if operation is Operation.UNKNOWN else operation is Operation.WORKS,
+        "works": operation.works,
         "services": None if overview.why_unknown or overview.is_stack_down else services,
         **plugs_field(short.plugs),
         "causes": [_cause_object(cause, diagnosis) for cause in short.causes],

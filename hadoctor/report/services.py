@@ -15,7 +15,6 @@ from hadoctor.report.text import HANG, Piece, plural, printable
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
 
-WORKS = "the cluster works"
 MAX_NAMES = 6
 """The maximum number of services or nodes in a list."""
 MAX_PLACES = 4
@@ -114,14 +113,12 @@ def state_sentences(
     *,
     unconfirmed: Collection[str] = (),
     lasts: bool = True,
-    is_partial: bool = False,
 ) -> list[Piece]:
     """Returns how the services stand at the end of a run, each sentence with its style. `before` is the
     diagnosis before its first change. `problem` replaces the general sentence that something is wrong.
 
     The `unconfirmed` services have started, but have not passed a monitor since. `lasts` is false if the
-    outage will return at the next boot. `is_partial` says that the run has found nothing to repair, but has
-    not checked the nodes of all services."""
+    outage will return at the next boot."""
     overview = service_overview(diagnosis.snapshots)
     earlier = service_overview(before.snapshots) if before else overview
     was_down = {service.name for service in earlier.services if service.state.is_outage}
@@ -157,22 +154,24 @@ def state_sentences(
     )
     if others.services and (not back or len(others.services) + len(back) > len(running)):
         sentences.append(("plain", f"{describe_services(others)}."))
-    if operation is Operation.WORKS and is_partial:
-        return [
-            *sentences,
-            ("warning", "hadoctor found no outage, but has only checked this node."),
-        ]
-    if operation is Operation.WORKS:
-        works = (
-            ("good", "The cluster works.") if lasts else ("warning", "The cluster works for now.")
-        )
-        return sentences if started else [*sentences, works]
+    if operation.is_running:
+        claim = all_clear(operation, overview).capitalize() + ("." if lasts else " for now.")
+        style = "good" if operation.works and lasts else "warning"
+        return sentences if started else [*sentences, (style, claim)]
     if operation is Operation.IMPAIRED:
         return [*sentences, ("warning", problem or "The cluster still has a problem.")]
     verdict = judge_health(diagnosis.report)
     why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
     reason = f" ({why})" if why else ""
     return [*sentences, ("warning", f"It is not known whether the cluster works{reason}.")]
+
+
+def all_clear(operation: Operation, overview: ServiceOverview) -> str:
+    """Returns as much good news as there is evidence for, as a clause; nothing if there is none."""
+    if operation is not Operation.RUNNING:
+        return "the cluster works" if operation.works else ""
+    has_stopped = any(service.state is ServiceState.STOPPED for service in overview.services)
+    return f"all {'enabled ' if has_stopped else ''}resources are running"
 
 
 def _sentence(services: Sequence[Service], singular: str, several: str) -> str:

@@ -108,7 +108,7 @@ def _health_lines(report: Report, *, has_uncounted: bool) -> Iterator[list[Piece
 
     verdict = judge_health(report)
     is_plain = verdict.status is HealthStatus.HEALTHY or report.only_some_rules
-    if not verdict.has_findings and (verdict.unexamined or not is_plain):
+    if not verdict.has_findings and (verdict.unexamined or verdict.unproven or not is_plain):
         if has_uncounted:
             # The verdict leaves out the findings above it, so it must not deny all problems.
             verdict = verdict._replace(limits=(*verdict.limits, PARTLY_CHECKED))

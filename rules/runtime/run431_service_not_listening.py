@@ -7,6 +7,11 @@ A service runs, but does not listen where its clients connect.
 Most monitors look at the process, or ask on localhost. They succeed although the service has no socket, or is bound to
 the node's own address instead of the virtual IP.
 
+A virtual IP that no constraint ties to a service is reported too, if no service of the cluster listens there, although
+one listens on the node's own address in that subnet. Some servers only bind to the addresses that exist when they start.
+That does not apply to a router's address, to one that a NAT rule covers, or on a node that uses IPVS. It is only
+information if a web server outside the cluster listens there.
+
 A service is not reported if a web server, proxy or application of the cluster serves the same virtual IP. One that
 listens only on loopback is reported as info if another program may be its proxy, judging by its port.
 
@@ -35,17 +40,25 @@ If a program outside the cluster, or a NAT rule, forwards from the virtual IP to
 * ip(7): a socket that is bound to one address gets no packets for another
 """
 
+from collections.abc import Iterator
+
 from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.firewall_context import FirewallContext
+from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.requests import Requests, is_refusing_here
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import catalogue_entry
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
+
+from ._idle_addresses import IdleAddress, idle_addresses
 
 START_SECONDS = 20.0
 """A service may take this long to open its sockets."""
@@ -65,10 +78,41 @@ and Pgpool-II."""
     always_in_overview=True,
 )
 def service_not_listening(
-    running: RunningServices, cluster: ClusterState, requests: Requests | Unknown
+    running: RunningServices,
+    cluster: ClusterState,
+    requests: Requests | Unknown,
+    pacemaker: Pacemaker | Unknown,
+    interfaces: Interfaces | Unknown,
+    firewall: FirewallContext | Unknown,
+    sysctls: Sysctls | Unknown,
 ) -> Findings:
     if cluster.in_transition:
         return
+    findings = list(_not_at_own_address(running, cluster, requests))
+    yield from findings
+    if isinstance(pacemaker, Pacemaker) and isinstance(interfaces, Interfaces):
+        reported = {thing.name for finding in findings for thing in finding.about}
+        for idle in idle_addresses(running, pacemaker, interfaces, firewall, sysctls):
+            if idle.service.resource not in reported and not _has_outside_proxy(idle, running):
+                finding = idle.finding(pacemaker, cluster, requests)
+                is_for_web = {*WEB_PORTS} & {*_host(running).ports_at(str(idle.address))}
+                yield finding._replace(severity=Severity.INFO) if is_for_web else finding
+
+
+def _host(running: RunningServices) -> RunningService:
+    """Returns all programs of the node as one service."""
+    return RunningService("", listeners=running.all_listeners or ())
+
+
+def _has_outside_proxy(idle: IdleAddress, running: RunningServices) -> bool:
+    sockets = _host(running).sockets_at(str(idle.address))
+    ports = _proxy_ports(idle.service)
+    return any(item.port in ports or item.address == str(idle.address) for item in sockets)
+
+
+def _not_at_own_address(
+    running: RunningServices, cluster: ClusterState, requests: Requests | Unknown
+) -> Iterator[Finding]:
     # Databases and NFS pass no requests on.
     databases = {
         without_instance_number(instance.id)
@@ -123,7 +167,9 @@ def _is_in_front(other: RunningService, service: RunningService) -> bool:
         return False
     ports = _ports(other, service.addresses)
     # An application is usually behind a web server.
-    if service.is_front_end and not other.is_front_end:
+    if (service.is_front_end and not other.is_front_end) or (
+        other.may_be_helper and service.is_server
+    ):
         ports &= _proxy_ports(service)
     return other.is_down or bool(ports)
 
@@ -139,7 +185,7 @@ def _may_have_proxy(service: RunningService, running: RunningServices) -> bool:
 
 def _bound_elsewhere(
     service: RunningService, running: RunningServices, requests: Requests | Unknown
-) -> Findings:
+) -> Iterator[Finding]:
     bound = [listener for listener in service.listeners if listener.protocol == "tcp"]
     literals = [parse(listener.address.removeprefix("::ffff:")) for listener in bound]
     is_local = all(isinstance(literal, IpLiteral) and literal.loopback for literal in literals)
@@ -151,7 +197,9 @@ def _bound_elsewhere(
             f" not on its virtual IP {listed(service.addresses, 3)}",
             at=evidence("ss -lntp", ", ".join(places)),
             why="clients that connect to the virtual IP are refused, although the monitor succeeds",
-            fix=guided("configure the service to listen on the virtual IP or on all addresses"),
+            fix=guided(
+                "configure the service to listen on the virtual IP or on all addresses, and restart it"
+            ),
             severity=None if is_refusing_here(requests, service.resource) else severity,
             about=resources(service.resource),
         )

@@ -49,6 +49,7 @@ COMMIT
 * nft(8), iptables(8)
 """
 
+from hadoctor.command import in_order, instruction, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.firewall_context import FirewallContext, nodelist_addresses
@@ -56,6 +57,9 @@ from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.firewall.accept_rules import blocking_chains, open_port_commands
+from hadoctor.model.firewall.closed_ports import ClosedPort, client_packet, client_sources
+from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import port, resources
 
@@ -81,11 +85,27 @@ def service_port_blocked(
             f"the firewall blocks tcp/{closed.port} of '{service.resource}' for {clients}",
             at=evidence(closed.rule.place, closed.rule.text),
             why=f"clients get no answer from {closed.address}, although the monitor succeeds",
-            fix=guided(
-                "remove that rule, or add a rule before it that accepts the clients"
-                if closed.rule_names_port
-                else f"accept tcp/{closed.port} from the clients, and do the same on the other nodes"
-            ),
+            fix=guided(_advice(closed, firewall.rules, interfaces)),
             severity=Severity.WARNING if closed.open_to_peers else None,
             about=(*resources(service.resource), port("tcp", closed.port)),
         )
+
+
+def _advice(closed: ClosedPort, rules: RuleSet, interfaces: Interfaces) -> str:
+    words = f"accept tcp/{closed.port} from the clients, and do the same on the other nodes"
+    if closed.rule_names_port:
+        words = f"remove that rule, or add a rule before it that accepts tcp/{closed.port} from the clients"
+    near = next(iter(interfaces.in_network_of(closed.address)), None)
+    outsider = client_sources(rules, closed.address.family)[0]
+    packet = client_packet(outsider, closed.address, closed.port, near.interface if near else "")
+    places = dict.fromkeys(place for place, _ in blocking_chains(rules, packet))
+    by_place = [open_port_commands(place, closed.port) for place in places]
+    if not (by_place and all(by_place)):
+        return words
+    commands = (sh("{}", command) for commands in by_place for command in commands)
+    is_saved = all(place.rule_manager.tool in ("ufw", "firewalld") for place in places)
+    return in_order(
+        words,
+        instruction("", *commands, condition="if everybody may connect"),
+        "" if is_saved else "also add that rule to the file that is loaded at boot",
+    )

@@ -152,7 +152,9 @@ def read_line(line):
         int(found[1]) if (found := re.search(rf"(\d+) {word}", line)) else 0
         for word in ("error", "warning")
     )
-    status = "healthy" if line.lower().startswith("healthy") else "unknown"
+    status = (
+        "healthy" if line.lower().startswith(("healthy", "this node is healthy")) else "unknown"
+    )
     if errors or warnings or "not healthy" in line:
         status = "not-healthy"
     return Said(status, errors, warnings, unexamined_in(line))
@@ -162,13 +164,18 @@ UNEXAMINED = re.compile(r"; not checked: ([^;:(|\n]+)(?:\(use --all\) ?)?(?=\||$
 """The last clause of a verdict, if it lists nodes or services."""
 
 
+CLIENTS = re.compile(r"; (?:not checked: )?whether clients reach [^|\n]*\)")
+"""The clause about the claim that the cluster works, which has no part in the verdict."""
+
+
 def unexamined_in(line):
-    found = UNEXAMINED.search(line)
+    found = UNEXAMINED.search(CLIENTS.sub("", line))
     return found[1].strip() if found else ""
 
 
 VERDICT = re.compile(
-    r"(?im)^(?:healthy|no findings, but|no problems|the selected rules|\d+ (?:error|warning)).*"
+    r"(?im)^(?:(?:this node is )?healthy|no findings, but|no problems|the selected rules"
+    r"|\d+ (?:error|warning)).*"
 )
 
 
@@ -206,6 +213,7 @@ def read_metrics(text):
 
 
 def read_plugin(line):
+    line = CLIENTS.sub("", line)
     state = line.split()[1]
     status = "not-healthy"
     if state == "OK":
@@ -232,7 +240,8 @@ def verdict(diagnosis):
     said = read_json(document)
     assert answers == dict.fromkeys(answers, said)
     ready = next(wait_lines(diagnosis.report, Wait(0, ())))
-    assert ("s: healthy" in ready, "not healthy" in ready, unexamined_in(ready)) == (
+    is_healthy = bool(re.search(r"s: (this node is )?healthy", ready))
+    assert (is_healthy, "not healthy" in ready, unexamined_in(ready)) == (
         said.status == "healthy",
         said.status == "not-healthy",
         said.unexamined,
@@ -279,7 +288,8 @@ def test_a_stopped_service_is_not_healthy_even_if_its_rules_are_ignored(cli):
 def test_a_service_on_another_node_is_named_and_changes_no_state(view, ending):
     diagnosis = diagnosed(Case(view=view))
     last = written(diagnosis, "human").splitlines()[-1]
-    assert last == f"healthy: 2 of 2 nodes online, quorate, 4 resources running{ending}"
+    subject = "this node is " if ending else ""
+    assert last == f"{subject}healthy: 2 of 2 nodes online, quorate, 4 resources running{ending}"
     assert written(diagnosis, "nagios").startswith(f"HADOCTOR OK - no errors or warnings{ending} |")
     for form in ("human", "nagios"):
         assert exit_code(diagnosis.report, Options(format=form)) == 0
@@ -331,7 +341,11 @@ DISK = running("disk", "ocf:heartbeat:Filesystem", "n2")
 @pytest.mark.parametrize(
     ("resources", "named"),
     [
-        (running("ip", "ocf:heartbeat:IPaddr2", "n2"), ""),
+        (
+            running("ip", "ocf:heartbeat:IPaddr2", "n2"),
+            "whether clients reach ip (use --all to examine n2)",
+        ),
+        (running("ping", "ocf:pacemaker:ping", "n2"), ""),
         (DISK, "disk on n2 (use --all)"),
         (DISK + running("app", "systemd:app", "n2"), "app on n2 (use --all)"),
         (running("db", "ocf:heartbeat:pgsql", "n1", "n2", "far"), "db on far and n2 (use --all)"),

@@ -36,7 +36,7 @@ def test_a_healthy_cluster(cluster: Cluster) -> None:
     node = quiet(cluster)
     said = "healthy: 2 of 2 nodes online, quorate, 4 resources running"
     if node.sh("crm_resource --locate --quiet -r app", check=True).out.strip() == "n2":
-        said += "; not checked: app on n2 (use --all)"
+        said = f"this node is {said}; not checked: app on n2 (use --all)"
     assert until(lambda: last(node), lambda found: found == (said, 0)) == (said, 0)
 
 

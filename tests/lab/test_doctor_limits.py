@@ -98,4 +98,6 @@ def test_an_ordinary_user(cluster: Cluster) -> None:
     group = one.sh("getent group haclient | cut -d: -f3", check=True).out.strip()
     command = (*user[:2], f"--regid={group}", *command[3:])
     done = one.run(*command, timeout=60, env={"PYTHONPATH": "/opt/see", "HOME": "/"})
-    assert (done.code, done.out.splitlines()[-1].partition(":")[0]) == (0, "healthy"), done.out
+    has_address = one.sh("crm_resource --locate --quiet -r vip").out.strip() == one.uname
+    verdict = "healthy" if has_address else "this node is healthy"
+    assert (done.code, done.out.splitlines()[-1].partition(":")[0]) == (0, verdict), done.out

@@ -2,6 +2,7 @@
 
 import pytest
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.node.requests import Requests
@@ -19,6 +20,7 @@ WARNING, INFO = [Severity.WARNING], [Severity.INFO]
 def service(kind, port, floating=OWN, bound="0.0.0.0"):
     return RunningService(
         kind,
+        unit=f"{kind}.service",
         processes=1,
         is_server=kind != "app",
         usual_ports=(port,) if kind == "db" else (),
@@ -33,7 +35,9 @@ DATABASE, WEB = service("db", 3306, bound="127.0.0.1"), service("web", 8080, bou
 def severities(*services, outside=()):
     listeners = tuple(item for one in (*services, *outside) for item in one.listeners)
     running = RunningServices(services, listeners)
-    return [item.severity for item in service_not_listening.check(running, STATE, Requests())]
+    unknown = [Unknown("not read")] * 4
+    findings = service_not_listening.check(running, STATE, Requests(), *unknown)
+    return [item.severity for item in findings]
 
 
 @pytest.mark.parametrize(
@@ -46,6 +50,7 @@ def severities(*services, outside=()):
         (DATABASE, service("web", 80), []),
         (DATABASE, service("web", 80)._replace(unit_state="failed", listeners=()), []),
         (DATABASE, service("app", 8000), []),
+        (DATABASE, service("app", 62000)._replace(unit=""), WARNING),
         (DATABASE, service("web", 3306, None, OWN), []),
         (DATABASE, service("shop", 8443)._replace(usual_ports=(8443,)), []),
         (WEB, service("app", 8000), WARNING),

@@ -24,6 +24,8 @@ from hadoctor.model.firewall.evaluate import Undecided, verdict
 from hadoctor.model.firewall.ruleset import RuleSet
 
 WEB_PORTS = (80, 443)
+FIRST_EPHEMERAL_PORT = 32768
+"""A UDP socket with such a port usually waits for replies, and not for clients."""
 
 
 class RunningService(NamedTuple):
@@ -102,15 +104,34 @@ class RunningService(NamedTuple):
         """Returns whether it is a web server or proxy, through which clients reach other services."""
         return self.is_server and (not self.usual_ports or self.usual_ports[0] in WEB_PORTS)
 
-    def ports_at(self, address: str, protocol: str = "tcp") -> list[int]:
-        """Returns the ports on which it listens at an address, the one for clients first."""
+    @property
+    def may_be_helper(self) -> bool:
+        """Returns whether only its agent's processes are known. Its port may be that of a health probe."""
+        return not (self.unit or self.is_server)
+
+    @property
+    def is_worker(self) -> bool:
+        """Returns whether it is a unit that has no clients. All processes of a unit are known."""
+        return self.unit_state == "active" and not (self.is_server or self.listeners)
+
+    @property
+    def network_sockets(self) -> list[Listener]:
+        """Returns the sockets at which it waits for clients on the network."""
+        return [
+            listener
+            for listener in self.listeners
+            if listener.protocol == "tcp"
+            or (listener.protocol == "udp" and listener.port < FIRST_EPHEMERAL_PORT)
+        ]
+
+    def sockets_at(self, address: str) -> list[Listener]:
         # A socket for all IPv6 addresses usually takes IPv4 too.
         bound = {address, f"::ffff:{address}", "::", "" if ":" in address else "0.0.0.0"}
-        ports = {
-            listener.port
-            for listener in self.listeners
-            if listener.protocol == protocol and listener.address in bound
-        }
+        return [listener for listener in self.network_sockets if listener.address in bound]
+
+    def ports_at(self, address: str, protocol: str = "tcp") -> list[int]:
+        """Returns the ports on which it listens at an address, the one for clients first."""
+        ports = {item.port for item in self.sockets_at(address) if item.protocol == protocol}
         return sorted(ports, key=lambda port: (port not in (*self.usual_ports, *WEB_PORTS), port))
 
     @property
@@ -142,12 +163,14 @@ class RunningService(NamedTuple):
 
 @ignored_when_comparing_snapshots
 class RunningServices(NamedTuple):
-    """The resources running on this node that are systemd units, or are in the catalogue of known services.
-    The list is empty while the cluster is busy."""
+    """The resources running on this node that are systemd units, are in the catalogue of known services, or
+    were seen to listen. The list is empty while the cluster is busy."""
 
     services: tuple[RunningService, ...] = ()
     all_listeners: tuple[Listener, ...] | None = None
     """The sockets of all programs on the node; None if they are not known."""
+    has_ipvs: bool = False
+    """Whether the kernel's load balancer passes clients on, for which no socket listens."""
 
     def closed_ports(
         self, rules: RuleSet, interfaces: Interfaces, peers: Collection[IpLiteral]
@@ -167,6 +190,7 @@ class RunningServices(NamedTuple):
             # Whether clients can reach another service at the same floating IP, which may pass requests on.
             has_open_front = any(
                 other_port is None
+                and not other.may_be_helper
                 and any(
                     other.ports_at(address)
                     for address in set(other.addresses) & {*service.addresses}

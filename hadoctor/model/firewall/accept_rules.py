@@ -1,7 +1,7 @@
 """Commands that make a firewall manager accept packets from peers, and commands that revert this.
 
-Commands are lists of words; nothing is run here. They only add rules, and only for peers, never for
-everybody."""
+Commands are lists of words; nothing is run here. They only add rules. Those that hadoctor runs itself are
+only for peers, never for everybody."""
 
 from __future__ import annotations
 
@@ -141,6 +141,42 @@ def accept_rules(
         add_command = ("nft", "insert", "rule", *place.table.split(" ", 1), place.chain, *rule)
         return (AcceptRule(place, rule, tag, (*add_command, "comment", f'"{tag}"')),)
     return (_iptables_rule(flow, place, tag),) if tool else ()
+
+
+def open_port_commands(place: BlockingChain, port: int) -> tuple[Argv, ...]:
+    """Returns the commands that accept a TCP port from everybody, which hadoctor only prints."""
+    manager = place.rule_manager
+    if manager.why_impossible or not manager.tool:
+        return ()
+    if manager.tool == "ufw":
+        return (
+            ("ufw", *(["prepend"] if manager.must_insert_first else []), "allow", f"{port}/tcp"),
+        )
+    if manager.tool == "firewalld":
+        option = f"--add-port={port}/tcp"
+        if manager.priority:
+            rule = f'rule priority="{manager.priority}" port port="{port}" protocol="tcp" accept'
+            option = f"--add-rich-rule={rule}"
+        runtime = ("firewall-cmd", manager.scope, option)
+        return (runtime, (*runtime, "--permanent")) if manager.scope else ()
+    family, _, table = place.table.partition(" ")
+    if manager.tool == "nft":
+        return (
+            (
+                "nft",
+                "insert",
+                "rule",
+                family,
+                table,
+                place.chain,
+                "tcp",
+                "dport",
+                f"{port}",
+                "accept",
+            ),
+        )
+    match = ("-p", "tcp", "--dport", f"{port}")
+    return ((manager.tool, "-w", "-t", table, "-I", place.chain, *match, "-j", "ACCEPT"),)
 
 
 def _ufw_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:

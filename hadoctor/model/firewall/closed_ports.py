@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.firewall.evaluate import Blocked, Undecided, Verdict, verdict
+from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, Verdict, verdict
 from hadoctor.model.firewall.exposed_ports import named_ports
 from hadoctor.model.firewall.packets import EPHEMERAL, Direction, Packet, single_port
 from hadoctor.model.firewall.ruleset import (
@@ -76,6 +76,23 @@ def closed_port(
                 return None
             open_to_peers = True
     return ClosedPort(address, port, first.rule, by_number, open_to_peers)
+
+
+def why_no_client_gets_in(
+    ruleset: RuleSet, address: IpLiteral, interface: str, ports: Sequence[tuple[str, int]]
+) -> str:
+    """Returns nothing if some client certainly reaches one of these ports, each given with its protocol."""
+    why = "the firewall blocks its ports"
+    for source in client_sources(ruleset, address.family):
+        if source.loopback or source == address:
+            continue  # A node's connections to itself say nothing about clients.
+        for protocol, port in ports:
+            packet = client_packet(source, address, port, interface)._replace(protocol=protocol)
+            result = verdict(ruleset, packet)
+            if isinstance(result, Allowed):
+                return ""
+            why = result.why if isinstance(result, Undecided) else why
+    return why
 
 
 def client_sources(ruleset: RuleSet, family: int) -> list[IpLiteral]:

@@ -15,6 +15,27 @@ DATA_AGENTS = frozenset(
 """Agents whose resource loses data if it runs on two nodes at once."""
 GUEST_AGENTS = frozenset({"VirtualDomain", "Xen", "lxc", "docker", "podman"})
 """Agents that run a virtual machine or a container."""
+_SUPPORT_AGENTS = frozenset(
+    """
+    Filesystem LVM LVM-activate lvmlockd clvm ZFS mdraid Raid1 iscsi crypt drbd drbd-attr sg_persist
+    mpathpersist sfex storage-mon symlink exportfs nfsnotify iSCSILogicalUnit
+    Route IPsrcaddr SendArp portblock ethmonitor iface-bridge iface-vlan azure-lb azure-events
+    azure-events-az aws-vpc-move-ip aws-vpc-route53 awseip awsvip gcp-ilb gcp-pd-move gcp-vpc-move-ip
+    gcp-vpc-move-route gcp-vpc-move-vip aliyun-vpc-move-ip openstack-cinder-volume openstack-floating-ip
+    openstack-info openstack-virtual-ip
+    Dummy Stateful Delay MailTo NodeUtilization SysInfo SAPHanaTopology SAPHanaFilesystem
+    """.split()
+)
+"""Agents that provide storage, a route or an attribute for other resources."""
+
+
+def may_serve_clients(agent: str) -> bool:
+    """Returns whether a resource with an agent such as `ocf:heartbeat:nginx` may be one that clients
+    connect to. That is so for every agent that hadoctor does not know."""
+    if agent.startswith(("stonith:", "ocf:pacemaker:", "ocf::pacemaker:")):
+        return False
+    name = agent.rpartition(":")[2]
+    return not (agent.startswith("ocf:") and (name in _SUPPORT_AGENTS or name in ADDRESS_AGENTS))
 
 
 def agent_metadata(resource: Resource) -> Agent | None:

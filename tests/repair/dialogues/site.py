@@ -12,6 +12,7 @@ from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import FailCount, Failure
 from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
@@ -30,6 +31,9 @@ INFINITY = 1_000_000
 _COULD_START = {Readiness: Unknown("not asked")}
 """On the saved n2, nginx fails its configuration test."""
 SERVICES = ("nginx-ip", "nginx")
+
+_LISTENS = {RunningServices: NODES["n1"].facts[RunningServices]}
+"""The sockets of nginx, which only count on the node where it runs."""
 
 
 def state(*, on="", failed=(), standby=False, minute=0):
@@ -120,7 +124,7 @@ class Site(FakeCluster):
 
     def diagnosis(self, scope):
         case = Case(view="on n1" if scope.is_local else "all", ignore=_OF_THE_HOSTS)
-        diagnosis = diagnosed(case, self._stage.state, changes=_COULD_START)
+        diagnosis = diagnosed(case, self._stage.state, changes=_COULD_START | _LISTENS)
         if scope.is_local:
             return diagnosis
         results = [NodeResult(name, node, SshRoute(), (3, 11)) for name, node in NODES.items()]

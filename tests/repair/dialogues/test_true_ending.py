@@ -252,4 +252,4 @@ def test_a_service_that_was_not_checked_is_not_said_to_work(
     shown = output(monkeypatch, Site(Stage(state(on=node))), user)
     assert ("Connect to n2 with SSH" in shown) is is_offered
     assert ("The cluster works" in shown) is works
-    assert ("has only checked this node" in shown) is not works
+    assert ("All resources are running" in shown) is not works

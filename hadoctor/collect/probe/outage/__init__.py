@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.outage.requests import probe_requests
-from hadoctor.collect.probe.outage.services import running_services
+from hadoctor.collect.probe.outage.services import IPVS_SERVICES, running_services
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_services import RunningServices
 
@@ -18,3 +18,5 @@ PROBES = (
     Probe(RunningServices, "running services", running_services),
     Probe(Requests, "requests", probe_requests, is_intrusive=True),
 )
+READS = (IPVS_SERVICES,)
+"""The commands and files that these probes may read: see `declarations`."""

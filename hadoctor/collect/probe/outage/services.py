@@ -19,7 +19,8 @@ from hadoctor.collect.probe.log.failed_actions import (
 from hadoctor.collect.probe.logins import redis_paths
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.systemd.show import show_units
-from hadoctor.collect.probe.tasks.processes import service_processes
+from hadoctor.collect.probe.tasks.agent_processes import agent_processes
+from hadoctor.collect.probe.tasks.processes import ServiceProcesses, service_processes
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
 from hadoctor.collect.probe.world import Mounts, World
 from hadoctor.facts import Missing, Unknown
@@ -27,11 +28,13 @@ from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.failed_actions import FailedAction
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.running_services import RunningService, RunningServices
+from hadoctor.model.pacemaker.agent_info import may_serve_clients
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import ServiceEntry, catalogue_entry, service_of, unit_name
 from hadoctor.target import DEFAULT_TARGETS
 
+IPVS_SERVICES = "/proc/net/ip_vs"
 SERVICES_MAX = 100
 SETTLE_SECONDS = 5.0
 """A service may refuse clients for this long after its start, as a proxy does until it has checked its
@@ -47,7 +50,7 @@ def running_services(world: World) -> RunningServices | Unknown:
     candidates = [
         instance
         for instance in state.resources
-        if instance.agent.startswith("systemd:") or catalogue_entry(instance.agent)
+        if may_serve_clients(instance.agent) or catalogue_entry(instance.agent)
         if instance.managed and not (instance.is_in_transition or instance.failed)
     ]
     if not candidates or state.in_transition or state.maintenance:
@@ -99,8 +102,12 @@ def _inspect(
     processes = world.on_node(service_processes, [*questions, ("", (), None)])
     if isinstance(processes, Unknown):
         return processes
+    by_agent = _left_by_agents(world, resources)
     services = []
-    for resource, entry, unit, found in zip(resources, entries, units, processes, strict=False):
+    for resource, entry, unit, named in zip(resources, entries, units, processes, strict=False):
+        found = by_agent.get(resource.id, named)
+        if not (found.listeners or unit or _is_catalogued(resource)):
+            continue
         restarts = unit.get("SubState", "").startswith("auto-restart")
         service = RunningService(
             resource=resource.id,
@@ -122,7 +129,27 @@ def _inspect(
         elif not service.frozen and service.age >= SETTLE_SECONDS:
             service = _with_refusal(ignoring_failures(world), service, resource, entry)
         services.append(service)
-    return RunningServices(tuple(services), processes[-1].listeners)
+    balanced = ignoring_failures(world).read(IPVS_SERVICES, 4096)
+    has_ipvs = isinstance(balanced, bytes) and bool(
+        re.search(rb"(?m)^(TCP|UDP|SCTP|FWM) ", balanced)
+    )
+    return RunningServices(tuple(services), processes[-1].listeners, has_ipvs)
+
+
+def _is_catalogued(resource: Resource) -> bool:
+    return bool(resource.agent and catalogue_entry(resource.agent.name))
+
+
+def _left_by_agents(world: World, resources: Sequence[Resource]) -> dict[str, ServiceProcesses]:
+    """Returns the processes of the OCF resources for which the catalogue names no program and no port."""
+    names = [
+        resource.id
+        for resource in resources
+        if (agent := resource.agent) and agent.class_ == "ocf" and may_serve_clients(agent.name)
+        if not ((entry := service_of(resource)).processes or entry.ports)
+    ]
+    found = ignoring_failures(world).on_node(agent_processes, names) if names else ()
+    return {} if isinstance(found, Unknown) else dict(zip(names, found, strict=False))
 
 
 def _has_usual_program(entry: ServiceEntry) -> bool:
