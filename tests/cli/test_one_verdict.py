@@ -100,14 +100,14 @@ def state_of(case):
     return STATE._replace(resources=resources, nodes=nodes, quorate=case.quorate)
 
 
-def diagnosed(case, state=None, changes=None):
+def diagnosed(case, state=None, changes=None, saved=NODES):
     changes = {
         **(changes or {}),
         ClusterState: state or state_of(case),
         **({case.unknown: Unknown("no answer", Missing.NO_ANSWER)} if case.unknown else {}),
     }
     nodes = {}
-    for name, node in NODES.items():
+    for name, node in saved.items():
         quorum = node.facts[QuorumState]._replace(quorate=case.quorate)
         nodes[name] = node._replace(facts={**node.facts, QuorumState: quorum, **changes})
     n1, n2 = (make_member(name, node, DEFAULT_TARGETS) for name, node in nodes.items())

@@ -80,6 +80,7 @@ def test_a_request_from_the_passive_node(outcome, is_standby, expected):
 
 
 APP = RunningService("app", processes=1, listeners=(Listener("udp", "0.0.0.0", 53),))
+LOCAL = APP._replace(listeners=(Listener("tcp", "127.0.0.1", 9000),))
 WORKER = RunningService("app", "app.service", "active", processes=1)
 
 
@@ -112,6 +113,18 @@ WORKER = RunningService("app", "app.service", "active", processes=1)
             also("ocf:site:app") | running(NGINX, DATABASE, APP),
             set(),
         ),
+        "an unknown agent whose port is closed": (
+            also("ocf:site:app")
+            | running(NGINX, DATABASE, APP)
+            | filtering("-p udp -m udp --dport 53 -j DROP"),
+            {"app"},
+        ),
+        "a back end on loopback": (also("ocf:site:app") | running(NGINX, DATABASE, LOCAL), set()),
+        "nothing is in front of it": (
+            also("ocf:site:app") | running(DATABASE, LOCAL),
+            {"app", "nginx", "nginx-ip"},
+        ),
+        "an address that is on no interface": (also("ocf:heartbeat:IPaddr"), {"app"}),
         "a unit without clients": (also("systemd:app") | running(NGINX, DATABASE, WORKER), set()),
         "a unit on the other node": (also("systemd:app", "n2"), {"app"}),
         "a file system on the other node": (also("ocf:heartbeat:Filesystem", "n2"), set()),

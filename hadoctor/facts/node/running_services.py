@@ -106,7 +106,8 @@ class RunningService(NamedTuple):
 
     @property
     def may_be_helper(self) -> bool:
-        """Returns whether only its agent's processes are known. Its port may be that of a health probe."""
+        """Returns whether it is neither a unit nor a known server. Such a resource may only listen for the
+        health checks of a load balancer."""
         return not (self.unit or self.is_server)
 
     @property

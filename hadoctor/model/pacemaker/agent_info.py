@@ -31,7 +31,7 @@ _SUPPORT_AGENTS = frozenset(
 
 def may_serve_clients(agent: str) -> bool:
     """Returns whether a resource with an agent such as `ocf:heartbeat:nginx` may be one that clients
-    connect to. That is so for every agent that hadoctor does not know."""
+    connect to. An agent that hadoctor does not know counts as one."""
     if agent.startswith(("stonith:", "ocf:pacemaker:", "ocf::pacemaker:")):
         return False
     name = agent.rpartition(":")[2]

@@ -11,7 +11,7 @@ from itertools import product
 
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.constraint_graphs import constraint_pairs, make_name_resolver
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -23,14 +23,15 @@ DOTTED_MASK = re.compile(r"(?:[0-9]{1,3}\.){3}[0-9]{1,3}", re.ASCII)
 
 
 class FloatingAddress:
-    """A resource of the agent IPaddr2 and its parameters."""
+    """A resource that manages an IP address, with its parameters as IPaddr2 reads them."""
 
     def __init__(self, resource: Resource) -> None:
         self.resource = resource
 
     @cached_property
     def ip(self) -> Setting | None:
-        return self.resource.param("ip")
+        name = "ipv6addr" if is_agent(self.resource, "ocf:heartbeat:IPv6addr") else "ip"
+        return self.resource.param(name)
 
     @cached_property
     def mask(self) -> Setting | None:
@@ -84,18 +85,19 @@ class FloatingAddress:
 
 
 def floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:
-    """Returns the floating IP addresses of a configuration, except those whose parameters depend on
-    rules."""
+    """Returns the IPaddr2 resources of a configuration, except those whose parameters depend on rules."""
     return pacemaker.cached(_find_floating_addresses)
 
 
 def _find_floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:
-    candidates = (
-        FloatingAddress(service)
-        for service in pacemaker.services
-        if is_agent(service, "ocf:heartbeat:IPaddr2")
-    )
-    return tuple(address for address in candidates if not address.depends_on_rule)
+    addresses = addresses_of_any_agent(pacemaker)
+    return tuple(item for item in addresses if is_agent(item.resource, "ocf:heartbeat:IPaddr2"))
+
+
+def addresses_of_any_agent(pacemaker: Pacemaker) -> list[FloatingAddress]:
+    """Returns what `floating_addresses` does, and also the resources of IPaddr and IPv6addr."""
+    candidates = map(FloatingAddress, filter(is_address, pacemaker.services))
+    return [address for address in candidates if not address.depends_on_rule]
 
 
 def dotted_mask_length(text: str) -> int | None:
@@ -113,7 +115,7 @@ def floating_addresses_by_service(pacemaker: Pacemaker) -> dict[str, list[Floati
     """Returns the floating IPs at which clients reach each top-level resource: those in its group, and those
     that are colocated with it."""
     by_top: dict[str, list[FloatingAddress]] = {}
-    for address in floating_addresses(pacemaker):
+    for address in addresses_of_any_agent(pacemaker):
         if address.literal and not (address.is_lvs_real_server or address.literal.loopback):
             by_top.setdefault(address.resource.outermost.id, []).append(address)
     addresses = {top: list(own) for top, own in by_top.items()}

@@ -4,6 +4,7 @@ The findings come from the real rules. The jobs are made by hand, as no schedule
 
 from __future__ import annotations
 
+import json
 from types import SimpleNamespace
 from typing import NamedTuple
 
@@ -34,6 +35,27 @@ SERVICES = ("nginx-ip", "nginx")
 
 _LISTENS = {RunningServices: NODES["n1"].facts[RunningServices]}
 """The sockets of nginx, which only count on the node where it runs."""
+
+
+def _after_move():
+    """Returns the saved nodes with the virtual IP on n2 instead of n1."""
+    texts = {name: node.texts["ip-addr.json"] for name, node in NODES.items()}
+    interfaces = {name: json.loads(text.data) for name, text in texts.items()}
+    for source, target in zip(interfaces["n1"], interfaces["n2"], strict=True):
+        for address in [item for item in source["addr_info"] if item["local"] == "10.10.0.101"]:
+            source["addr_info"].remove(address)
+            target["addr_info"].append(address)
+    moved = {
+        name: text._replace(data=json.dumps(interfaces[name]).encode())
+        for name, text in texts.items()
+    }
+    return {
+        name: node._replace(texts={**node.texts, "ip-addr.json": moved[name]})
+        for name, node in NODES.items()
+    }
+
+
+_AFTER_MOVE = _after_move()
 
 
 def state(*, on="", failed=(), standby=False, minute=0):
@@ -124,7 +146,10 @@ class Site(FakeCluster):
 
     def diagnosis(self, scope):
         case = Case(view="on n1" if scope.is_local else "all", ignore=_OF_THE_HOSTS)
-        diagnosis = diagnosed(case, self._stage.state, changes=_COULD_START | _LISTENS)
+        status = self._stage.state
+        has_moved = any(item.id == "nginx-ip" and "n2" in item.nodes for item in status.resources)
+        saved = _AFTER_MOVE if has_moved else NODES
+        diagnosis = diagnosed(case, status, _COULD_START | _LISTENS, saved)
         if scope.is_local:
             return diagnosis
         results = [NodeResult(name, node, SshRoute(), (3, 11)) for name, node in NODES.items()]
