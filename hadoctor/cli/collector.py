@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING
@@ -38,8 +38,8 @@ class Collector:
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
     that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
     replicas, looks for requests in the nodes' own settings, and leaves it to the caller to say why no node
-    answers. With `with_requests`, this node makes the requests of clients even without --probe. `loaded`
-    has the settings, if the command has read them already."""
+    answers. `also_intrusive` has the facts whose intrusive probes this node runs even without --probe.
+    `loaded` has the settings, if the command has read them already."""
 
     def __init__(
         self,
@@ -49,13 +49,13 @@ class Collector:
         *,
         account: bool = False,
         for_planned_work: bool = False,
-        with_requests: bool = False,
+        also_intrusive: Collection[type] = (),
         loaded: ConfigAndRules | None = None,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
         self._named = on
         """The user's own --on. A repair adds guesses to `on` if a node has lost its nodelist."""
-        self.for_planned_work, self.with_requests = for_planned_work, with_requests
+        self.for_planned_work, self._also_intrusive = for_planned_work, also_intrusive
         config, self.rules = loaded or load_config_and_rules(options)
         self.settings = config.settings()
         self._request_entries: dict[str, RequestEntries] = {}
@@ -173,7 +173,7 @@ class Collector:
             probe_node,
             world,
             intrusive=self.options.probe,
-            with_requests=self.with_requests,
+            also_intrusive=self._also_intrusive,
             while_waiting=self._preload,
         )
         if progress:

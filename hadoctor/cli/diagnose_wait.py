@@ -15,13 +15,17 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_outputs, write_report
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Report, Wait
 from hadoctor.engine.results import empty_report
+from hadoctor.engine.withholding import values_of_report, without_values
+from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.subject import Input
 from hadoctor.report import DIAGNOSIS_FORMATS
+from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.nagios import PluginState, plugin_state
 from hadoctor.report.planned_work import wait_lines
-from hadoctor.report.terminal import print_text
+from hadoctor.report.terminal import print_text, write_terminal
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULT_TARGETS
 
@@ -31,7 +35,9 @@ WAIT_INTERVAL = 2.0
 def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval: float) -> NoReturn:
     """Diagnoses until nothing is missing or `limit` seconds have passed, and reports the last diagnosis."""
     destinations = parse_outputs(options, DIAGNOSIS_FORMATS)
-    collector = Collector(options, on, account=True, for_planned_work=True, with_requests=True)
+    collector = Collector(
+        options, on, account=True, for_planned_work=True, also_intrusive=(Requests,)
+    )
     # `main` has turned the garbage collector off, which only suits a short run.
     gc.enable()
     result, wait = _wait_until_ready(collector, limit, interval)
@@ -54,6 +60,32 @@ def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval:
     sys.exit(Exit.FINDINGS if status is PluginState.CRITICAL and not is_plugin else int(status))
 
 
+class _EarlyCauses:
+    """Tells a person why the wait lasts, on standard error. A cause that only one diagnosis has is left out,
+    because a node that boots passes through many states."""
+
+    def __init__(self, options: Options) -> None:
+        self._is_wanted = options.format == "human"
+        self._previous: set[object] = set()
+        self._shown: set[object] = set()
+
+    def show(self, diagnosis: Diagnosis) -> None:
+        if not any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
+            self._previous = set()
+            return
+        current = short_causes(diagnosis)
+        by_key = {(item.reported.code, item.reported.finding.about): item for item in current}
+        withheld = values_of_report(diagnosis.report)
+        for key, cause in by_key.items():
+            if self._is_wanted and key in self._previous - self._shown:
+                lines = (
+                    without_values(line, withheld) for line in (cause.line, *cause.fix_lines())
+                )
+                write_terminal(lines, sys.stderr, color=False)
+                self._shown.add(key)
+        self._previous = {*by_key}
+
+
 def _wait_until_ready(
     collector: Collector, limit: float, interval: float
 ) -> tuple[Diagnosis | Report, Wait]:
@@ -62,7 +94,7 @@ def _wait_until_ready(
     from hadoctor.cli.all_nodes import NoNodeAnswers
     from hadoctor.diagnosis import wait_conditions
 
-    start, shown = time.monotonic(), ""
+    start, shown, causes = time.monotonic(), "", _EarlyCauses(collector.options)
     steady_since: float | None = None
     primaries: dict[str, list[str]] = {}
     while True:
@@ -93,4 +125,6 @@ def _wait_until_ready(
         if sys.stderr.isatty() and shown != missing[0].condition:
             shown = missing[0].condition
             say(f"waiting: {missing[0].text}")
+        if isinstance(result, Diagnosis):
+            causes.show(result)
         time.sleep(min(interval, limit - waited))

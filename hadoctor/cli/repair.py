@@ -21,6 +21,9 @@ from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
+from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.replication import ReplicaReports
+from hadoctor.facts.node.requests import Requests
 from hadoctor.phrase import listed
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.operations import REAL_OPERATIONS
@@ -34,6 +37,8 @@ from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY, SAVED_PLAN
 
 _FORMATS = ("human", "json", JSON_SUMMARY)
+_SERVICE_CHECKS = Readiness, ReplicaReports, Requests
+"""The facts that need a configuration test or a login. A repair must know whether the services work."""
 
 
 @KEPT_AGENTS.keeping()
@@ -131,7 +136,8 @@ def make_planner(
     options: Options, scope: Scope, on: Sequence[str], dialogue: RepairDialogue
 ) -> RepairPlanner:
     """Diagnoses the nodes, and returns a planner for them."""
-    collector = Collector(dialogue.report_options, None if scope.is_local else on)
+    nodes = None if scope.is_local else on
+    collector = Collector(dialogue.report_options, nodes, also_intrusive=_SERVICE_CHECKS)
     full_collector = Collector(options._replace(select=())) if options.select else collector
     diagnosis = collector.poll(progress=True)
     request = PlanRequest(

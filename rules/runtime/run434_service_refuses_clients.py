@@ -13,6 +13,9 @@ its log says so, because that may concern only some clients.
 hadoctor sees the refusals of HAProxy, nginx and PostgreSQL only if the service has logged them recently. Only a request
 shows a refused login, a read-only database, or a Redis at `maxmemory`.
 
+With `--fix`, `--all` or `--probe`, hadoctor also asks a primary of PostgreSQL or Redis whether it has the replicas that
+its writes require.
+
 ## When to ignore it
 
 If a backend of a proxy is meant to have no server.
@@ -38,8 +41,11 @@ If a backend of a proxy is meant to have no server.
 * redis.conf: stop-writes-on-bgsave-error
 """
 
+from collections.abc import Iterator
+
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import ReplicaReports, Replications
 from hadoctor.facts.node.requests import Requests, is_refusing_here
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.wording import evidence
@@ -58,10 +64,16 @@ from hadoctor.thing import resources
     explains=Condition.REQUEST_REFUSED,
 )
 def service_refuses_clients(
-    running: RunningServices, cluster: ClusterState, requests: Requests | Unknown
+    running: RunningServices,
+    cluster: ClusterState,
+    requests: Requests | Unknown,
+    reports: ReplicaReports | Unknown,
+    replications: Replications | Unknown,
 ) -> Findings:
     if cluster.in_transition:
         return
+    if isinstance(reports, ReplicaReports) and isinstance(replications, Replications):
+        yield from _blocked_writes(reports, replications)
     for service in running.services:
         is_seen = service.refusal or is_refusing_here(requests, service.resource)
         if service.why_refusing:
@@ -74,4 +86,26 @@ def service_refuses_clients(
                 fix=guided("correct what the service reports; a restart or failover may not help"),
                 severity=Severity.ERROR if is_seen else Severity.WARNING,
                 about=resources(service.resource),
+            )
+
+
+def _blocked_writes(reports: ReplicaReports, replications: Replications) -> Iterator[Finding]:
+    """Yields a finding for each primary on this node that has too few replicas to accept writes."""
+    for required in reports.required:
+        name, replication = required.resource, replications.by_id.get(required.resource)
+        if required.connected is None or required.is_met_by(required.connected):
+            continue
+        if not replication or reports.node not in replication.primaries:
+            continue
+        if not replication.roles_just_changed:
+            yield Finding(
+                f"'{name}' accepts no writes on {reports.node}:"
+                f" too few replicas are connected for {required.setting}",
+                at=evidence(required.setting, f"needs {required.number}"),
+                why="its monitor does not notice this, so the cluster will not recover it",
+                fix=guided(
+                    f"get the replicas connected, or correct {required.setting} if it asks for others;"
+                    " if you lower it, a failover can lose confirmed writes"
+                ),
+                about=resources(name),
             )

@@ -7,7 +7,7 @@ rules that compare it with addresses or units are reported as not checked.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple, cast
 
@@ -34,7 +34,6 @@ from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.readiness import Readiness
-from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.services import Services
 
 HEAD_START = 0.2
@@ -69,13 +68,13 @@ def probe_node(
     progress: Callable[[str, int], None] = lambda name, total: None,
     *,
     intrusive: bool = False,
-    with_requests: bool = False,
+    also_intrusive: Collection[type] = (),
     while_waiting: Callable[[], object] = lambda: None,
 ) -> ProbedNode:
     """Runs all probes, and returns the current state of the node.
 
     `progress` is called as by `gather`. `while_waiting` is called once, to use the time that the probes
-    wait. `with_requests` adds the requests to the services, even without the other intrusive probes."""
+    wait. `also_intrusive` has the facts whose intrusive probes run even without `intrusive`."""
     # The modules of the probes are imported while crm_mon runs.
     initial = gather(
         world,
@@ -84,10 +83,11 @@ def probe_node(
     )
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
-    probes = list(all_probes(intrusive=intrusive))
-    if with_requests and not intrusive:
-        probes += (probe for probe in all_probes(intrusive=True) if probe.kind is Requests)
-    in_order = sorted(probes, key=lambda probe: not probe.pauses)
+    probes = {probe.kind: probe for probe in all_probes(intrusive=intrusive)}
+    probes |= {
+        item.kind: item for item in all_probes(intrusive=True) if item.kind in also_intrusive
+    }
+    in_order = sorted(probes.values(), key=lambda probe: not probe.pauses)
     world_by_probe = {
         probe: FailureRecordingWorld(world, shared, is_intrusive=probe.is_intrusive)
         for probe in in_order

@@ -37,6 +37,7 @@ from hadoctor.facts.node.replication import (
     CopyState,
     ReplicaReport,
     ReplicaReports,
+    Replication,
     RequiredReplicas,
     read_replications,
     replication_kind,
@@ -327,35 +328,54 @@ def with_all_replica_reports(known: ReplicaReports, world: World) -> ReplicaRepo
     return known._replace(reports=(*known.reports, *reports))
 
 
+def reports_with_requirements(world: World) -> ReplicaReports | Unknown:
+    """Returns the reports with the replicas that the instances on this node require. No agent shows whether
+    writes need a replica."""
+    known = replica_reports(world)
+    if isinstance(known, Unknown) or not known.node:
+        return known
+    return known._replace(required=tuple(_requirements(ignoring_failures(world))))
+
+
 def with_required_replicas(known: ReplicaReports, world: World) -> ReplicaReports:
     """Returns the reports with those of the PostgreSQL primaries on this node, and with the replicas that
     the instances on it require.
 
-    The agents for PostgreSQL only look at the replicas at each monitor, and ignore their lag. No agent shows
-    whether writes need a replica."""
+    The agents for PostgreSQL only look at the replicas at each monitor, and ignore their lag."""
     world = best_effort(world)
+    reports = [*known.reports]
+    for local, resource, replication in _local_instances(world):
+        if replication.kind in POSTGRESQL_KINDS and replication.primaries == [local.node]:
+            login = postgresql_login(resource, local.cluster, local.node)
+            replicas = [copy.node for copy in replication.replicas]
+            if isinstance(login, PostgresqlLogin):
+                reports += _ask_postgresql(world, resource.id, login, replicas)
+            else:
+                reports += (_not_asked(resource, node, login.why) for node in replicas)
+    required = known.required or tuple(_requirements(world))
+    return known._replace(reports=tuple(reports), required=required)
+
+
+def _local_instances(world: World) -> Iterator[tuple[LocalCluster, Resource, Replication]]:
+    """Yields the replicated resources that have an instance on this node."""
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
-        return known
-    reports, required = [*known.reports], list[RequiredReplicas]()
-    nodes = {node.name.lower() for node in local.cluster.nodes}
+        return
     for id_, replication in read_replications(local.cluster, local.pacemaker).by_id.items():
-        resource = local.pacemaker.resources.get(id_)
-        replicas = [copy.node for copy in replication.replicas]
-        if resource is None or local.node not in (*replication.primaries, *replicas):
-            continue
+        nodes = (*replication.primaries, *(copy.node for copy in replication.replicas))
+        if id_ in local.pacemaker.resources and local.node in nodes:
+            yield local, local.pacemaker.resources[id_], replication
+
+
+def _requirements(world: World) -> Iterator[RequiredReplicas]:
+    for local, resource, replication in _local_instances(world):
         if replication.kind == "redis":
-            required += _required_by_redis(world, resource, len(replicas))
+            yield from _required_by_redis(world, resource, len(replication.replicas))
         elif replication.kind in POSTGRESQL_KINDS:
             login = postgresql_login(resource, local.cluster, local.node)
-            is_primary = replication.primaries == [local.node]
+            nodes = {node.name.lower() for node in local.cluster.nodes}
             if isinstance(login, PostgresqlLogin):
-                required += _required_by_postgresql(world, id_, login, nodes)
-                if is_primary:
-                    reports += _ask_postgresql(world, id_, login, replicas)
-            elif is_primary:
-                reports += (_not_asked(resource, node, login.why) for node in replicas)
-    return known._replace(reports=tuple(reports), required=tuple(required))
+                yield from _required_by_postgresql(world, resource.id, login, nodes)
 
 
 def _required_by_redis(
@@ -367,9 +387,11 @@ def _required_by_redis(
         status = _ask_redis(resource, world) if number else None
         online = tuple(status.online) if isinstance(status, RedisReplication) else ()
         # Any replica counts for Redis, so only the number of those outside the cluster matters.
-        yield RequiredReplicas(
+        required = RequiredReplicas(
             resource.id, number, "min-replicas-to-write", outside=online[replicas:]
         )
+        is_known = isinstance(status, RedisReplication) and status.is_primary
+        yield required._replace(connected=online[:replicas]) if is_known else required
 
 
 def _required_by_postgresql(
@@ -379,10 +401,16 @@ def _required_by_postgresql(
     if answer := _query_postgresql(world, login, _SYNCHRONOUS_QUERY):
         commit, _, standbys = answer.partition("|")
         number, names = read_standby_names("" if commit in ("off", "local") else standbys)
-        senders = (_read_senders(world, login) if number else None) or {}
-        streaming = {name for name, sender in senders.items() if sender.state == "streaming"}
-        outside = tuple(sorted(streaming - nodes))
-        yield RequiredReplicas(resource, number, "synchronous_standby_names", names, outside)
+        senders = _read_senders(world, login) if number else None
+        streaming = {name for name, item in (senders or {}).items() if item.state == "streaming"}
+        yield RequiredReplicas(
+            resource,
+            number,
+            "synchronous_standby_names",
+            names,
+            outside=tuple(sorted(streaming - nodes)),
+            connected=None if senders is None else tuple(sorted(streaming & nodes)),
+        )
 
 
 def read_standby_names(value: str) -> tuple[int, tuple[str, ...]]:
@@ -466,7 +494,10 @@ def _read_senders(world: World, login: PostgresqlLogin) -> dict[str, _Sender] | 
     }
 
 
-PROBES = (Probe(ReplicaReports, "replicas", replica_reports),)
+PROBES = (
+    Probe(ReplicaReports, "replicas", replica_reports),
+    Probe(ReplicaReports, "replicas", reports_with_requirements, is_intrusive=True),
+)
 READS = tuple(
     f"{_PSQL.format(**PSQL_VALUES)} --command={re.escape(query)}"
     for query in (_SENDERS_QUERY, _SYNCHRONOUS_QUERY)

@@ -71,3 +71,5 @@ class Takeovers(NamedTuple):
     failovers: tuple[Failover, ...] = ()
     restart_obstacles: tuple[StartObstacle, ...] = ()
     """Why resources would not start again on the nodes where they run or have failed."""
+    present_obstacles: tuple[StartObstacle, ...] = ()
+    """What keeps running resources from serving their clients now."""

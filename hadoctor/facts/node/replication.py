@@ -83,6 +83,8 @@ class RequiredReplicas(NamedTuple):
     """The names of the replicas that count, in lower case; `*` matches any name."""
     outside: tuple[str, ...] = ()
     """The connected replicas that do not belong to the cluster."""
+    connected: tuple[str, ...] | None = None
+    """The connected replicas that belong to it; None if that is not known."""
 
     def is_met_by(self, nodes: Collection[str]) -> bool:
         replicas = (*(node.lower() for node in nodes), *self.outside)
@@ -102,8 +104,7 @@ class ReplicaReports(NamedTuple):
     other_nodes: tuple[str, ...] = ()
     """The other nodes whose answers are included."""
     required: tuple[RequiredReplicas, ...] = ()
-    """What the instances on this node require. They are only asked before planned work, and for the
-    gauges."""
+    """What the instances on this node require. That needs a login, so a plain diagnosis does not ask."""
 
     def combined(self, answers: Collection[ReplicaReports]) -> ReplicaReports:
         """Returns this answer with the best reports of all nodes. A replica knows more about itself than

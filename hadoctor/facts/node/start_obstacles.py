@@ -3,7 +3,7 @@ where it runs."""
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
@@ -117,6 +117,34 @@ def serving_obstacles(
     for obstacle in start_obstacles(resource, target, active):
         if obstacle.need.kind in kinds and obstacle.need.problem:
             yield obstacle
+
+
+def present_obstacles(
+    resource: str, own: Readiness, others: Iterable[Readiness]
+) -> Iterator[StartObstacle]:
+    """Yields what keeps the instance on a node from serving its clients now.
+
+    That is what would keep it from taking over from one of the `others`. If all nodes have the same problem,
+    no comparison shows it. Then it counts for a server on the network, and for the certificates if the
+    service has no valid one."""
+    needs = own.needs.get(resource, ())
+    compared = {
+        obstacle.need.name: obstacle
+        for other in others
+        for obstacle in serving_obstacles(resource, own, other, promotes=False)
+    }
+    yield from compared.values()
+    has_valid_certificate = any(
+        need.kind is NeedKind.CERTIFICATE and not need.problem for need in needs
+    )
+    for need in needs:
+        if need.kind is NeedKind.CERTIFICATE:
+            is_needed = not has_valid_certificate
+        else:
+            # A configuration may name Unix sockets that are not in use.
+            is_needed = need.kind in _SERVING_KINDS and not need.name.startswith("/")
+        if need.problem and is_needed and need.name not in compared:
+            yield StartObstacle(resource, own.node, need)
 
 
 def untried_servers(resource: str, node: str, active: Readiness | None) -> Iterator[str]:

@@ -18,6 +18,7 @@ from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import DataCopy, Replications
 from hadoctor.facts.node.start_obstacles import (
     StartObstacle,
+    present_obstacles,
     serving_obstacles,
     start_obstacles,
     untried_servers,
@@ -81,7 +82,7 @@ def check_takeovers(
     before = Transition(cluster, file.source.data.lstrip(), (), frozenset(), finished=True)
     nodes = [node.name for node in members if node.online] if lost is None else lost
     failovers = scheduler.in_parallel(lambda node: checker.failover(node, before), nodes)
-    return Takeovers("", tuple(failovers), tuple(checker.restarts()))
+    return Takeovers("", tuple(failovers), tuple(checker.restarts()), tuple(checker.present()))
 
 
 class _TakeoverChecker:
@@ -180,6 +181,13 @@ class _TakeoverChecker:
                     for obstacle in self._obstacles(instances.id, node)
                     if obstacle.need.problem
                 )
+
+    def present(self) -> Iterator[StartObstacle]:
+        """Yields what keeps resources from serving clients on the nodes where clients use them."""
+        for resource, place in self.now.items():
+            for node in sorted({*(place.promoted or place.nodes)} & self.readiness.keys()):
+                others = (item for name, item in self.readiness.items() if name != node)
+                yield from present_obstacles(resource, self.readiness[node], others)
 
     def _needed(self, name: str) -> list[Resource]:
         """Returns the resources that must run for the resource `name` to run."""

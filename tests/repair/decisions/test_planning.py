@@ -155,7 +155,7 @@ class Scene:
 class FakeCollector:
     settings = SETTINGS
 
-    def __init__(self, scene, options, on=None):
+    def __init__(self, scene, options, on=None, also_intrusive=()):
         self._scene, self.on, self.codes, self.rules = scene, on, options.select or CODES, self
 
     def names(self, kind):

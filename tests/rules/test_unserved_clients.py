@@ -1,0 +1,73 @@
+"""What would keep a node from taking a service over is also reported on the node that has the service."""
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
+from hadoctor.facts.node.replication import (
+    DataCopy,
+    ReplicaReport,
+    ReplicaReports,
+    Replication,
+    Replications,
+    RequiredReplicas,
+)
+from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.facts.node.start_obstacles import present_obstacles
+from tests.repair.tables import table
+
+from .test_runtime import codes
+
+CERTIFICATE = Need(NeedKind.CERTIFICATE, "/etc/app/site.pem")
+OTHER_CERTIFICATE = Need(NeedKind.CERTIFICATE, "/etc/app/ca.pem")
+SERVER, SOCKET = Need(NeedKind.SERVER, "10.0.0.7:5432"), Need(NeedKind.SERVER, "/run/php.sock")
+HOST, FILE = Need(NeedKind.HOST, "db"), Need(NeedKind.FILE, "/etc/app/unused")
+
+
+def unmet(need):
+    return need._replace(problem="is broken")
+
+
+@table("own, other, expected", {
+    "all is met": ([CERTIFICATE, SERVER, HOST], None, []),
+    "its only certificate has expired": ([unmet(CERTIFICATE)], None, [CERTIFICATE]),
+    "on both nodes": ([unmet(CERTIFICATE)], [unmet(CERTIFICATE)], [CERTIFICATE]),
+    "it has a valid one too": ([unmet(CERTIFICATE), OTHER_CERTIFICATE], None, []),
+    "but the other node has renewed both": (
+        [unmet(CERTIFICATE), OTHER_CERTIFICATE], [CERTIFICATE, OTHER_CERTIFICATE], [CERTIFICATE]),
+    "no node reaches its server": ([unmet(SERVER)], [unmet(SERVER)], [SERVER]),
+    "only this node does not": ([unmet(SERVER)], [SERVER], [SERVER]),
+    "a name does not resolve": ([unmet(HOST)], None, [HOST]),
+    "a socket is unused on both nodes": ([unmet(SOCKET)], [unmet(SOCKET)], []),
+    "the other node has its server": ([unmet(SOCKET)], [SOCKET], [SOCKET]),
+    "a file only matters at the start": ([unmet(FILE)], [FILE], []),
+})  # fmt: skip
+def test_which_needs_keep_a_running_service_from_serving(own, other, expected):
+    others = [Readiness("n2", {"app": tuple(other)})] if other else []
+    found = present_obstacles("app", Readiness("n1", {"app": tuple(own)}), others)
+    assert [obstacle.need for obstacle in found] == [*map(unmet, expected)]
+
+
+ONE = RequiredReplicas("db", 1, "synchronous_standby_names", ("n2",), connected=())
+
+
+def promoted_on(node):
+    return Replication(
+        "db", "pgsqlms", (DataCopy(node, True, True, 1001, ReplicaReport("db", node)),)
+    )
+
+
+PRIMARY = promoted_on("n1")
+
+
+@table("required, replication, is_reported", {
+    "the replica is missing": (ONE, PRIMARY, True),
+    "another one does not count": (ONE._replace(connected=("n3",)), PRIMARY, True),
+    "it is connected": (ONE._replace(connected=("n2",)), PRIMARY, False),
+    "none is required": (ONE._replace(number=0), PRIMARY, False),
+    "the connections are not known": (ONE._replace(connected=None), PRIMARY, False),
+    "this node has the replica": (ONE, promoted_on("n2"), False),
+    "it has just been promoted": (ONE, PRIMARY._replace(roles_just_changed=True), False),
+})  # fmt: skip
+def test_a_primary_with_too_few_replicas_refuses_writes(required, replication, is_reported):
+    reports = ReplicaReports(node="n1", required=(required,))
+    found = codes(ClusterState("n1"), RunningServices(), reports, Replications({"db": replication}))
+    assert ("RUN434" in found) is is_reported
