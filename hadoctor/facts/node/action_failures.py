@@ -166,10 +166,12 @@ def correction_of(failure: Failure, instances: Instances, agent: str) -> str:
     return unless_outdated(advice, failure.observed)
 
 
-def unless_outdated(advice: str, observed: Iterable[Observation]) -> str:
-    """Returns the advice with a condition, if the service's files have changed since its error."""
-    is_outdated = any(item.is_outdated for item in observed)
-    return prefixed("unless that change was the correction, ", advice) if is_outdated else advice
+def unless_outdated(advice: str, observed: Sequence[Observation]) -> str:
+    """Returns the advice with a condition, if its error may no longer apply."""
+    if any(item.is_outdated for item in observed):
+        return prefixed("unless that change was the correction, ", advice)
+    is_untested = any(item.is_untested for item in observed)
+    return prefixed("if that error still applies, ", advice) if is_untested and advice else advice
 
 
 def leading_failure(failures: Iterable[Failure]) -> Failure | None:

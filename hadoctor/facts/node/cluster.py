@@ -115,6 +115,8 @@ class Observation(NamedTuple):
     """Whether it says that the service's files have changed since, which may have been the correction."""
     is_about_connection: bool = False
     """Whether it is about a connection of the action, which ends with that action."""
+    is_untested: bool = False
+    """Whether it says that the error is not recent, and that its cause was not checked again."""
 
 
 class Failure(NamedTuple):

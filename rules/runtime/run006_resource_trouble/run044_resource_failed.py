@@ -7,9 +7,8 @@ A resource has failed and does not run.
 The exit code of the agent shows where to look: 5 means that something is not installed on that node, 6 that the
 parameters are wrong on every node, 7 that the service had stopped by itself. Agents use these codes loosely, so
 an error of the service itself outranks them. On the node where the action failed, hadoctor reads the output of the agent,
-the journal and the log of the service, and quotes the first error. It can miss an error that has neither a level nor a
-word such as "failed". It does not read logs on network file systems, because that may hang. A file without timestamps
-is only named, and never quoted, because a parameter can point to any file.
+the journal and the log of the service, and quotes the first error. It does not read logs on network file
+systems, because that may hang.
 
 As root, hadoctor also looks up what the logs leave open. It does so only on a node where an action has failed or hangs,
 and for at most 10 s. It neither runs nor traces an agent.
@@ -25,12 +24,15 @@ and for at most 10 s. It neither runs nor traces an agent.
 * If the error has a port, it names the process that listens there, or says that the port is free now.
 * If the error has a path, it says whether the path exists now, or names its owner and mode. For a missing path, it
   lists similar ones.
-* If the error has a line of a configuration, it says whether the service's own test passes now. That test needs `--probe`
-  or SSH. Without it, the finding says whether the file has changed since.
+* If the error has a line of a configuration, it says whether the service's own test passes now. That test needs `--fix`,
+  `--probe` or SSH. Without it, the finding says whether the file has changed since.
 * If something in the resource's group, or something that it needs, failed just before, it names that failure.
 * If a file system cannot be unmounted, it names the processes that use it, and the mounts inside it.
-* If no error was logged, it quotes the agent's last line. Otherwise it names the parameter that keeps the program's
-  output, such as `logfile`, if the agent has one.
+* If no error was logged, it quotes the agent's last line, and up to three lines of any level that a log of the service
+  gained during the action. It looks in the logs that the unit, agent, parameters or configuration name, and in those in
+  /var/log with the service's name. In a log without timestamps, it takes the last lines. It skips access and query logs.
+* If there is no such line either, it names the parameter that keeps the program's output, such as `logfile`.
+* If an error is over a minute old and could not be tested again, it gives its age.
 
 If the cause is gone, the fix is only the cleanup. A missing path or a taken port counts as a lasting cause, unless the
 service's configuration, unit or agent has changed since and no longer names it. hadoctor notices such a change only in

@@ -30,7 +30,7 @@ from hadoctor.collect.probe.world import Mounts
 from hadoctor.command import commands_in
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import with_service
-from hadoctor.facts.logs.failed_actions import FailedAction, LogRecords
+from hadoctor.facts.logs.failed_actions import FailedAction, LoggedLine, LogRecords
 from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.unit_runs import unit_run
@@ -100,6 +100,7 @@ def observed(monkeypatch):
 
         machine = world(measures=[Mounts(dict(mounts))])
         machine.on_node = on_node
+        machine.now = lambda: answers.get("now", FAILED_AT + 10)
         return (
             look_ups.with_look_ups(machine, state, {"app": answers.get("tests", ())})
             .failures[0]
@@ -645,7 +646,7 @@ def test_the_journal_is_read_for_the_programs_that_an_agent_names(monkeypatch):
     monkeypatch.setattr(action_logs, "read_journal", lambda *_: LogExcerpt(records, 0))
     machine = world({"/agent": "# like backup\n/opt/ledgerd -d; pidof sshd; crm_attribute -q\n"})
     action = FailedAction("app", "start", script="/agent", parameters=("worker",))
-    assert sorted(action_logs._programs_of_agent(machine, action, 10)) == ["ledgerd", "worker"]
+    assert sorted(action_logs.programs_of_agent(machine, action, 10)) == ["ledgerd", "worker"]
     assert with_service(action, "ocf:heartbeat:named").processes == ("named",)
 
 
@@ -679,3 +680,26 @@ def test_a_replica_that_systemd_has_started(observed, monkeypatch, state):
     advice = [item.advice for item in seen if "outside the cluster" in item.text]
     assert len(advice) == (state == "active")
     assert all(text.index("back up") < text.index("systemctl stop redis-server") for text in advice)
+
+
+@pytest.mark.parametrize(("age", "is_said"), [(10, False), (720, True)])
+def test_an_error_that_was_not_tested_again_has_its_age(observed, age, is_said):
+    failure = logged("IPv4 address collision 10.0.0.100 [DAD]")
+    seen = observed("ocf:heartbeat:IPaddr2", failure, now=FAILED_AT + age)
+    assert any(item.is_untested and "12 min" in item.text for item in seen) is is_said
+
+
+def test_an_error_that_was_tested_again_has_none(observed):
+    failure = logged("bind() to 0.0.0.0:80 failed (98: Address already in use)")
+    seen = observed("ocf:heartbeat:nginx", failure, now=FAILED_AT + 720)
+    assert seen
+    assert not any(item.is_untested for item in seen)
+
+
+@pytest.mark.parametrize(("failure", "is_quoted"), [(START, True), (logged("bad key"), False)])
+def test_without_an_error_the_lines_of_any_level_are_quoted(observed, failure, is_quoted):
+    lines = (LoggedLine("licence ends today", "/var/log/app/run.log"),)
+    seen = observed(OWN, failure, gained_lines=lines)
+    advice = [item.advice for item in seen if "licence ends today" in item.text]
+    commands = [command for text in advice for command in commands_in(text)]
+    assert commands == ["tail -n 30 /var/log/app/run.log"] * is_quoted

@@ -3,8 +3,8 @@
 * `daemon_events` finds the events in the logs of the cluster's daemons, and `journald` where the journal
   is stored.
 * `failed_actions` adds to the state of the cluster what the logs say about the actions that failed here.
-  `look_ups` adds what the node shows about them now, with `awaited_connections`, `unmet_needs` and
-  `port_holders`.
+  `look_ups` adds what the node shows about them now, with `awaited_connections`, `gained_logs`,
+  `unmet_needs` and `port_holders`.
 * `discarded` looks for configurations that Pacemaker has discarded."""
 
 from __future__ import annotations

@@ -18,6 +18,7 @@ from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.log.awaited_connections import observe_connections
 from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX, local_stamp
+from hadoctor.collect.probe.log.gained_logs import observe_gained_lines
 from hadoctor.collect.probe.log.port_holders import PortHolders, describe_processes, keep_running
 from hadoctor.collect.probe.log.unmet_needs import observe_needs
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
@@ -57,7 +58,7 @@ from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, Mounts, World
 from hadoctor.command import in_order, instruction, prefixed, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.failed_actions import MAX_FAILURE_DELAY
+from hadoctor.facts.logs.failed_actions import FINAL_SECONDS, MAX_FAILURE_DELAY, SLACK_SECONDS
 from hadoctor.facts.logs.headline import Headline
 from hadoctor.facts.logs.quoting import quote_best_line, quote_line
 from hadoctor.facts.logs.remedies import (
@@ -79,11 +80,13 @@ from hadoctor.facts.node.cluster import (
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.readiness import Need, NeedKind
 from hadoctor.facts.node.services import Service
+from hadoctor.facts.node.wording import ago
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of, service_units
 from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.timing import timeout_of
 from hadoctor.phrase import listed
 from hadoctor.util.masks import Masks
 
@@ -91,6 +94,8 @@ T = TypeVar("T")
 Action = TypeVar("Action", Failure, Operation)
 NAMED_MAX = 3
 """How many processes or settings a message names."""
+_RECENT_SECONDS = 60
+"""An error that is younger than this describes the present."""
 _VOLATILE = ("/run", "/var/run")
 """An agent or a unit may create a folder there right before the start."""
 _IF_SAME_DATA = (
@@ -222,6 +227,12 @@ class _Inspector:
         return explain_unit(self.world, read_service(name, shown[self.unit]))
 
     def explain(self, action: Operation, firewall: Firewall | Unknown | None) -> Operation:
+        """Returns a pending action with what it waits for, and with what its service has logged so far."""
+        action, now = self._with_awaited(action, firewall), self.world.now()
+        gained = () if action.logged else self._gained_lines(now - action.seconds, now)
+        return action._replace(observed=(*action.observed, *gained))
+
+    def _with_awaited(self, action: Operation, firewall: Firewall | Unknown | None) -> Operation:
         unit = self._unit_state()
         if unit and unit.queued:
             return action._replace(awaited=unit.blockers[-1].unit)
@@ -242,6 +253,21 @@ class _Inspector:
             return action
         obstacles = [*self._unwritable_logs()] or self._unmet_needs()
         return action._replace(observed=(*obstacles, *action.observed))
+
+    def _gained_lines(self, since: float, until: float) -> Iterator[Observation]:
+        period = since - SLACK_SECONDS, until + SLACK_SECONDS
+        return observe_gained_lines(
+            self.world, self.local.node, self.resource, self.hidden_folders, period
+        )
+
+    def _gained_during(self, failure: Failure) -> Iterator[Observation]:
+        """The time of a failure may be the beginning or the end of its action."""
+        timeout = timeout_of(self.local.pacemaker, self.resource, failure.task)
+        longest = timeout.milliseconds / 1000 if timeout else MAX_FAILURE_DELAY
+        # A monitor only notices what has happened since the previous one.
+        before = longest if timed_out(failure) else FINAL_SECONDS + failure.interval / 1000
+        if moment := self._time_of(failure):
+            yield from self._gained_lines(moment - before, moment + longest)
 
     def _unmet_needs(self) -> list[Observation]:
         """Returns what the node lacks, by the checks of a node that would take the service over."""
@@ -266,6 +292,7 @@ class _Inspector:
                 else ()
             )
         changed: list[Observation] = []
+        age: list[Observation] = []
         if failure.task == "stop":
             seen = [*self._mount_users()]
         elif self.resource.id in self._working:
@@ -278,13 +305,16 @@ class _Inspector:
             if not seen and failure.task == "start" and self._is_silent(failure):
                 seen = self._unmet_needs()
             if not seen:
-                changed, seen = [*self._changed_since(failure)], [*self._unit_settings(failure)]
+                changed = [*self._changed_since(failure)]
+                age = [] if changed else [*self._age(failure)]
+                gained = self._gained_during(failure) if self._is_silent(failure) else ()
+                seen = [*gained] or [*self._unit_settings(failure)]
             if not any(item.is_lasting for item in seen):
                 seen += self._left_processes(failure)
         if any(item.is_lasting or item.is_gone for item in seen):
             return tuple(seen)
         seen += self._earlier_failures(failure)
-        return (*changed, *(seen or self._silence(failure)))
+        return (*changed, *(seen or self._silence(failure)), *age)
 
     def _changed_since(self, failure: Failure) -> Iterator[Observation]:
         """Yields that an error is old, if the files of its service have changed since."""
@@ -296,11 +326,23 @@ class _Inspector:
             text = "that error is old: its configuration has changed since"
             yield Observation(text, is_outdated=True)
 
+    def _age(self, failure: Failure) -> Iterator[Observation]:
+        """Yields the age of an error whose cause the node was not asked about."""
+        error = self._error(failure)
+        age = self.world.now() - error.time if error and error.time else 0
+        if error and error.headline.is_specific and age >= _RECENT_SECONDS:
+            yield Observation(
+                f"that was {ago(age)}, and has not been tested again", is_untested=True
+            )
+
+    def _time_of(self, failure: Failure) -> float:
+        return sum(self._ask(epoch_times, [local_stamp(failure.when)]))
+
     def _error(self, failure: Failure) -> _Error | None:
         headline = headline_of(failure)
         if headline is None:
             return None
-        failed_at = sum(self._ask(epoch_times, [local_stamp(failure.when)]))
+        failed_at = self._time_of(failure)
         # The status has whole seconds.
         return _Error(headline, failure.task, failed_at and failed_at + 1)
 

@@ -1,4 +1,4 @@
-"""Says what a node lacks for a service whose start has failed or hangs there without a word."""
+"""Says what a node lacks for a service whose start has failed or hangs there without logging a reason."""
 
 from __future__ import annotations
 

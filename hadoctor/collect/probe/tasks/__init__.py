@@ -5,6 +5,7 @@ also runs under Python 3.6.
 
 * `recent_logs` and `old_logs` read logs, `action_logs` those about failed actions, and `refusals` those of
   a service that refuses its clients. `replication_errors` reads that of a replica.
+* `gained_lines` reads all logs of a service at any level, for an action that has logged no error.
 * `agent_processes` finds the processes and sockets of resources whose programs are not known.
 * `failure_traces` finds the processes, connections and unit settings behind a failed or hanging action.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any

@@ -4,7 +4,7 @@ node. This module also runs under Python 3.6."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
@@ -55,6 +55,8 @@ class ServiceLogs(NamedTuple):
     users: tuple[str, ...] = ()
     shared_mounts: tuple[str, ...] = ()
     """The mount points that may hang, and so are not touched."""
+    named_paths: tuple[str, ...] = ()
+    """The paths that the service's own files name. An agent creates its logs so that only root can read."""
 
 
 def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, ...]:
@@ -82,7 +84,7 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
             cluster = older_records if result_time(action, older_records.records) else file
         ended = result_time(action, cluster.records) or action.time
         if has_journal and action.script and ended:
-            started = _programs_of_agent(world, action, ended)
+            started = programs_of_agent(world, action, ended)
             action = action._replace(processes=tuple({*action.processes, *started}))
         matches = [f"SYSLOG_IDENTIFIER={name}" for name in action.processes]
         if action.unit:
@@ -106,7 +108,7 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
     return tuple(logs)
 
 
-def _programs_of_agent(world: World, action: FailedAction, ended: float) -> list[str]:
+def programs_of_agent(world: World, action: FailedAction, ended: float) -> list[str]:
     """Returns the programs that have logged before the end of an action, and that its agent or parameters
     name. Their unit would not tell, as all agents run in Pacemaker's."""
     script = world.read(action.script, SERVICE_LOG_BYTES)
@@ -135,19 +137,21 @@ def records_of_excerpt(origin: str, excerpt: LogExcerpt | Unknown) -> LogRecords
 
 
 def read_service_logs(world: World, logs: ServiceLogs, since: float) -> Iterator[LogRecords]:
-    for path in _log_files(world, logs, since):
+    for path in log_files(world, logs, since):
         data = world.tail(path, SERVICE_LOG_BYTES)
         if not isinstance(data, Unknown):
             text = data.decode("utf-8", "replace")
             yield LogRecords(path, service_records(text, world.now(), None))
 
 
-def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
+def log_files(
+    world: World, logs: ServiceLogs, since: float, is_wanted: Callable[[str], bool] = bool
+) -> list[str]:
     """Returns the logs of a service that were written to since a time, and that root may quote.
 
     The CIB, or the service's user by way of a link, can name any file, such as /etc/shadow or a key. So
     unless it is a plain file that the catalogue names in /var/log, it must be named like a log, and belong
-    to the service's user or be world-readable."""
+    to the service's user or be world-readable. One of the `named_paths` may instead be a plain file."""
 
     def may_hang(path: str) -> bool:
         return any(f"{path}/".startswith(f"{mount}/") for mount in logs.shared_mounts)
@@ -161,7 +165,7 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
         paths = [] if isinstance(text, Unknown) else re.findall(setting, text)[:SERVICE_LOGS_MAX]
         configured += (path.decode("utf-8", "replace") for path in paths)
     chosen: dict[str, float] = {}
-    for pattern in (*logs.paths_from_cib, *logs.usual_paths, *configured):
+    for pattern in (*logs.paths_from_cib, *logs.usual_paths, *configured, *logs.named_paths):
         if may_hang(pattern) or not pattern.startswith("/"):
             continue
         for path in _expand(world, pattern):
@@ -169,9 +173,12 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
             state = Unknown("") if may_hang(real) else world.stat(real)
             if isinstance(state, Unknown) or state.kind != "file" or state.modified < since:
                 continue
+            if not (is_wanted(path) and is_wanted(real)):
+                continue
             is_known = pattern in logs.usual_paths and real == path and path.startswith("/var/log/")
             is_own = state.owner != "root" and state.owner in logs.users
-            if is_known or (_LOG_NAME.match(real) and (is_own or state.mode & 0o004)):
+            is_named = pattern in logs.named_paths and real == path
+            if is_known or (_LOG_NAME.match(real) and (is_own or is_named or state.mode & 0o004)):
                 chosen[real] = state.modified
     return sorted(chosen, key=chosen.__getitem__, reverse=True)[:SERVICE_LOGS_MAX]
 

@@ -26,6 +26,7 @@ from hadoctor.collect.probe.tasks.failure_traces import (
     masked_settings,
     unit_settings,
 )
+from hadoctor.collect.probe.tasks.gained_lines import gained_lines
 from hadoctor.collect.probe.tasks.mysql import MysqlAnswer, mysql_replica_status
 from hadoctor.collect.probe.tasks.old_logs import OldLogs, read_old_logs
 from hadoctor.collect.probe.tasks.paths import (
@@ -129,6 +130,7 @@ MASKING_BY_TASK: dict[Callable[..., Any], Callable[[Any, Masks], Any]] = {
     find_changed_files: _ONLY_NAMES,
     folder_users: _ONLY_NAMES,
     foreign_users: _ONLY_NAMES,
+    gained_lines: _logged_lines,
     heads_since_split: _MASKS_ITSELF,
     inspect_paths: _ONLY_NAMES,
     inspect_services: _MASKS_ITSELF,
