@@ -82,6 +82,8 @@ class RepairDialogue(Dialogue):
         """The names of the things that those are about."""
         self._unreached: set[str] = set()
         self._cautions: Mapping[object, tuple[Caution, ...]] = {}
+        self._unrelated: Collection[object] = ()
+        self._has_said_unrelated = False
         self._identities: dict[tuple[str, str], str] = {}
         """For the node and ID of each result, the name by which `hadoctor undo` knows it. That depends on
         the scope in which the job ran."""
@@ -350,7 +352,7 @@ class RepairDialogue(Dialogue):
                 self._explained.update(thing.name for thing in cause.reported.finding.about)
 
     def _show_plan(self, made: events.PlanMade) -> None:
-        self._cautions = made.cautions
+        self._cautions, self._unrelated = made.cautions, made.unrelated
         cures = (job for job in made.plan.jobs if not job.clears_failures)
         self._curable = {cure.code for job in cures for cure in job.cures}
         if not made.new_jobs:
@@ -376,12 +378,19 @@ class RepairDialogue(Dialogue):
             self._show_jobs(made.new_jobs, is_asked=False)
 
     def has_advised_on(self, reported: Reported) -> bool:
-        """A message changes with each new failure, although its cause is the same."""
-        return _advice(reported) in self._advised
+        """A message changes with each new failure, although its cause is the same. The fix then loses the
+        condition with which it began."""
+        code, fix = _advice(reported)
+        return any(
+            code == known and (fix == text or (fix and text.endswith(fix)))
+            for known, text in self._advised
+        )
 
     def _show_jobs(self, planned: Sequence[Job], *, is_asked: bool) -> list[Change]:
         """Shows the jobs, and of those that were shown before only what is new."""
         changes: list[Change] = []
+        if planned and all(job.key in self._unrelated for job in planned):
+            self._say_unrelated()
         for position, job in enumerate(planned):
             shown = self._changes.get((job.title, job.node))
             # That it was set a minute longer ago is no news.
@@ -402,6 +411,13 @@ class RepairDialogue(Dialogue):
             gap: list[list[Piece]] = [] if position and not self.is_verbose else [[]]
             self.show(iter([*gap, *change_lines(change, shown, is_asked=is_asked)]))
         return changes
+
+    def _say_unrelated(self) -> None:
+        if self.human and not self._has_said_unrelated:
+            self.say(
+                "hadoctor cannot tell whether clients are served. What follows would not end an outage."
+            )
+        self._has_said_unrelated = True
 
     def _show_result(self, result: JobResult) -> None:
         self._step = ""

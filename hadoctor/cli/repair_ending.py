@@ -384,9 +384,13 @@ def _delay_remark(reported: Reported, outcome: RepairOutcome) -> str:
 def _other_findings(
     outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> Iterator[str]:
-    """Yields what else is wrong, unless a problem lasts, from which that would only distract."""
+    """Yields what else is wrong. While a problem lasts, only the repairs that wait for its end get a line."""
     causes = diagnosis.report.causes
     is_urgent = any(is_current_problem(cause.findings) for cause in causes)
+    if is_urgent and (postponed := outcome.jobs(Reason.POSTPONED)):
+        codes = [*dict.fromkeys(job.selection for job in postponed)]
+        count, them = plural(len(codes), "unrelated repair"), "them" if codes[1:] else "it"
+        yield f"{count} can wait; --select {','.join(codes)} offers {them} now"
     if not outcome.results or outcome.failed or is_urgent:
         return
     rest = [cause for cause in causes if cause.finding not in remaining_failures(diagnosis)]

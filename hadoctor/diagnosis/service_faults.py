@@ -30,15 +30,20 @@ def service_faults(
     for breach in check_resources(cluster):
         if isinstance(breach, Breach):
             yield Unmet("resources", breach.text, resource=_resource(breach.about))
-    for reported in findings:
-        rule = rule_of(reported.code)
-        is_observed = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
-        if is_observed and reported.severity > Severity.INFO:
-            resource = _resource(reported.finding.about)
-            yield Unmet("resources", message_with_code(reported), resource=resource)
+    for reported in filter(shows_unserved_clients, findings):
+        resource = _resource(reported.finding.about)
+        yield Unmet("resources", message_with_code(reported), resource=resource)
     yield from _failed_requests(cluster.get(Pacemaker), [node.get(Requests) for node in nodes])
     if isinstance(state := cluster.get(ClusterState), ClusterState):
         yield from _unmonitored(state)
+
+
+def shows_unserved_clients(reported: Reported) -> bool:
+    """Returns whether a finding is about a service that Pacemaker shows as running, but that clients cannot
+    use."""
+    rule = rule_of(reported.code)
+    is_observed = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
+    return bool(is_observed) and reported.severity > Severity.INFO
 
 
 def is_seen(fault: Unmet) -> bool:

@@ -6,7 +6,9 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.address_copies import doubled_addresses
@@ -82,10 +84,23 @@ class Agenda:
             to_show = tuple(job for job in new_jobs if job in approved)
         self._find_cautions(to_show, diagnosis, access)
         cautions = dict(self.cautions)
-        self._operator.tell(events.PlanMade(diagnosis, plan, to_show, is_first, cautions, is_asked))
+        unrelated = self._unrelated_jobs(plan, diagnosis)
+        self._operator.tell(
+            events.PlanMade(diagnosis, plan, to_show, is_first, cautions, is_asked, unrelated)
+        )
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs
+
+    def _unrelated_jobs(self, plan: RepairPlan, diagnosis: Diagnosis) -> set[object]:
+        """Returns the keys of the jobs that a user could take for the end of an outage that hadoctor has not
+        seen. Someone who has chosen the work knows what it is for."""
+        report = diagnosis.report
+        if plan.is_from_files or self._options.select or self._options.approved:
+            return set()
+        if judge_operation(report, service_overview(diagnosis.snapshots)) is not Operation.RUNNING:
+            return set()
+        return {job.key for job in plan.jobs if not repairs_outage(job, report)}
 
     def _chosen_repairs(
         self, plan: RepairPlan, diagnosis: Diagnosis

@@ -44,9 +44,8 @@ from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.new_starts import (
     MonitorResult,
     NewStart,
-    find_new_starts,
+    StartWatcher,
     latest_starts,
-    watch_starts,
 )
 from hadoctor.repair.verify.retries import Retry
 from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
@@ -108,6 +107,8 @@ class JobRun:
         self._postponed_starts = [start for start in starts if start.can_be_watched]
         """The starts that earlier jobs have not watched, because another service was still down."""
         self._watched_starts: tuple[NewStart, ...] = ()
+        cleaned_up = {cleanup.resource for cleanup in job.cleanups}
+        self._watcher = StartWatcher(self._snapshots_before, cleaned_up)
         self._restorable: tuple[LiveLoss, ...] = ()
         self._has_announced = False
         self._lock_out = ""
@@ -276,9 +277,9 @@ class JobRun:
             why = why_not_settled(self._job, view and view.state, self._sessions, self._tell)
             why = self._planner.why_not_reached(self._job, self._sessions.access) or why
             self._planner.diagnose_again()
+            return why or self._watch_new_starts()
         except (RefusedError, ConnectionLostError) as error:
             return str(error)
-        return why
 
     def _new_failures(self) -> tuple[Failure, ...]:
         return self._retry.new_failures(self._planner.diagnosis.snapshots)
@@ -290,24 +291,22 @@ class JobRun:
         return ResumedMonitors(self._snapshots_before, self._planner.diagnosis.snapshots)
 
     def _new_starts(self) -> tuple[NewStart, ...]:
-        cleaned_up = {cleanup.resource for cleanup in self._job.cleanups}
-        now = self._planner.diagnosis.snapshots
-        return find_new_starts(self._snapshots_before, now, cleaned_up)
+        return self._watcher.new_starts(self._planner.diagnosis.snapshots)
 
     def _watch_new_starts(self) -> str:
-        """Waits for the next monitors of the retried services. Returns what has failed, or an empty string.
+        """Waits for the next monitors of what has started. Returns what has failed, or an empty string.
 
         If another job may restore a service that is still down, that job comes first and does the waiting."""
         now = self._planner.diagnosis.snapshots
-        view = best_member_view(now)
         starts = latest_starts((*self._postponed_starts, *self._new_starts()))
         watched = [start for start in starts if start.can_be_watched]
-        if not (view and watched) or (service_overview(now).outages and not self._is_last):
+        if not watched or (service_overview(now).outages and not self._is_last):
             return ""
         names = listed(start.resource for start in watched)
         seconds = max(start.interval for start in watched)
-        self._tell(f"waiting {seconds:g} s for the next monitor of {names}")
-        self._watched_starts = watch_starts(starts, view.state, self._poll_status)
+        verb = "are" if watched[1:] else "is"
+        self._tell(f"{names} {verb} running; waiting up to {seconds:g} s for the next monitor")
+        self._watched_starts = self._watcher.watch(starts, self._poll_status)
         failed = [
             start.resource
             for start in self._watched_starts
@@ -337,6 +336,7 @@ class JobRun:
         self._planner.diagnose_again()
         if silent := set(self._nodes) - set(self._latest_facts()):
             raise RefusedError(f"{min(silent)} no longer answers")
+        self._watcher.new_starts(self._planner.diagnosis.snapshots)
         if not self._has_announced:
             # Clients need not wait for the verification, whose own requests could go astray too.
             self._announce_addresses()
@@ -496,9 +496,9 @@ class JobRun:
         return self._with_new_starts(self._with_announcements(self._with_outages(result)))
 
     def _with_new_starts(self, result: JobResult) -> JobResult:
-        """Any other job than a cleanup is only watched after it is kept, because a rollback would not help
+        """A job that can be rolled back is only watched after it is kept, because a rollback would not help
         a service that keeps failing."""
-        if result.verified and not self._job.cleanups:
+        if result.verified and not (self._job.cleanups or self._is_commit):
             self._watch_new_starts()
         return result._replace(starts=latest_starts((*self._new_starts(), *self._watched_starts)))
 

@@ -2,12 +2,14 @@
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.verify.new_starts import (
     MAX_WATCH,
     MonitorResult,
     NewStart,
+    StartWatcher,
     find_new_starts,
     watch_starts,
 )
@@ -62,12 +64,15 @@ DOWN = status(stopped(APP), failures=(START,))
     "it restarts where it had failed": (
         status(APP._replace(failed=True), failures=(START,)), status(APP), ["app"], {"app": 15}),
     "another change lets it start": (DOWN, status(APP, failures=(START,)), [], {"app": 15}),
-    "it was down without a failure": (status(stopped(APP)), status(APP), [], {}),
+    "it was down without a failure": (status(stopped(APP)), status(APP), [], {"app": 15}),
     "a service starts with it": (
         status(stopped(APP), stopped(SITE), failures=(START,)), status(APP, SITE), [],
         {"app": 15, "site": 5}),
     "a healthy service moves with it": (
-        status(stopped(APP), SITE._replace(nodes=("n2",))), status(APP, SITE), ["app"], {"app": 15}),
+        status(stopped(APP), SITE._replace(nodes=("n2",))), status(APP, SITE), ["app"],
+        {"app": 15, "site": 5}),
+    "Pacemaker starts here, and joins a node that has a service": (
+        Unknown("down"), status(APP, SITE._replace(nodes=("n2",))), [], {"app": 15}),
     "a fence device starts": (status(stopped(DEVICE), failures=(START,)), status(DEVICE), ["app"], {}),
     "its monitor had failed": (
         status(stopped(DEVICE), failures=(MONITOR,)), status(DEVICE), ["app"], {"app": 25}),
@@ -88,6 +93,10 @@ def test_which_starts_need_a_monitor(before, now, cleaned_up, expected):
 })  # fmt: skip
 def test_which_monitor_must_pass(before, now, operations, interval):
     assert starts_between(before, now, operations=operations) == {"app": interval}
+
+
+def test_a_start_that_is_no_retry_is_only_named_if_it_can_be_watched():
+    assert starts_between(status(stopped(APP)), status(APP), [], "op monitor interval=60s") == {}
 
 
 HEALTHY = status(APP, SITE, failures=(START,))
@@ -118,3 +127,17 @@ def test_what_the_wait_shows(clock, intervals, later, results, seconds):
     watched = watch_starts(starts, HEALTHY, lambda: HEALTHY if clock.elapsed < 7 else later)
     assert ([start.monitor for start in watched], clock.elapsed) == (results, seconds)
     assert FAILED in results or not any(start.can_be_watched for start in watched)
+
+
+def test_the_time_since_a_start_was_first_seen_shortens_the_wait(clock):
+    text = "primitive app Dummy op monitor interval=30s\n"
+    before, now = (
+        snapshots({ClusterState: state, Pacemaker: pacemaker(text)})
+        for state in (status(stopped(APP)), status(APP))
+    )
+    watcher = StartWatcher(before, ())
+    watcher.new_starts(now)
+    clock.sleep(20)
+    (start,) = watcher.watch(watcher.new_starts(now), lambda: status(APP))
+    assert start.monitor is PASSED
+    assert 32 <= clock.elapsed < 40

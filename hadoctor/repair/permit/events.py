@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from hadoctor.diagnosis.run import Diagnosis
@@ -35,6 +35,8 @@ class PlanMade(NamedTuple):
     """What the user should know about each job, by its key."""
     is_asked: bool = False
     """Whether each job will be shown with its question, so that the plan need not show it."""
+    unrelated: Collection[object] = ()
+    """If it is not known whether clients are served: the keys of the jobs that would not end an outage."""
 
 
 class JobRefused(NamedTuple):

@@ -6,8 +6,9 @@
 3. Only while the service is still down, a standby or a ban is ended.
 4. Whichever of these two may promote old data comes last, as the other may bring back the newest.
 
-Once it is back, the run leaves alone what may be intentional, and keeps each failure whose cause is not
-seen to be gone. Unrelated warnings wait, also if the service has only moved."""
+While clients are not served, nothing is offered that cannot change that. Once the service is back, the
+run leaves alone what may be intentional, and keeps each failure whose cause is not seen to be gone. Unrelated
+warnings wait, also if the service has only moved."""
 
 from __future__ import annotations
 
@@ -20,6 +21,8 @@ from hadoctor.diagnosis.cures import likely_suspects
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.proxmox import has_proxmox
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.service_faults import shows_unserved_clients
+from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.facts.node.cluster import without_instance_number
@@ -29,11 +32,14 @@ from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.failures import cause_in_view, has_outage, instances_of, is_cause_gone
 from hadoctor.repair.observe.last_primary import has_replicas
 from hadoctor.repair.permit.job_choice import can_follow
-from hadoctor.repair.permit.needs import is_for_warning
+from hadoctor.repair.permit.needs import is_for_warning, repairs_outage
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
 from hadoctor.repair.verify.retries import RetryResult
-from hadoctor.repair.work.step import Harm
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.step import ClusterEvent, Harm
 from hadoctor.thing import ThingKind
+
+_STARTED = {ServiceState.RUNNING, ServiceState.REFUSING}
 
 
 class Turn(IntEnum):
@@ -82,7 +88,8 @@ class OutageOrder:
         snapshots = diagnosis.snapshots
         is_down = has_outage(snapshots)
         self._had_outage |= is_down
-        self._had_failure |= any(
+        is_unserved = any(map(shows_unserved_clients, diagnosis.report.findings))
+        self._had_failure |= is_unserved or any(
             is_resource_trouble(cause.finding) for cause in diagnosis.report.causes
         )
         # On Proxmox VE, a missing node takes its guests with it.
@@ -105,7 +112,10 @@ class OutageOrder:
         needless = (job for job in jobs if job.who and (job.only_edits_cib or self._tried))
         left_alone = tuple(needless) if self._had_outage and not is_down else ()
         postponed = tuple(
-            job for job in jobs if job not in left_alone and self._can_wait(job, jobs, diagnosis)
+            job
+            for job in jobs
+            if job not in left_alone
+            and self._can_wait(job, jobs, diagnosis, is_urgent=is_down or is_unserved)
         )
         due = tuple(job for job in jobs if job not in (*left_alone, *postponed))
         return Choice(due, left_alone, postponed, withheld, after_same_error)
@@ -121,13 +131,20 @@ class OutageOrder:
             return any(cleanup.resource == job.cleanups[0].resource for cleanup in self._tried)
         return not self._tried.isdisjoint(job.cleanups)
 
-    def _can_wait(self, job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
+    def _can_wait(
+        self, job: Job, jobs: Sequence[Job], diagnosis: Diagnosis, *, is_urgent: bool
+    ) -> bool:
+        """While clients are not served (`is_urgent`), even the repair of an error can wait."""
+        if job.cleanups or job.key in self._preparations:
+            return False
+        if is_urgent and _cannot_end_outage(job, jobs, diagnosis):
+            return True
         report = diagnosis.report
         # Proxmox VE leaves an error on each node that joins, the mode of its key.
-        is_minor = is_for_warning(job, report) or has_proxmox([diagnosis.facts])
-        if job.cleanups or job.key in self._preparations or not is_minor:
+        if not (is_for_warning(job, report) or has_proxmox([diagnosis.facts])):
             return False
-        if can_follow(job, jobs, report) and not _helps_retry(job, jobs, diagnosis):
+        is_useful = _helps_retry(job, jobs, diagnosis) or _restores_service(job, diagnosis)
+        if can_follow(job, jobs, report) and not is_useful:
             return True
         self._preparations.add(job.key)
         return False
@@ -149,6 +166,34 @@ class OutageOrder:
             return Turn.UNRELATED if is_unrelated else Turn.CAUSE
 
         return tuple(sorted(jobs, key=turn))
+
+
+def _cannot_end_outage(job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:
+    overview, report = service_overview(diagnosis.snapshots), diagnosis.report
+    down = {name for item in overview.outages for name in (item.name, *item.parents)}
+    # Several obstacles may have to go before the scheduler starts anything.
+    if _resources(job) & down or _restores_service(job, diagnosis):
+        return False
+    if job.who and job.only_edits_cib:
+        # If everything is running, the end of a standby or ban can only help through a move.
+        states = {
+            service.state
+            for service in overview.services
+            if service.state is not ServiceState.STOPPED
+        }
+        return bool(states) and states <= _STARTED and not job.prediction.reactions
+    if isinstance(job.work, Rollout):
+        # A node that is about to start or join should do so with the corrected file.
+        may_join = any(ClusterEvent.JOIN in other.events for other in jobs if other is not job)
+        return not (may_join or overview.is_stack_down or repairs_outage(job, report))
+    return can_follow(job, jobs, report) and not _helps_retry(job, jobs, diagnosis)
+
+
+def _restores_service(job: Job, diagnosis: Diagnosis) -> bool:
+    """Returns whether a service that is down will start after a job, whatever the job's finding is about."""
+    starts = (item for item in job.prediction.reactions if item.task in ("start", "promote"))
+    started = {without_instance_number(action.resource) for action in starts}
+    return any(item.name in started for item in service_overview(diagnosis.snapshots).outages)
 
 
 def _is_due(job: Job, snapshots: Snapshots) -> bool:

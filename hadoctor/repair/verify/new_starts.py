@@ -1,4 +1,4 @@
-"""Watches a resource that has failed before and has just started again.
+"""Watches the resources that have just started.
 
 A program may exit soon after a successful start, and only the resource's next monitor shows that."""
 
@@ -10,7 +10,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Snapshots
-from hadoctor.diagnosis.member_view import MemberView, best_member_view
+from hadoctor.diagnosis.member_view import MemberView, best_member_view, pacemaker_name
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import Instances, by_resource, with_bundles_merged
@@ -47,33 +47,68 @@ class NewStart(NamedTuple):
         return self.monitor is MonitorResult.PENDING and 0 < self.interval <= MAX_WATCH
 
 
+class StartWatcher:
+    """Remembers the first status that has shown the starts of a job, as their monitors count from then."""
+
+    def __init__(self, before: Snapshots, cleaned_up: Collection[str]) -> None:
+        self._before, self._cleaned_up = before, cleaned_up
+        self._starts: tuple[NewStart, ...] = ()
+        self._state: ClusterState | None = None
+        self._seen_at = 0.0
+
+    def new_starts(self, now: Snapshots) -> tuple[NewStart, ...]:
+        """Returns the starts since the beginning of the job, and takes note of them."""
+        starts, view = find_new_starts(self._before, now, self._cleaned_up), best_member_view(now)
+        if starts != self._starts or not (starts and self._state):
+            self._starts, self._state = starts, view.state if view else None
+            self._seen_at = time.monotonic()
+        return starts
+
+    def watch(
+        self, starts: Sequence[NewStart], poll: Callable[[], ClusterState | None]
+    ) -> tuple[NewStart, ...]:
+        """Returns the starts with the results of their monitors; unchanged if no status was seen."""
+        if self._state is None:
+            return tuple(starts)
+        return watch_starts(starts, self._state, poll, time.monotonic() - self._seen_at)
+
+
 def find_new_starts(
     before: Snapshots, now: Snapshots, cleaned_up: Collection[str]
 ) -> tuple[NewStart, ...]:
-    """Returns the retried resources that have started, and the other services that have come up with them.
+    """Returns the resources that have started on a node, or were promoted there.
 
-    A resource is retried if it is in `cleaned_up`, or if it had failed and its service was down."""
+    A resource is retried if it is in `cleaned_up`, or if it had failed and its service was down. Such a
+    resource, and the services that have come up with it, are returned even if they cannot be watched."""
     old_view, new_view = best_member_view(before), best_member_view(now)
-    if old_view is None or new_view is None:
+    if new_view is None:
         return ()
-    recovered = _down_services(before) - _down_services(now)
-    old = _resources(old_view.state)
-    starts, has_retry = [], False
+    old = _resources(old_view.state) if old_view else {}
+    suspects = {*cleaned_up, *(_down_services(before) - _down_services(now))} & old.keys()
+    examined = {pacemaker_name(member, new_view.state) for member in now.members}
+    starts, has_retry = [], bool(cleaned_up)
     for name, resource in _resources(new_view.state).items():
-        if name not in old or name not in {*cleaned_up, *recovered}:
-            continue
-        failures = old[name].failures
+        failures = old[name].failures if name in suspects else ()
         failed_interval = max((failure.interval for failure in failures), default=0) / 1000
-        new_places = _healthy_places(resource) - _healthy_places(old[name])
+        new_places = _healthy_places(resource) - (
+            _healthy_places(old[name]) if name in old else set()
+        )
+        if old_view is None:
+            # Pacemaker was down on the examined nodes, but the others may have been running resources.
+            new_places = {place for place in new_places if place[0] in examined}
         # The start of a fence device already logs in to the device, as its monitor does.
         if not new_places or (resource.is_fencing and not failed_interval):
             continue
-        has_retry |= name in cleaned_up or bool(failures or old[name].fail_counts)
+        has_retry |= name in suspects and bool(failures or old[name].fail_counts)
         is_primary = any(promoted for _, promoted in new_places)
         interval = _monitor_interval(new_view, name, is_primary=is_primary)
         # If there are several monitors, the one that had failed must pass.
         starts.append(NewStart(name, max(interval, failed_interval)))
-    return tuple(starts) if has_retry or cleaned_up else ()
+    return tuple(
+        start
+        for start in starts
+        if start.can_be_watched or (has_retry and start.resource in suspects)
+    )
 
 
 def _down_services(snapshots: Snapshots) -> set[str]:
@@ -109,12 +144,17 @@ def _monitor_interval(view: MemberView, name: str, *, is_primary: bool) -> float
 
 
 def watch_starts(
-    starts: Sequence[NewStart], known: ClusterState, poll: Callable[[], ClusterState | None]
+    starts: Sequence[NewStart],
+    known: ClusterState,
+    poll: Callable[[], ClusterState | None],
+    age: float = 0.0,
 ) -> tuple[NewStart, ...]:
     """Waits for the next monitors of the starts that can be watched, and returns all starts with their
-    results. It returns as soon as a resource has a failure that is not in the `known` status."""
+    results. It returns as soon as a resource has a failure that is not in the `known` status, which
+    is `age` seconds old."""
     watched = {start.resource: start.interval for start in starts if start.can_be_watched}
-    deadline = time.monotonic() + min(max(watched.values()) + _MONITOR_TIME, MAX_WATCH)
+    due_in = {name: interval + _MONITOR_TIME - age for name, interval in watched.items()}
+    deadline = time.monotonic() + min(max(due_in.values()), MAX_WATCH)
     old_failures = set(_failures(known))
     while True:
         is_over = time.monotonic() >= deadline
@@ -127,7 +167,7 @@ def watch_starts(
             resources = by_resource(state) if state else ()
             running = {resource.id for resource in resources if _healthy_places(resource)}
             busy = set(map(without_instance_number, state.pending_resources if state else ()))
-            monitored = {name for name in watched if watched[name] + _MONITOR_TIME <= MAX_WATCH}
+            monitored = {name for name in watched if due_in[name] <= MAX_WATCH}
             waited = _with_result(starts, watched, MonitorResult.NOT_SEEN)
             return _with_result(waited, (monitored & running) - busy, MonitorResult.PASSED)
         time.sleep(_PAUSE)

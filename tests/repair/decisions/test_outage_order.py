@@ -19,6 +19,7 @@ from hadoctor.repair.permit.needs import Need, need_to_look
 from hadoctor.repair.permit.outage_order import OutageOrder
 from hadoctor.repair.verify.retries import Retry, RetryResult
 from hadoctor.repair.verify.verification import why_unresolved
+from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import EDITS_CIB, CuredSymptom, Harm, Repair, Run
@@ -106,6 +107,12 @@ TIMEOUT = edit("timeout", "OPS005", ABOUT_APP)
 CURE = fakes.repair("cure", code="RUN002")
 WARNING = fakes.repair("warning", code="SYS014")
 ERROR = fakes.repair("error", code="SEC003")
+OWN_ERROR = edit("own", "SEC003", ABOUT_APP)
+STARTING_WARNING = WARNING._replace(prediction=TO_N2.prediction)
+ROLLOUT = ERROR._replace(title="rollout", work=Rollout("", (), ()), node="")
+BLOCKED = SOUND._replace(
+    report=SimpleNamespace(findings=[reported("RUN432")], causes=SOUND.report.causes)
+)
 
 
 def offered(jobs, *diagnoses, has_selection=False):
@@ -123,7 +130,14 @@ def offered(jobs, *diagnoses, has_selection=False):
     "so does one of unknown data": ([RETRY_OF_UNKNOWN_REPLICA, STANDBY], [DOWN], ["standby", "retry"]),
     "and the end of a standby": ([RISKY_STANDBY, START], [DOWN], ["start", "standby"]),
     "both are risky": ([RISKY_STANDBY, RETRY_OF_OLD_REPLICA], [DOWN], ["retry", "standby"]),
-    "an unrelated error follows": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby", "error"]),
+    "an unrelated error waits": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby"]),
+    "also while a firewall keeps the clients out": ([ERROR, WARNING], [BLOCKED], []),
+    "a standby is then no obstacle": ([STANDBY], [BLOCKED], []),
+    "unless its end moves the service": ([TO_N2], [BLOCKED], ["standby"]),
+    "an error that names the service is offered": ([OWN_ERROR], [DOWN], ["own"]),
+    "so is any change that starts it": ([STARTING_WARNING], [DOWN], ["warning"]),
+    "a rollout waits": ([ROLLOUT], [DOWN], []),
+    "until the service is back": ([ROLLOUT], [DOWN, BACK], ["rollout"]),
     "an unrelated warning waits": ([WARNING, RETRY], [DOWN], ["retry"]),
     "also once the service is back": ([WARNING, ERROR], [DOWN, BACK], ["error"]),
     "or has only moved": ([WARNING, ERROR], [BACK], ["error"]),

@@ -129,10 +129,9 @@ def test_the_wait_for_a_monitor_does_not_delay_the_retry_of_another_service(monk
     shown = output(monkeypatch, site, SCRIPT)
     before_second, _, rest = shown.partition("change 1:")
     assert "waiting" not in before_second
-    assert "waiting 30 s for the next monitor of nginx and nginx-ip" in rest
-    # The monitor of the address is due in 30 s, which leaves no time for its result.
-    assert "nginx is running again on n1." in rest
-    assert "nginx-ip has started" in rest
+    assert "nginx and nginx-ip are running; waiting up to 30 s for the next monitor" in rest
+    # The 30 s until the monitor of the address count from the status that first showed it running.
+    assert "nginx-ip and nginx are running again on n1." in rest
 
 
 class BootedSite(Site):
@@ -229,6 +228,16 @@ def test_a_clock_may_need_time_after_its_source_is_restored(
     shown = output(monkeypatch, site, PERSON)
     assert f"also wrong: {code} is wrong" in shown
     assert ("After the repair on n1, this can last until the NTP service" in shown) is has_remark
+
+
+@table("node, options, is_said", {
+    "the service is on a node that was not checked": ("n2", "--fix --yes", True),
+    "it is seen to work": ("n1", "--fix --yes", False),
+    "the user has chosen the repair": ("n2", "--fix --yes --select SEC003", False),
+})  # fmt: skip
+def test_a_change_that_would_not_end_an_unseen_outage_says_so(monkeypatch, node, options, is_said):
+    site = Site(Stage(state(on=node), (repair(),)), Stage(state(on=node)))
+    assert ("would not end an outage" in output(monkeypatch, site, (options, None))) is is_said
 
 
 def test_advice_alone_can_wait(monkeypatch):
