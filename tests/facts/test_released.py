@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -36,7 +37,13 @@ def lost(old: Any, new: Any, at: str = "") -> list[str]:
 @pytest.mark.parametrize("path", FILES, ids=lambda p: str(p.relative_to(RELEASED)))
 def test_nothing_is_lost(path: Path) -> None:
     data = path.read_bytes()
-    assert lost(json.loads(data), json.loads(dump_facts(load_facts(data)))) == []
+    old, new = json.loads(data), json.loads(dump_facts(load_facts(data)))
+    # Those versions saved the comments of these files, which are now withheld.
+    for entry in (
+        saved["texts"][name] for saved in (old, new) for name in ("default/corosync", "sbd")
+    ):
+        entry["text"] = re.sub(r"(?m)^#.*", "#", entry["text"])
+    assert lost(old, new) == []
 
 
 @pytest.mark.real

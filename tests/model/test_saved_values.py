@@ -152,3 +152,38 @@ def test_the_predictions_stay_the_same(cli, cib):
             True,
             False,
         )
+
+
+def _demo_node():
+    return json.loads((Path(__file__).parents[2] / "fixtures/demo/before/n1.json").read_text())
+
+
+@pytest.mark.parametrize("name", ["sbd", "hosts", "default/corosync", "corosync.conf"])
+@pytest.mark.parametrize(
+    "line",
+    ["# iSCSI login: sbd / Tf38xMadeUp", "  #OLD=Tf38xMadeUp", "192.0.2.9 bmc # Lp52vMadeUp"],
+)
+def test_saved_facts_have_no_comments(name, line):
+    node = _demo_node()
+    node["texts"][name]["text"] += f"{line}\n"
+    assert "MadeUp" not in dump_facts(load_facts(json.dumps(node).encode()))
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "is_kept"),
+    [
+        ("licence", "Qe83zMadeUp", False),
+        ("gateway-seen", "31337", True),
+        ("pgsql-status", "HS:potential", True),
+        ("last-failure-db#start_0", "1767012345", True),
+    ],
+)
+def test_saved_facts_keep_only_the_node_attributes_that_are_state(name, value, is_kept):
+    node = _demo_node()
+    pair = f'<nvpair id="status-1-a" name="{name}" value="{value}"/>'
+    attributes = f'<transient_attributes id="1"><instance_attributes id="s">{pair}'
+    closed = f"{attributes}</instance_attributes></transient_attributes></node_state>"
+    node["texts"][CIB]["text"] = node["texts"][CIB]["text"].replace("</node_state>", closed, 1)
+    node["facts"]["ClusterState"]["attributes"] = [{"node": "n1", "name": name, "value": value}]
+    saved = dump_facts(load_facts(json.dumps(node).encode()))
+    assert saved.count(value) == (2 if is_kept else 0)

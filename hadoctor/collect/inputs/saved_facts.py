@@ -20,6 +20,7 @@ from hadoctor.facts import node as node_facts
 from hadoctor.facts.serialize import LoadError, UnknownValueError
 from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
 from hadoctor.model.public import parts_of
+from hadoctor.model.public.log_lines import withheld_line
 from hadoctor.model.public.messages import WithheldValues
 from hadoctor.model.public.parts import with_stars
 from hadoctor.source import Source, decode_for_display
@@ -40,6 +41,7 @@ def dump_facts(node: NodeSnapshot) -> str:
         (text.data, (part for part in parts_of(text.data, name) if not part.is_prose))
         for name, text in files.items()
     )
+    node = _without_attribute_values(node, files[CIB].data if CIB in files else b"")
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):
@@ -65,6 +67,24 @@ def dump_facts(node: NodeSnapshot) -> str:
     )
 
 
+def _without_attribute_values(node: NodeSnapshot, cib: bytes) -> NodeSnapshot:
+    """Returns the node with stars for the node attributes of its status that a CIB would withhold."""
+    from hadoctor.facts.node.cluster import ClusterState
+    from hadoctor.model.public.cib_xml import tested_attributes
+    from hadoctor.model.public.parameters import attribute_parts
+
+    if not isinstance(cluster := node.facts.get(ClusterState), ClusterState):
+        return node
+    tested, attributes = tested_attributes(cib), []
+    for attribute in cluster.attributes:
+        value = attribute.value.encode(errors="replace")
+        if attribute.name.encode(errors="replace") not in tested:
+            value = with_stars(value, attribute_parts(value, attribute.name, 0, len(value)))
+        attributes.append(attribute._replace(value=decode_for_display(value)))
+    cluster = cluster._replace(attributes=tuple(attributes))
+    return node._replace(facts={**node.facts, ClusterState: cluster})
+
+
 def _saved_text(name: str, data: bytes, values: WithheldValues) -> bytes:
     """Returns one of a node's texts without the values that reports withhold."""
     if name == CIB:
@@ -87,7 +107,7 @@ def _masked(fact: Any, masks: Masks, values: WithheldValues, field: str = "") ->
         return fact
     data = fact.encode("utf-8", "replace")
     if field in _QUOTING_FIELDS:
-        masked = values.mask_bytes(masks.messages(data))
+        masked = values.mask_bytes(masks.messages(withheld_line(fact).encode("utf-8", "replace")))
     # `Masks.words` also hides simple passwords, so it is not used for names and paths, which could match one
     # by coincidence.
     elif " " in fact or field == "text":

@@ -64,7 +64,7 @@ def _find_parts(source: Source) -> tuple[Part, ...]:
     if embedded.container_kind(source):
         return tuple(_embedded_parts(source))
     if re.search(_FILE_WITH_COMMENTS, source.name) and b"totem" not in source.data:
-        lines = re.finditer(rb"(?m)^[^#\n]*[^#\s][ \t]*#(.*)", source.data)
+        lines = re.finditer(rb"#(.*)", source.data)
         return tuple(part for line in lines for part in comment(source.data, *line.span(1)))
     return parts_of(source.data, source.name)
 

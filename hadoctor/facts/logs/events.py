@@ -17,6 +17,7 @@ from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.service_errors import HARMLESS, SYSTEM_ERROR
 from hadoctor.facts.logs.timestamps import wall_time
 from hadoctor.facts.stored_names import stored_as
+from hadoctor.model.public.log_lines import withheld_line
 from hadoctor.util.secrets import mask_line
 
 LOOKBACK_SECONDS = 72 * 3600
@@ -107,7 +108,7 @@ def masked_matches(line: str, use: Use) -> list[tuple[MessageKind, str, Mapping[
     # The values must come from the masked line. Masking is slow, and most lines do not match, so a line is
     # matched first, and matched again only if masking has changed it.
     matches = list(match_line(line, use))
-    masked_line = mask_line(line) if matches else line
+    masked_line = _masked(line) if matches else line
     if masked_line != line:
         matches = list(match_line(masked_line, use))
     return [(kind, masked_line, values) for kind, values in matches]
@@ -115,7 +116,11 @@ def masked_matches(line: str, use: Use) -> list[tuple[MessageKind, str, Mapping[
 
 def shorten_and_mask(line: str, limit: int = MAX_KEPT_LENGTH) -> str:
     """Returns text from an unknown program, shortened and with passwords masked."""
-    return mask_line(line)[:limit]
+    return _masked(line)[:limit]
+
+
+def _masked(line: str) -> str:
+    return mask_line(withheld_line(line))
 
 
 class CoveredPeriod(NamedTuple):

@@ -8,6 +8,7 @@ No parser is used, because the line that a report shows is often the one that ca
 
 * `parameters` knows the parameters with public values, and `vocabulary` the words that hadoctor itself uses.
 * `corosync_conf`, `cib_xml`, `commands` and `description` each divide one notation into `parts`.
+* `log_lines` withholds the values that a logged command or change sets.
 * `messages` withholds the same values where a message or a log repeats them.
 * `saved_cib` withholds them in saved facts."""
 

@@ -1,16 +1,16 @@
-"""Divides the XML of a CIB into its public and withheld parts. The status has none, because the cluster
-writes it."""
+"""Divides the XML of a CIB into its public and withheld parts. The cluster writes the status, so only
+the node attributes in it can be withheld."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 
-from hadoctor.model.public.parameters import has_public_value, value_parts
+from hadoctor.model.public.parameters import attribute_parts, has_public_value, value_parts
 from hadoctor.model.public.parts import Part, comment, withheld
 
 _MARKUP = re.compile(
-    rb"<!--(?P<comment>.*?)(?:-->|\Z)|<status\b(?:[^<>]*/>|.*?(?:</status>|\Z))"
+    rb"<!--(?P<comment>.*?)(?:-->|\Z)|(?P<status><status\b(?:[^<>]*/>|.*?(?:</status>|\Z)))"
     rb"|<(?P<tag>[\w:-]+)(?P<attributes>(?:=\s*\"[^\"\n]*\"(?=[\s/>])|[^<>])*)"
     rb"(?:>(?P<text>[^<]*))?|</[\w:-]+>(?P<tail>[^<]*)",
     re.S,
@@ -28,18 +28,21 @@ _SCHEMA_ATTRIBUTE = re.compile(
 )
 """Matches the attributes of the schema that are not also the name of an option."""
 _TESTED_ATTRIBUTE = rb"[\s-]attribute=[\"']([^\"']*)"
+_PAIR = rb"<nvpair\b(?=[^<>]*\sname=\"(?P<name>[^\"]*)\")[^<>]*?\svalue=\"(?P<value>[^\"]*)\""
 _NAME = rb"\sname=[\"']([^\"']*)"
 
 
 def xml_parts(data: bytes) -> Iterator[Part]:
     # A node attribute that is set, and that a rule tests, is a choice.
-    choices = set(re.findall(_TESTED_ATTRIBUTE, data))
+    choices = tested_attributes(data)
     settings = set(re.findall(_NAME, data)) if choices else set()
     is_only_xml = data.lstrip().startswith(b"<") and data.rstrip().endswith(b">")
     in_utilization = False
     for markup in _MARKUP.finditer(data):
         if markup["comment"]:
             yield from comment(data, *markup.span("comment"))
+        elif markup["status"]:
+            yield from _transient_parts(data, markup, choices)
         elif tag := markup["tag"]:
             if not tag.startswith(b"nv"):
                 in_utilization = tag == b"utilization"
@@ -49,6 +52,18 @@ def xml_parts(data: bytes) -> Iterator[Part]:
         for group in ("text", "tail"):
             if is_only_xml and (markup[group] or b"").strip():
                 yield from comment(data, *markup.span(group))
+
+
+def _transient_parts(data: bytes, status: re.Match[bytes], choices: set[bytes]) -> Iterator[Part]:
+    for pair in re.compile(_PAIR).finditer(data, *status.span()):
+        if pair["name"] not in choices:
+            parts = attribute_parts(data, pair["name"].decode("latin-1"), *pair.span("value"))
+            yield from (part for part in parts if not part.is_public)
+
+
+def tested_attributes(cib: bytes) -> set[bytes]:
+    """Returns the names of the node attributes that rules test."""
+    return set(re.findall(_TESTED_ATTRIBUTE, cib))
 
 
 def _attribute_parts(

@@ -24,6 +24,15 @@ _PUBLIC_ENDING = re.compile(
 """Matches the end of a name that says what the value is, whatever the agent."""
 _SET_BY_AGENTS = re.compile(r"hana_|lpa_|master_|#|.*_(?:repl_info|data_status|master_baseline)")
 """Matches the start of the attributes in which agents and Pacemaker keep their state."""
+_STATE_OF_NODE = re.compile(
+    r"(?:fail_count|last_failure|ping|ethmonitor|ocf_|runs_ers|rmq_node_attr|db2hadr|lsn_location)"
+    r"|(?:shutdown|terminate|probe_complete|readable|writable)\Z"
+    r"|.*_(?:status|xlog_loc|gtid|last_committed|bootstrap|no_grastate)\Z"
+)
+"""Matches the transient attributes that Pacemaker and common agents set."""
+_FLAG_OR_SCORE = re.compile(
+    rb"(?i)[\"']?(?:[+-]?(?:\d{1,5}|inf|infinity)|true|false|yes|no|on|off|red|yellow|green)[\"']?"
+)
 _PUBLIC_NAMES = """
     id class provider kind symmetrical sequential require_all score_attribute weight influence attribute
     resource_discovery ordering operation rule ref id_ref target target_pattern index devices expires
@@ -143,6 +152,15 @@ def value_parts(data: bytes, name: str, start: int, end: int) -> Iterator[Part]:
     public_end = _end_of_public_text(data, name, start, end)
     yield Part(start, public_end, is_public=True)
     yield from withheld(data, public_end, end)
+
+
+def attribute_parts(data: bytes, name: str, start: int, end: int) -> Iterator[Part]:
+    """Yields the parts of the value of a node attribute in a status or log.
+
+    Agents keep flags and scores under names that the user chooses. A diagnosis needs them, so they are
+    public too, unless the name is that of a secret."""
+    is_state = _STATE_OF_NODE.match(_normalized(name)) or _FLAG_OR_SCORE.fullmatch(data, start, end)
+    return value_parts(data, "name" if is_state and not _is_secret(name) else name, start, end)
 
 
 def is_public_setting(name: str, value: str) -> bool:

@@ -1,0 +1,91 @@
+"""Withholds the values that a line of a log sets: in a command of the cluster's tools, in a change of the
+CIB, or in a change of a node attribute.
+
+Such a line names the parameter, so it gets the same stars as the configuration would."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.model.public.cib_xml import xml_parts
+from hadoctor.model.public.commands import argument_parts
+from hadoctor.model.public.parameters import attribute_parts, has_public_value, value_parts
+from hadoctor.model.public.parts import Part, with_stars, withheld
+
+_SHELL_COMMAND = rb"(?<![\w.-])(?:pcs|crm) (?=[^\n]*=|[^\n]* (?:set|to) )([^\n]*)"
+_COMMAND_START = rb"(?:COMMAND=|CMD ?\(|Running:? |Executing:? |\A)(?:\S*/)?\Z| -c ['\"]?\Z"
+"""Matches what precedes a command. Anywhere else, `pcs` and `crm` are words of a message."""
+_TOOL_COMMAND = rb"(?<![\w.-])(crm_resource|crm_attribute|attrd_updater) +-[^\n]*"
+_NAME_OPTION = rb" (?:-[pn] ?|--(?:set-p|name|attr-n)[a-z-]*[= ])[\"']?([^\s\"']+)"
+_VALUE_OPTION = (
+    rb" (?:-[vUB] ?|--(?:parameter-v|update|attr-v)[a-z-]*[= ])"
+    rb"('[^'\n]*'|\"[^\"\n]*\"|\S+(?: (?!-)\S+)*)"
+)
+_CHANGED_ELEMENT = rb"/(?P<tag>[\w-]+)\[@id='(?P<id>[^'\n]*)'\]: +(?P<changes>@[^\n]*)"
+_CHANGED_ATTRIBUTE = rb"@([\w-]+)=(.*?)(?=, @[\w-]+=|\Z)"
+_NODE_ATTRIBUTE = (
+    rb"Setting ([^\s\[]+)\[[^\]\s]+\](?: in \w+)?: (?:\(unset\)|(.*?)) -> (?:\(unset\)|(.*?))"
+    rb"(?= \| | from \S+|\Z)"
+)
+_ABORTING_CHANGE = (
+    rb"aborted by \S+ doing \w+ ([^\s=]+)=(.*?)(?=: (Transient|Configuration|Non-status) |\Z)"
+)
+
+
+def withheld_line(line: str) -> str:
+    """Returns a log line or a command with stars for the values that are not known to be public."""
+    data = line.encode("utf-8", "replace")
+    parts = [*_command_parts(data), *_cib_change_parts(data), *_attribute_change_parts(data)]
+    shown = with_stars(data, parts)
+    return line if shown == data else shown.decode("utf-8", "replace")
+
+
+def _command_parts(data: bytes) -> Iterator[Part]:
+    for command in re.finditer(_SHELL_COMMAND, data):
+        if re.search(_COMMAND_START, data[: command.start()]):
+            yield from argument_parts(data, [command.span(1)])
+    for command in re.finditer(_TOOL_COMMAND, data):
+        named = re.compile(_NAME_OPTION).search(data, *command.span())
+        name = named[1].decode("latin-1") if named else ""
+        parts = value_parts if command[1] == b"crm_resource" else attribute_parts
+        for value in re.compile(_VALUE_OPTION).finditer(data, *command.span()):
+            if name:
+                yield from parts(data, name, *value.span(1))
+
+
+def _cib_change_parts(data: bytes) -> Iterator[Part]:
+    if re.search(rb"<(?:nvpair|recipient|expression) | description=\"", data):
+        yield from xml_parts(data)
+    for element in re.finditer(_CHANGED_ELEMENT, data):
+        changes = list(re.compile(_CHANGED_ATTRIBUTE).finditer(data, *element.span("changes")))
+        names = [change[2] for change in changes if change[1] == b"name"]
+        name = names[0].decode("latin-1") if names else _name_in_id(element["id"].decode("latin-1"))
+        is_of_node = re.search(rb"/cib/(?:status|configuration/nodes)/", data)
+        for change in changes:
+            if change[1] == b"value" and element["tag"] == b"nvpair":
+                yield from (attribute_parts if is_of_node else value_parts)(
+                    data, name, *change.span(2)
+                )
+            elif change[1] in (b"value", b"description", b"options", b"run-command"):
+                yield from withheld(data, *change.span(2))
+
+
+def _name_in_id(nvpair_id: str) -> str:
+    """Returns the name of a parameter, which tools append to the ID of its set."""
+    name = re.split(r"attributes-(?:\d+-)?|options-|^(?:nodes|status)-[^-]+-", nvpair_id)[-1]
+    if name != nvpair_id:
+        return name
+    # The set has an ID of the user's choice.
+    endings = (nvpair_id[hyphen.end() :] for hyphen in re.finditer("-", nvpair_id[:200]))
+    return next(filter(has_public_value, endings), nvpair_id)
+
+
+def _attribute_change_parts(data: bytes) -> Iterator[Part]:
+    for change in re.finditer(_NODE_ATTRIBUTE, data):
+        for group in (2, 3):
+            if change[group]:
+                yield from attribute_parts(data, change[1].decode("latin-1"), *change.span(group))
+    for change in re.finditer(_ABORTING_CHANGE, data):
+        parts = attribute_parts if change[3] == b"Transient" else value_parts
+        yield from parts(data, change[1].decode("latin-1"), *change.span(2))
