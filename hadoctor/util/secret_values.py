@@ -68,6 +68,8 @@ _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
 _UP_TO_NEXT_PAIR = rb"(?:%s|[^\"'\r\n]){1,200}?(?=\}, ?\{ ?name: )" % QUOTED_STRING
 """Matches a value in a YAML list on one line, if another `{name: ...}` follows."""
+_XPATH_TEST = rb"@(?:name ?(?:!?=|,)|id ?,) ?(?:\\?[\"']|&quot;|&apos;)\Z"
+"""Matches what precedes a name in an XPath, such as `@name='` or the end of `contains(@name, '`."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
 
@@ -179,6 +181,10 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     element = re.compile(_TAGGED_VALUE).match(text, end)
     if element and element[2] == name[0] and is_secret_name(name[0]):
         return [element.span(1)]
+    if re.search(_XPATH_TEST, text[max(0, start - 20) : start]):
+        # An XPath, as in an ACL, only selects the parameter, unless it also tests the value.
+        tested = re.compile(rb"[^\r\n]{0,200}?@value ?!?=([^\r\n]*)").match(text, end)
+        return [tested.span(1) if tested else (end, end)]
     before = text[max(0, start - 12) : start]
     named = re.search(rb"(?:name(?:\W{1,5}|=&quot;)|(?<!id=)[\"'])\Z", before)
     assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)

@@ -12,6 +12,7 @@ from hadoctor.cli import main
 from hadoctor.collect.logs.live import fetch_logs, join_live_logs
 from hadoctor.collect.logs.period import ALL_TIME
 from hadoctor.collect.probe.machine import Machine
+from hadoctor.util.secrets import mask_named_secrets
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/secrets"
 CIB = (FIXTURES / "known-password-in-exit-reason/cib.xml").read_text()
@@ -305,3 +306,23 @@ def test_a_link_in_a_log_stays_text_in_sarif(cli):
     results = json.loads(cli("check --no-config --format sarif a.crm").out)["runs"][0]["results"]
     messages = " ".join(result["message"]["text"] for result in results)
     assert ("\\[a\\](" in messages, "[a](" in messages) == (True, False)
+
+
+@pytest.mark.parametrize("command", ["history", "diagnose"])
+def test_free_text_in_a_logged_change_is_withheld(cli, command):
+    log = FIXTURES / "free-text-in-a-log/n1.log"
+    outputs = [cli(f"{command} {log} --format {name}").out for name in FORMATS[command]]
+    assert not [out for out in outputs if "MadeUp" in out]
+    assert "pcs resource update app licence=***" in outputs[0]
+
+
+@pytest.mark.parametrize(
+    "test", ["@name='password'", "contains(@name,'passwd')", "@name = 'password' and @value='SEK1'"]
+)
+def test_an_acl_that_names_a_password_hides_no_other_line(cli, write, test):
+    text = (FIXTURES / "an-acl-names-a-password/cluster.crm").read_text()
+    write({"cluster.crm": text.replace("@name='password'", test) + "primitive db Dummy fake=a\n"})
+    out = cli("check --full cluster.crm").out
+    assert "primitive web Dummy" in out
+    assert "property stonith-enabled=false" in out
+    assert b"SEK1" not in mask_named_secrets(Path("cluster.crm").read_bytes())
