@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 NOT_UNDERSTOOD = "not understood"
+CUT_OFF_RESOURCE = "the output of pcs seems to be cut off in this resource"
 
 
 class Dropped(NamedTuple):

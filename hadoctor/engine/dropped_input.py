@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.notations import CRM
-from hadoctor.dropped import NOT_UNDERSTOOD, Dropped, merge_dropped
+from hadoctor.collect.inputs.unsupported import NO_STATEMENT
+from hadoctor.dropped import CUT_OFF_RESOURCE, NOT_UNDERSTOOD, Dropped, merge_dropped
 from hadoctor.engine.registry import rule_of
 from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
@@ -28,7 +29,6 @@ if TYPE_CHECKING:
 
 _MAX_UNREAD_COMMANDS = 1000
 HAS_VARIABLE = "the value of a variable is unknown"
-NO_STATEMENT = "the text has no statement"
 NO_RULE_RAN = "the selected rules, as none of them can run on this input"
 RULES_GAVE_UP = "the rules that need the whole configuration, as a part of it cannot be read"
 
@@ -142,7 +142,9 @@ def _undefined_names(report: Report, paths: set[str], subjects: list[Subject]) -
 
 def _not_understood(facts: Facts) -> Iterator[Dropped]:
     if isinstance(file := facts.get(PacemakerFile), PacemakerFile):
-        yield from (_line_of(unchecked.at, NOT_UNDERSTOOD) for unchecked in file.not_understood)
+        for unchecked in file.not_understood:
+            is_cut_off = unchecked.at == file.cut_off_resource
+            yield _line_of(unchecked.at, CUT_OFF_RESOURCE if is_cut_off else NOT_UNDERSTOOD)
 
 
 def _unread_lines(facts: Facts) -> Iterator[Dropped]:

@@ -61,6 +61,8 @@ class PacemakerFile(NamedTuple):
     """Whether the crm shell accepts the text for an empty CIB, or the schema accepts the CIB."""
     pasted_session_at: Span | None = None
     """The first place which shows that crm text is a pasted session rather than a file to load."""
+    cut_off_resource: Span | None = None
+    """In the output of pcs: the line in `not_understood` that begins a resource whose end is missing."""
     is_commented_out: bool = False
     """Whether the crm shell would treat every line of the pasted session as a comment."""
     statements_with_variables: tuple[Span, ...] = ()

@@ -313,6 +313,7 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
         accepted=True,
         undefined_names=elsewhere,
         unread_statements=loaded.unread_entries,
+        cut_off_resource=loaded.cut_off_resource,
         not_understood=loaded.not_understood,
     )
     pacemaker = Pacemaker(

@@ -18,6 +18,7 @@ YAML_TEMPLATE = (
     "a template that is only YAML after Jinja has filled it in; check the file that results"
 )
 EMPTY = "the file is empty"
+NO_STATEMENT = "the text has no statement"
 
 _HEAD_SIZE = 65536
 COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from hadoctor.dropped import CUT_OFF_RESOURCE
 from hadoctor.finding import Unchecked
 from hadoctor.model.pacemaker.pacemaker import HiddenParts
 from hadoctor.model.pcs.output import cluster
@@ -75,6 +76,8 @@ class LoadedOutput(NamedTuple):
     """The lines that were not understood, and the constraints that pcs prints only in part."""
     remarks: tuple[SuppressionComment, ...]
     """The comments that the user added to the paste, each with the lines that it applies to."""
+    cut_off_resource: Span | None = None
+    """The first line of the resource in which the text seems to end."""
 
     @property
     def is_fully_parsed(self) -> bool:
@@ -97,9 +100,10 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
     # latest output.
     outputs.sort(key=_is_complete)
     is_complete = bool(outputs) and _is_complete(outputs[-1])
+    cut_off = None
     for entries in outputs:
         if entries[-1].end == all_lines[-1].at.end:
-            _drop_truncated_resource(cib, entries)
+            cut_off = _drop_truncated_resource(cib, entries)
     seen: set[tuple[str, str]] = set()
     for entries in reversed(outputs):
         for entry in entries:
@@ -121,6 +125,7 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
         tuple(_locate_comments(all_lines, all_entries))
         if SUPPRESSION_PREFIX in source.data
         else (),
+        cut_off,
     )
 
 
@@ -140,7 +145,7 @@ def _unread_entries(
         key=lambda at: at.start,
     )
     starts = [at.start for at in known]
-    is_whole_output = any(entries[0].kind == "Cluster Name" for entries in outputs)
+    is_whole_output = any(entries[0].kind == "Cluster Name" for entries in outputs if entries)
     owners = {}
     for line in lines:
         if count := bisect_right(starts, line.at.start):
@@ -283,8 +288,8 @@ def _add_cluster_name(cib: CibBuilder, entries: Sequence[OutlineEntry]) -> None:
                 cib.add(nvset, "nvpair", entry.at, {"name": "cluster-name", "value": names[0]})
 
 
-def _drop_truncated_resource(cib: CibBuilder, entries: list[OutlineEntry]) -> None:
-    """Drops the last resource if the text seems to end in the middle of it.
+def _drop_truncated_resource(cib: CibBuilder, entries: list[OutlineEntry]) -> Span | None:
+    """Drops the last resource if the text seems to end in the middle of it, and returns its first line.
 
     pcs prints the operations of a resource last, so a resource without them is cut off. It also prints
     further sections after `Resources:`, so a text that ends in that section is cut off too."""
@@ -296,9 +301,9 @@ def _drop_truncated_resource(cib: CibBuilder, entries: list[OutlineEntry]) -> No
         if entries[-1].kind == "Resources" or "Operations" not in {
             child.kind for child in last.children
         }:
-            cib.skip(
-                "the output seems to end in the middle of this resource", siblings.pop().line.at
-            )
+            cib.skip(CUT_OFF_RESOURCE, siblings.pop().line.at)
+            return last.line.at
+    return None
 
 
 def _hidden_parts(is_complete: bool, entries: Sequence[OutlineEntry]) -> HiddenParts:
