@@ -231,6 +231,8 @@ class Unchecked(NamedTuple):
     why: str
     """Why the check could not be performed."""
     at: Span
+    fails_run: bool = False
+    """Whether the file must not pass without this check. It is then reported like one that cannot be read."""
 
 
 class Reported(NamedTuple):

@@ -49,7 +49,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
 from hadoctor.engine.settings import BaselineError
-from hadoctor.facts.subject import SYNTAX, Input, Subject
+from hadoctor.facts.subject import SYNTAX, UNJUDGED, Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 
@@ -367,7 +367,9 @@ def _say_how_to_exclude(report: Report, options: Options, config: Config) -> Non
     paths = [
         config.relative(item.path)
         for item in report.unreadable
-        if item.kind != "rule" and item.path not in named and os.path.lexists(item.path)
+        if item.kind not in ("rule", UNJUDGED)
+        and item.path not in named
+        and os.path.lexists(item.path)
     ]
     if paths:
         from glob import escape

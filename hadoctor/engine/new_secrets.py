@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from functools import cache
 
 from hadoctor.collect.inputs.file_content import read_bytes
-from hadoctor.collect.inputs.git_index import committed_content, is_in_git
+from hadoctor.collect.inputs.git_index import committed_content, git_answer
 from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Reported
 from hadoctor.rule import Trait
@@ -28,7 +28,7 @@ def about_new_secrets(findings: Sequence[Reported]) -> frozenset[int]:
 def _has_new_secret(path: str) -> bool:
     """If Git cannot be asked, any secret may be new."""
     current = read_bytes(path)
-    if not isinstance(current, bytes) or is_in_git(path) is False:
+    if not isinstance(current, bytes) or git_answer(path)[0] is False:
         return False
     try:
         committed = committed_content(path)

@@ -22,10 +22,10 @@ from hadoctor.engine.uncertain_inputs import Weigher, release_notices
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.node.gaps import Unseen
-from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
+from hadoctor.facts.subject import FLEET, NODE, PEERS, UNJUDGED, VERDICT, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
-from hadoctor.finding import Reported
+from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS, Targets
 
@@ -110,6 +110,7 @@ def run(
             *checked.duplicate_inputs,
             *rules.unloadable_site_rules,
             *results.first_error_by_site_rule.values(),
+            *dict.fromkeys(_unjudged_files(results, settings, suppressions)),
         ),
         findings=tuple(filtered.remaining),
         skipped=(*results.skipped, *_as_harmless_gaps(further.results)),
@@ -154,6 +155,19 @@ def _report_on(
         input_releases=input_releases,
         dropped=dropped_from(subjects, findings),
     )
+
+
+def _unjudged_files(
+    results: Results, settings: Settings, suppressions: Suppressions
+) -> Iterator[Input]:
+    """Yields the files that must not pass because a check was skipped, unless the user has chosen to ignore
+    what that check could find."""
+    for skipped in results.skipped:
+        if skipped.fails_run and skipped.at:
+            finding = Finding(skipped.why, skipped.at)
+            possible = Reported(skipped.code, skipped.name, Severity.ERROR, finding)
+            if not settings.ignores(possible) and suppressions.remaining([possible]):
+                yield Input(skipped.at.source.name, UNJUDGED, f"{skipped.code} {skipped.why}")
 
 
 def _as_harmless_gaps(results: Results) -> Iterator[Skipped]:

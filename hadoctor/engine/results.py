@@ -37,6 +37,8 @@ class Skipped(NamedTuple):
     """Why a fact that the rule reads is incomplete, if that is the reason."""
     is_inapplicable: bool = False
     """Whether the input has nothing that the rule could check."""
+    fails_run: bool = False
+    """See `Unchecked.fails_run`."""
 
 
 class Broken(NamedTuple):

@@ -111,7 +111,8 @@ class RuleRunner:
             elif isinstance(answer, Unchecked):
                 # Masks the secrets from the text around that place, in case the reason quotes one.
                 why = NearbySecrets((answer.at,)).sentence(answer.why)
-                into.skipped.append(Skipped(rule.code, rule.name, why, name, _span_in_file(answer)))
+                skipped = Skipped(rule.code, rule.name, why, name, _span_in_file(answer))
+                into.skipped.append(skipped._replace(fails_run=answer.fails_run))
             elif isinstance(answer, Unknown):
                 cut_off = (
                     _highest_severity(into.findings[old_count:], rule)

@@ -58,6 +58,8 @@ class AuthkeyFile(NamedTuple):
     in_git: bool | None = False
     """Whether Git has it or would add it; None if uncertain."""
     mode: int = 0
+    query_error: str = ""
+    """If it is in a repository: why Git could not be asked about it, or why it could not be read."""
 
     @property
     def is_exposed(self) -> bool:
@@ -71,6 +73,8 @@ class SecretsFile(NamedTuple):
 
     in_git: bool | None
     """Whether Git has it or would add it; None if uncertain."""
+    query_error: str = ""
+    """If it is in a repository: why Git could not be asked about it."""
 
 
 class DefaultsFile(NamedTuple):

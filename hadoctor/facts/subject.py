@@ -46,6 +46,10 @@ KEY = "key"
 """A file that only sets the mode of the key, or a copy of the key."""
 
 
+UNJUDGED = "unjudged"
+"""The `Input.kind` of a file that was found, but on which an essential check could not run."""
+
+
 class Input(NamedTuple):
     """An input as it was given. `error` says why it could not be read."""
 

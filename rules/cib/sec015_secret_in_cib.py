@@ -13,6 +13,8 @@ If all passwords are obviously for a demonstration, such as `secret` or `changem
 informational. A row of asterisks is not reported. `hadoctor show files` writes `******` for each password, and
 `hadoctor apply` then keeps the cluster's value.
 
+If the file is in a repository about which Git cannot be asked, `check` exits with 3 and gives the reason.
+
 ## When to ignore it
 
 In a repository that never leaves the host and that only root can read, such as etckeeper's.
@@ -77,10 +79,11 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
     if not passwords:
         return
     resource, first = secrets[0]
+    is_demo = all(re.fullmatch(DEMO_PASSWORD, value) for value in passwords)
     if file.in_git is None:
-        yield Unchecked(
-            "cannot tell whether Git ignores this file, which contains a password", first.name_at
-        )
+        why = "cannot tell whether Git ignores this file, which contains a password"
+        why += f" ({file.query_error})" if file.query_error else ""
+        yield Unchecked(why, first.name_at, fails_run=bool(file.query_error) and not is_demo)
         return
     more = f" and {len(secrets) - 1} more" if len(secrets) > 1 else ""
     yield Finding(
@@ -91,5 +94,5 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
         fix=guided(
             "change the password, remove it from the Git history, and add the file to .gitignore"
         ),
-        data=Minor() if all(re.fullmatch(DEMO_PASSWORD, value) for value in passwords) else None,
+        data=Minor() if is_demo else None,
     )

@@ -7,7 +7,10 @@ Git tracks the cluster's key, or would add it.
 Anyone with a copy of the repository can read the traffic of the cluster and join it. A commit that removes
 the file leaves it in the history: replace a published key on all nodes. Encrypted files (age, sops,
 ansible-vault, git-crypt, PGP) are not reported. A key that is committed is reported even if it is
-in .gitignore. If hadoctor cannot query Git, or Git has a filter for the file, the key is listed as not checked.
+in .gitignore. If Git has a filter for the file, the key is listed as not checked.
+
+If the key is in a repository about which Git cannot be asked, `check` exits with 3 and gives the reason. Git may
+be missing, or may distrust the repository's owner (see `safe.directory` in git-config(1)).
 
 ## When to ignore it
 
@@ -60,9 +63,14 @@ from hadoctor.rule import Findings, Trait, rule
 def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) -> Findings:
     # `file` is unused. As a parameter it makes the rule run for every corosync.conf, so that one without a
     # key next to it is not listed as unchecked.
-    if isinstance(authkey, Unknown) or authkey.is_encrypted or not authkey.size:
+    if isinstance(authkey, Unknown) or authkey.is_encrypted:
         return
-    if authkey.in_git is None:
+    if authkey.query_error:
+        why = f"cannot tell whether Git has this key in plain text ({authkey.query_error})"
+        yield Unchecked(why, authkey.source.whole, fails_run=True)
+    elif not authkey.size:
+        return
+    elif authkey.in_git is None:
         yield Unchecked("whether Git tracks the key file or would add it", authkey.source.whole)
     elif authkey.in_git:
         yield Finding(

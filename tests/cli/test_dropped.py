@@ -8,6 +8,7 @@ import pytest
 
 from hadoctor.collect.pasted.lines import plain_lines
 from hadoctor.diagnosis.input_files import read_inputs
+from hadoctor.dropped import CUT_OFF_RESOURCE
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 HEALTHY = (FIXTURES / "pasted/status-healthy/status.txt").read_text()
@@ -115,7 +116,8 @@ def test_a_stray_word_hides_only_its_own_command(run):
 
 
 PCS = (
-    "pcs resource create a Dummy op monitor interval=10s timeout=1s\npcs resource create b Dummy\n"
+    "pcs resource create a ocf:heartbeat:Dummy op monitor interval=10s timeout=1s\n"
+    "pcs resource create b ocf:heartbeat:Dummy\n"
 )
 CRM = "primitive a Dummy op monitor interval=10s timeout=1s\n"
 
@@ -154,13 +156,14 @@ def test_an_empty_file_is_refused(run, command, name, content):
 @pytest.mark.parametrize("argument", ["cluster.crm", "."])
 def test_crm_text_without_a_statement_does_not_pass_unnoticed(cli, write, argument):
     write({"cluster.crm": "# nothing yet\n"})
-    _, out, _ = cli(f"check --no-config {argument}")
+    code, out, _ = cli(f"check --no-config {argument}")
+    assert code == 3
     assert "has no statement" in out
     assert "no problems found" not in out
 
 
 def test_a_configuration_alone_is_not_called_normal(run):
-    line = "pcs resource create a Dummy op monitor interval=10s timeout=20s\n"
+    line = "pcs resource create a ocf:heartbeat:Dummy op monitor interval=10s timeout=20s\n"
     code, text, _ = run("diagnose --no-config p.txt", p_txt=line)
     assert code == 0
     assert "only the configuration was checked" in text
@@ -185,3 +188,12 @@ def test_history_names_the_hosts_that_it_leaves_out(run):
     other = "Mar 10 03:25:13 mail kernel: watchdog: watchdog0: watchdog did not stop!\n"
     _, _, report = run("history p.txt", p_txt=Path("three-journals.txt").read_text() + other)
     assert report["not_read"] == ["not read: mail, where no program of a cluster has logged"]
+
+
+@pytest.mark.parametrize("command", ["check", "diagnose"])
+@pytest.mark.parametrize("before", ["", "# pcs resource config vip\n", "Resources:\n"])
+def test_output_of_pcs_that_ends_in_its_only_resource_is_cut_off(run, command, before):
+    text = (FIXTURES / "dropped/resource-without-operations.txt").read_text()
+    code, out, _ = run(f"{command} --no-config p.txt", p_txt=before + text)
+    assert code == 0
+    assert CUT_OFF_RESOURCE in " ".join(out.split())

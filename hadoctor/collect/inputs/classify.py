@@ -28,6 +28,7 @@ from hadoctor.util.encoding import as_utf8
 
 _HEAD_SIZE = 65536
 _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_EXPORT_SUFFIXES = (".conf", ".xml", ".cib", ".pcs")
 _JSON_HEAD_SIZE = 1024
 _SEARCHED_TO_THE_END = (*embedded.DOCUMENTS, *embedded.YAML, ".sh", ".bash", ".j2")
 """A long guide, playbook or script may end with the cluster."""
@@ -137,6 +138,8 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
                 name, head_of(file, _HEAD_SIZE).decode("latin-1")
             ):
                 return Unread(file, why)
+    if name.endswith(_EXPORT_SUFFIXES) and _is_empty_export(file, name):
+        return ChosenFile(file)  # The run fails with the reason.
     if _CLUSTER_FILE_NAME.search(name) or "uidgid.d" in file:
         return _classify_by_name(file, name)
     ending = name[name.rfind(".") :].lower()
@@ -162,6 +165,18 @@ def classify_file(file: str, content: bytes | None = None) -> ChosenFile | Unrea
             choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
             return choice or _unread_corosync_steps(file, head)
     return _unread_corosync_steps(file, head)
+
+
+def _is_empty_export(file: str, name: str) -> bool:
+    """Returns whether a file is named like a configuration but has none, as after a failed export."""
+    if name == CONF or not (name.endswith((".cib", ".pcs")) or re.search(_LIKELY_NAME, name)):
+        return False
+    try:
+        head = head_of(file, _HEAD_SIZE)
+    except OSError:
+        return False
+    is_blank = not re.sub(rb"(?s)<\?xml[^<>]*>|<!--[^<>]*>", b"", head).strip()
+    return is_blank and len(head) < _HEAD_SIZE and not re.search(COPY_NAME, name)
 
 
 def searched_part(file: str, size: int = _HEAD_SIZE) -> bytes:

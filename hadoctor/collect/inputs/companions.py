@@ -6,7 +6,8 @@ from __future__ import annotations
 import os
 
 from hadoctor.collect.inputs.file_content import os_error_text, read_bytes
-from hadoctor.collect.inputs.git_index import is_in_git
+from hadoctor.collect.inputs.git_index import git_answer
+from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.facts import Unknown, interfaces
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.input_facts import AuthkeyFile, DefaultsFile, ServiceFiles
@@ -69,16 +70,21 @@ ENCRYPTED_PREFIXES = (
 
 def _read_authkey(path: str) -> AuthkeyFile:
     """Returns the facts of a key file. Its first bytes show whether it is encrypted; they are not kept."""
+    source = Source(path, b"")
     try:
         stat = os.stat(path)
         with open(path, "rb") as stream:
             head = stream.read(4096)
-    except OSError:
-        return AuthkeyFile(Source(path, b""), 0, in_git=None)
+    except OSError as error:
+        # Only root should be able to read this node's own key, and `check` needs no root.
+        is_own = is_local_conf(os.path.join(os.path.dirname(path), "corosync.conf"))
+        is_harmless = is_own or git_answer(path)[0] is False
+        why = "" if is_harmless else os_error_text(error)
+        return AuthkeyFile(source, 0, in_git=None, query_error=why)
     # sops marks each encrypted value, rather than the beginning of the file.
     is_encrypted = head.startswith(ENCRYPTED_PREFIXES) or b"ENC[AES256_GCM," in head
-    in_git = is_in_git(path)
-    return AuthkeyFile(Source(path, b""), stat.st_size, is_encrypted, in_git, stat.st_mode & 0o777)
+    in_git, why = git_answer(path) if stat.st_size else (False, "")
+    return AuthkeyFile(source, stat.st_size, is_encrypted, in_git, stat.st_mode & 0o777, why)
 
 
 def _read_interfaces(path: str) -> Interfaces | Unknown:

@@ -24,7 +24,7 @@ from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import too_large
 from hadoctor.collect.inputs.unknown_text import unknown_text
-from hadoctor.collect.inputs.unsupported import EMPTY
+from hadoctor.collect.inputs.unsupported import EMPTY, NO_STATEMENT
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Certainty, Input, Subject, allow_no_edit
@@ -56,9 +56,9 @@ def read_configuration(
     if recognised.kind not in NOTATIONS:
         why = recognised.why or "not a single configuration"
         return Input(name, recognised.kind or "unknown", why, recognised.exceeds_limit)
-    if recognised.kind == CRM and not recognised.restored.strip() and search_root is None:
+    if recognised.kind in (CRM, PCS) and not recognised.restored.strip():
         # A failed `crm configure show > FILE` leaves such a file.
-        return Input(name, CRM, EMPTY)
+        return Input(name, recognised.kind, EMPTY)
     has_look_alikes = may_be_typeset(recognised) and not embedded.has_markup(
         Source(name, recognised.data)
     )
@@ -74,11 +74,20 @@ def read_configuration(
         )
     if isinstance(subject, Input) or subject.source is None:
         return subject
+    if subject.input.kind == CRM and _has_only_comments(subject.source):
+        return Input(name, CRM, NO_STATEMENT)
     # `model/crm/session.py` drops colour codes wherever they are. The offsets in its text then differ from
     # those in the file, as they do for a compressed file, so no edit can be applied.
     shifted = subject.original_bytes is None and subject.source.file.data != recognised.data
     return (
         subject._replace(allows_edit=allow_no_edit) if shifted or recognised.compressed else subject
+    )
+
+
+def _has_only_comments(source: Source) -> bool:
+    """Returns whether a file of crm text has no statement. In `# crm configure …`, the `#` is a prompt."""
+    return source.file is source and not re.search(
+        rb"(?m)^[ \t]*(?:[^#\s]|#[ \t]*crm\b)", source.data
     )
 
 
@@ -381,11 +390,11 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
         subject = partial_if_continued(subject, folder)
     known = sbd_beside(folder)
     if subject.source is not None and mentions_secret(subject.source.data):
-        from hadoctor.collect.inputs.git_index import is_in_git
+        from hadoctor.collect.inputs.git_index import git_answer
         from hadoctor.facts.input_facts import SecretsFile
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
-        known[SecretsFile] = SecretsFile(read_once(is_in_git, path))
+        known[SecretsFile] = SecretsFile(*read_once(git_answer, path))
     # If the folder has a corosync.conf or a template for one, that file may be missing from the run.
     # `facts/pairing.py` then pairs this configuration with the corosync.conf of another folder only if their
     # cluster names agree.

@@ -63,7 +63,8 @@ def repository_root(directory: str = ".") -> str | None:
 def is_in_git(path: str) -> bool | None:
     """Returns whether Git has a file or would add it.
 
-    The result is None if Git cannot be asked, or if a filter such as git-crypt may encrypt the file."""
+    The result is None if a filter such as git-crypt may encrypt the file. Raises OSError if the file is in a
+    repository about which Git cannot be asked."""
     directory, name = os.path.split(path)
     # Of a symbolic link, Git stores only the name of the target.
     if os.path.islink(path) or (root := repository_root(directory)) is None:
@@ -71,15 +72,29 @@ def is_in_git(path: str) -> bool | None:
     relative = os.path.relpath(os.path.join(os.path.realpath(directory), name), root)
     # Without the dot, Git would give a leading colon a special meaning.
     relative = os.path.join(".", relative)
-    with suppress(OSError):
-        # A file that Git already tracks does not count as ignored.
-        status = run_git("check-ignore", "--quiet", "--", relative, root=root).returncode
-        if status == 0:
-            return False
-        if status == 1:
-            attribute = run_git("check-attr", "filter", "--", relative, root=root).stdout
-            return attribute.endswith((b": unspecified\n", b": unset\n")) or None
-    return None
+    # A file that Git already tracks does not count as ignored.
+    ignored = run_git("check-ignore", "--quiet", "--", relative, root=root)
+    if ignored.returncode == 0:
+        return False
+    if ignored.returncode != 1:
+        raise _error_of(ignored)
+    attribute = run_git("check-attr", "filter", "--", relative, root=root)
+    if attribute.returncode:
+        raise _error_of(attribute)
+    return attribute.stdout.endswith((b": unspecified\n", b": unset\n")) or None
+
+
+def git_answer(path: str) -> tuple[bool | None, str]:
+    """Returns the result of `is_in_git`, and the reason if Git cannot be asked."""
+    try:
+        return is_in_git(path), ""
+    except OSError as error:
+        return None, f"git: {error.strerror or error}"
+
+
+def _error_of(process: CompletedProcess[bytes]) -> OSError:
+    reason = os.fsdecode(process.stderr).partition("\n")[0].removeprefix("fatal: ")
+    return OSError(reason or f"exit code {process.returncode}")
 
 
 def untouched_by_commit(paths: Iterable[str]) -> frozenset[str] | None:
@@ -131,5 +146,5 @@ def committed_content(path: str) -> bytes | None:
     if not found.returncode:
         found = run_git("cat-file", "blob", found.stdout.decode().strip(), root=root)
     if found.returncode:
-        raise OSError(os.fsdecode(found.stderr).partition("\n")[0].removeprefix("fatal: "))
+        raise _error_of(found)
     return found.stdout

@@ -7,7 +7,7 @@ import pytest
 
 from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.collect.inputs.folder_search import tracked_files
-from hadoctor.collect.inputs.git_index import is_in_git, untouched_by_commit
+from hadoctor.collect.inputs.git_index import git_answer, is_in_git, untouched_by_commit
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.facts.subject import Subject
@@ -67,7 +67,7 @@ def test_a_link_to_a_key():
 
 def test_without_git_the_answer_is_unknown(monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
-    assert is_in_git(KEY) is None
+    assert git_answer(KEY) == (None, "git: No such file or directory")
 
 
 def test_a_hook_asks_the_repository_that_has_the_file(monkeypatch, tmp_path):
