@@ -144,6 +144,12 @@ def _report_lines(
         "advice that blocks the commit:": advice,
         "other findings:" if mistakes or advice else "": others,
     }
+    # A hook prints its advice at every commit, so the procedures would bury everything else.
+    is_passing_commit = options.stops_commit and not (
+        mistakes or advice or options.full or options.verbose
+    )
+    if is_passing_commit:
+        counted_in_full = 0
     yield from _section_lines(sections, counted_in_full, options.columns, fixable)
     if not infos:
         ignored = list(ignored_value_lines((*findings, *report.uncounted_findings)))
@@ -153,7 +159,7 @@ def _report_lines(
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     if options.full:
         uncounted_in_full = len(visible_uncounted)
-    elif shown:
+    elif shown or is_passing_commit:
         uncounted_in_full = 0
     else:
         uncounted_in_full = _count_full_entries(visible_uncounted, options.columns, ())
