@@ -45,6 +45,9 @@ class Target(NamedTuple):
     """The release that was asked for or found; empty if the target is a whole series."""
     distribution: str = ""
     """The key in DISTRIBUTIONS, if the user chose a distribution instead of a release."""
+    features: tuple[str, ...] = ()
+    """What the installed program has beyond its release; empty if it was not asked. For pcs, these are the
+    `TWIN_AGENTS` that it finds twice."""
 
     def since(self, text: str) -> bool:
         """Returns whether the target is the release `text` or a later one."""
@@ -123,6 +126,8 @@ PCS_TARGETS = {
     "0.11": Target("0.11", (0, 11, 5)),
     "0.12": Target("0.12", (0, 12, 0)),
 }
+TWIN_AGENTS = ("ClusterMon", "Dummy", "Stateful", "SysInfo")
+"""The OCF agents that both resource-agents and Pacemaker provide."""
 
 
 PROGRAMS = {

@@ -7,6 +7,9 @@ pcs rejects the words or options of this command, or the shell cuts it off.
 pcs prints its usage and changes nothing. A script without `set -e` continues, so the cluster is left without
 the resource or constraint.
 
+pcs needs the provider of an agent that two providers have, such as `Dummy`. RHEL has only one `ClusterMon`,
+`Stateful` and `SysInfo`, so these are reported only for Debian and Ubuntu, or if both agents are installed.
+
 In a rule, `#uname` needs a backslash or quotes. Otherwise the shell treats it and the rest of the line as a
 comment.
 

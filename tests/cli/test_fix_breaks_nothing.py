@@ -59,7 +59,7 @@ def test_with_a_target_the_whole_script_is_converted(cli, write):
     ],
 )
 def test_cluster_auth_is_old_only_with_nodes(cli, write, line, is_old):
-    write({"setup.sh": f"#!/bin/sh\n{line}\npcs resource create a Dummy\n"})
+    write({"setup.sh": f"#!/bin/sh\n{line}\npcs resource create a ocf:heartbeat:Dummy\n"})
     assert (
         "error PCM271" in cli("check --fix --target pcs=0.11 --format brief setup.sh").out
     ) == is_old

@@ -59,7 +59,7 @@ def test_a_fix_that_is_held_back_is_named_once(cli, write):
 
 
 def test_a_refused_fix_is_not_offered_again(cli, write):
-    setup = "pcs cluster setup web n1 n2 n3\npcs resource create a Dummy\n"
+    setup = "pcs cluster setup web n1 n2 n3\npcs resource create a ocf:heartbeat:Dummy\n"
     fencing = "pcs stonith create f fence_xvm\n"
     write({"a.sh": f"{setup}{fencing}pcs property set no-quorum-policy=ingore\n"})
     assert "--unsafe-fixes" in cli("check a.sh").out

@@ -13,7 +13,7 @@ CONF = (FOUND / "ignored-values.txt").read_text()
 MODERN = (FOUND / "mixed-releases.txt").read_text().replace("web vip INF", "web with vip INF")
 OLD_LINES = (
     "pcs constraint colocation add web vip INFINITY",
-    "pcs resource create a Dummy fake=$VALUE --clone",
+    "pcs resource create a ocf:heartbeat:Dummy fake=$VALUE --clone",
     "pcs resource create a ocf:pacemaker:Stateful --master",
     "pcs resource master web-master web",
     "pcs cluster setup --name shop elm1 elm2",

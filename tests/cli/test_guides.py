@@ -57,7 +57,7 @@ def test_a_hook_does_not_repeat_a_part_of_an_error(cli):
     properties = "property stonith-enabled=false no-quorum-policy=ignore"
     Path("crm.config").write_text(f"{properties}\nprimitive web ocf:heartbeat:Dummy\n")
     subprocess.run("git init --quiet && git add .", shell=True, check=True)
-    _, out, _ = cli("check --pre-commit")
+    _, out, _ = cli("check --pre-commit -v")
     assert ("error FEN027" in out, "warning PCM010" in out) == (True, False), out
     assert "PCM010" in out.partition("also: ")[2]
 
@@ -94,3 +94,40 @@ def test_a_hook_shows_advice_only_for_the_files_of_the_commit(cli, monkeypatch):
     assert (code, "PCM002" in out, "FEN001" in out, line in out) == (1, True, False, True), out
     git("add .")
     assert hook() == (1, True)
+
+
+def _hook_on(cli, folder, options=""):
+    shutil.copy(FOLDERS[0].parent / folder / "setup.sh", ".")
+    for command in ("init", "add ."):
+        subprocess.run(["git", *command.split()], check=True, capture_output=True)
+    return cli(f"check --pre-commit {options}")
+
+
+def test_a_passing_commit_prints_no_procedure(cli):
+    done = _hook_on(cli, "advice-with-a-long-fix")
+    assert (done.code, "FEN001" in done.out, "pcs stonith" in done.out) == (0, True, False)
+    assert len(done.out.splitlines()) <= 12
+    for options in ("--full", "-v", "--count all"):
+        assert "pcs stonith" in _hook_on(cli, "advice-with-a-long-fix", options).out
+
+
+def test_an_agent_of_two_providers_blocks_the_commit(cli):
+    done = _hook_on(cli, "an-agent-of-two-providers")
+    assert (done.code, "ocf:heartbeat:Dummy or ocf:pacemaker:Dummy" in done.out) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("command", "target", "is_refused"),
+    [
+        ("pcs resource create a dummy $OPTIONS", "rhel9", True),
+        ("pcs resource create a Stateful promotable", "debian12", True),
+        ("pcs resource create a ClusterMon", "rhel9", False),
+        ("pcs resource create a ClusterMon", "pcs=0.11", False),
+        ("pcs resource create a ocf:pacemaker:Dummy", "debian12", False),
+        ("crm configure primitive a Dummy", "debian12", False),
+    ],
+)
+def test_an_agent_is_ambiguous_only_where_pcs_finds_two(cli, command, target, is_refused):
+    Path("setup.sh").write_text(f"#!/bin/sh\n{command}\n")
+    report = json.loads(cli(f"check --format json --target {target} setup.sh").out)
+    assert ("PCM270" in {finding["code"] for finding in report["findings"]}) is is_refused

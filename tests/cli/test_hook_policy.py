@@ -309,9 +309,9 @@ def test_a_deletion_has_the_same_effect_in_a_script_and_a_playbook(deleted, writ
 @pytest.mark.parametrize(
     ("text", "may_define"),
     [
-        ("NEW=mial-ip1\npcs resource create $NEW Dummy", True),
-        ("pcs resource create \\\n  mial-ip1 Dummy", True),
-        ("pcs resource create app Dummy --group mial-ip1", True),
+        ("NEW=mial-ip1\npcs resource create $NEW ocf:heartbeat:Dummy", True),
+        ("pcs resource create \\\n  mial-ip1 ocf:heartbeat:Dummy", True),
+        ("pcs resource create app ocf:heartbeat:Dummy --group mial-ip1", True),
         ("cibadmin -C -o resources -X '<group id=\"mial-ip1\"/>'", True),
         ("# never create mial-ip1", False),
     ],
@@ -402,7 +402,7 @@ def test_advice_that_stops_the_commit_is_counted_as_a_finding(write):
 def test_advice_with_one_reason_is_one_entry(write):
     command = "pcs resource create {} ocf:heartbeat:Dummy op stop interval=0 on-fail=ignore\n"
     folder = write({"a.sh": command.format("a") + command.format("b"), "c.sh": command.format("c")})
-    out = check(folder, "--pre-commit").stdout
+    out = check(folder, "--pre-commit", "-v").stdout
     assert (out.count("warning OPS013"), "also in: ./c.sh:1" in out) == (1, True), out
     assert check(folder, "--pre-commit", "--full").stdout.count("warning OPS013") == 2
 

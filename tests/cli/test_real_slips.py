@@ -100,7 +100,11 @@ def test_also_does_not_repeat_its_finding(cli, write):
 
 
 def test_an_unknown_command_gets_no_long_list(cli, write):
-    write({"a.sh": "#!/bin/sh\npcs resource create a Dummy\npcs resource frobnicate a b=c\n"})
+    write(
+        {
+            "a.sh": "#!/bin/sh\npcs resource create a ocf:heartbeat:Dummy\npcs resource frobnicate a b=c\n"
+        }
+    )
     assert "'pcs resource --help'" in cli("check a.sh").out
 
 

@@ -8,6 +8,7 @@ from hadoctor.model.pcs.commands import HANDLERS
 
 RESOURCES = [f"resource create {name} ocf:pacemaker:Dummy --no-default-ops" for name in "ab"]
 REJECTED = [
+    "resource create c Dummy",
     "resource create c ocf:pacemaker:Dummy fake 1",
     "resource create c ocf:pacemaker:Dummy op meta is-managed=false",
     "resource create c ocf:pacemaker:Dummy op monitor timeout=10 timeout=20",
@@ -67,7 +68,9 @@ def test_a_missing_word_of_the_name_is_named_but_prose_is_left_alone():
 
 @pytest.mark.parametrize(("setup", "may_be_early"), [("--name web", True), ("web", False)])
 def test_the_setup_can_rule_out_early_pcs(setup, may_be_early):
-    (message,) = errors(f"cluster setup {setup} n1 n2", "resource create c Dummy fake=1 stray")
+    (message,) = errors(
+        f"cluster setup {setup} n1 n2", "resource create c ocf:heartbeat:Dummy fake=1 stray"
+    )
     assert ("early releases" in message) == may_be_early
 
 
@@ -95,7 +98,7 @@ def test_a_word_that_early_pcs_ignores_is_a_warning(command, was_ignored):
 
 
 def test_of_a_long_form_only_the_next_words_are_shown():
-    (message,) = errors("resource create c Dummy fake 1", pcs="0.11")
+    (message,) = errors("resource create c ocf:heartbeat:Dummy fake 1", pcs="0.11")
     assert message.endswith("; expected NAME=VALUE, op, meta, clone, promotable or bundle")
 
 
@@ -104,10 +107,10 @@ def test_of_a_long_form_only_the_next_words_are_shown():
     [
         "constraint order $FIRST",
         "constraint order a $THEN b",
-        "resource create c Dummy $OPERATION monitor interval=5s",
-        "resource create c Dummy {{ options }} start timeout=5s",
-        "resource create c Dummy [options]",
-        "resource create c Dummy ...",
+        "resource create c ocf:heartbeat:Dummy $OPERATION monitor interval=5s",
+        "resource create c ocf:heartbeat:Dummy {{ options }} start timeout=5s",
+        "resource create c ocf:heartbeat:Dummy [options]",
+        "resource create c ocf:heartbeat:Dummy ...",
     ],
 )
 def test_a_placeholder_may_be_the_cause(command):

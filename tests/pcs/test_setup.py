@@ -186,7 +186,7 @@ def test_commands_are_no_partner_for_a_configuration_file(tmp_path):
 
 
 def test_unknown_nodes_hide_only_what_depends_on_them(tmp_path):
-    rest = "resource create d Dummy", "constraint location d prefers c"
+    rest = "resource create d ocf:heartbeat:Dummy", "constraint location d prefers c"
     commands = "cluster setup $NAME a $OTHERS", *rest, "property set stonith-enabled=false"
     assert dict(found(tmp_path, *commands)).keys() & {"FEN001", "QUO005", "CON003"} == {"FEN001"}
 

@@ -104,7 +104,7 @@ START = [f"pcs resource create {name} ocf:pacemaker:Dummy op monitor interval=10
 START.append("pcs stonith create f fence_xvm")
 CREATE = "pcs resource create c ocf:pacemaker:Dummy"
 SECOND_COMMANDS = [
-    ("resource create c Dummy", "resource create c Stateful --force", 1),
+    ("resource create c ocf:heartbeat:Dummy", "resource create c Stateful --force", 1),
     ("resource clone a", "resource clone a", 1),
     ("constraint order a then b", "constraint order start a then start b kind=Optional", 1),
     ("constraint order a then b", "constraint order a then b --force", 0),
@@ -152,7 +152,10 @@ def test_the_real_pcs_rejects_the_same_commands(host_pcs):
         ("CREATE -f a.xml\nCREATE -f b.xml", 0),
         ("ssh east CREATE\nssh west CREATE", 0),
         ("for node in a b; do CREATE; done", 0),
-        ("pcs resource create $name Dummy\nread name\npcs resource create $name Dummy", 0),
+        (
+            "pcs resource create $name ocf:heartbeat:Dummy\nread name\npcs resource create $name Dummy",
+            0,
+        ),
     ],
 )
 def test_only_commands_that_certainly_follow_each_other_count(script, wanted):

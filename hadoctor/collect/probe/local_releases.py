@@ -5,10 +5,11 @@ from __future__ import annotations
 
 import os
 
-from hadoctor.target import PROGRAMS, Targets
+from hadoctor.target import PROGRAMS, TWIN_AGENTS, Targets
 
 IGNORE_INSTALLED = "HADOCTOR_IGNORE_INSTALLED"
 DPKG_STATUS = "/var/lib/dpkg/status"
+OCF_PROVIDERS = "/usr/lib/ocf/resource.d"
 BINARIES = ("/usr/sbin/corosync", "/usr/sbin/crm_verify", "/usr/sbin/crm")
 
 
@@ -17,7 +18,20 @@ def with_installed_releases(targets: Targets) -> Targets:
     chosen."""
     if os.environ.get(IGNORE_INSTALLED) or not any(target.assumed for target in targets):
         return targets
-    return targets.with_found(_installed(), "installed")
+    targets = targets.with_found(_installed(), "installed")
+    if targets.pcs.origin == "installed":
+        targets = targets._replace(pcs=targets.pcs._replace(features=_installed_twins()))
+    return targets
+
+
+def _installed_twins() -> tuple[str, ...]:
+    return tuple(
+        agent
+        for agent in TWIN_AGENTS
+        if all(
+            os.path.exists(f"{OCF_PROVIDERS}/{name}/{agent}") for name in ("heartbeat", "pacemaker")
+        )
+    )
 
 
 def _installed() -> dict[str, str]:

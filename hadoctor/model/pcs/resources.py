@@ -24,10 +24,11 @@ from hadoctor.model.pcs.operations import (
     default_operations,
     parse_operations,
 )
-from hadoctor.model.refusal import RefusalTopic
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
+from hadoctor.target import TWIN_AGENTS
 
 CLONES = ("clone", "master")
 META = "meta_attributes"
@@ -87,6 +88,26 @@ def parse_agent(word: Word) -> Attributes:
         "provider": part(class_group + 1),
         "type": part(class_group + 2),
     }
+
+
+def refuse_ambiguous_agent(cib: Cib, word: Word) -> None:
+    """Records an error if pcs finds two agents for a type that is given alone. The crm shell would take
+    the one of heartbeat.
+
+    RHEL leaves out all of heartbeat's twins except Dummy. So the others are only refused where they are known
+    to be installed."""
+    type_, pcs = ocf_agent(word.text)[1], cib.targets.pcs
+    has_all = pcs.distribution.startswith(("debian", "ubuntu"))
+    if type_ == "Dummy" or type_ in (TWIN_AGENTS if has_all else pcs.features):
+        cib.notices.refusals.append(
+            ConfigRefusal(
+                RefusalStage.SYNTAX,
+                f"pcs finds two agents named '{word.text}'",
+                word.at,
+                f"ocf:heartbeat:{type_} or ocf:pacemaker:{type_}",
+                deciding_words=word.at,
+            )
+        )
 
 
 def ocf_agent(name: str) -> tuple[str, str]:

@@ -167,7 +167,7 @@ def test_a_corosync_conf_in_a_string():
         "- command: ls\n- copy:\n    content: |\n      crm configure is the tool for this.\n",
         '- command: ls\n- copy:\n    content: |\n      <group id="admins"><user/></group>\n',
         # A module updates what exists.
-        "- pcs_resource: {name: a, resource_type: Dummy}\n" * 2,
+        "- pcs_resource: {name: a, resource_type: Delay}\n" * 2,
         "- pcs_resource: {name: a, resource_class: '{{ class }}', resource_type: fence_xvm}\n",
         # Other modules have the same names.
         "- pcs_resource: {command: create, name: a, type: IPaddr2}\n",

@@ -41,6 +41,7 @@ _WRAPPER_KEYWORDS = ("clone", "promotable", "master", "bundle", "group", *_OLD_O
 @command("resource create")
 def create_resource(cib: Cib, invocation: Invocation) -> None:
     _create_primitive(cib, invocation, resources.parse_agent(invocation.words[1]))
+    resources.refuse_ambiguous_agent(cib, invocation.words[1])
 
 
 @command("stonith create")
