@@ -12,7 +12,7 @@ NAME = "templates/corosync.conf.j2"
 )
 def test_the_bare_tag_is_advice(cli, write, line):
     write({NAME: f"{line}\n{GOOD}"})
-    done = cli(f"check --pre-commit {NAME}")
+    done = cli(f"check --pre-commit --full {NAME}")
     assert done.code == 0
     assert f"{NAME}:1:" in done.out
     assert "warning COR270" in done.out

@@ -229,7 +229,7 @@ def test_a_task_says_whether_a_file_is_a_jinja_template(write, task, expected):
 
 def test_a_function_of_python_is_advice_outside_ansible(cli, write):
     write({"render.py": "", "templates/corosync.conf.j2": CONF.replace("NAME", "{{ str(a) }}")})
-    done = cli("check --pre-commit --select PCM287")
+    done = cli("check --pre-commit --full --select PCM287")
     assert (done.code, "warning PCM287" in done.out) == (0, True)
 
 
