@@ -1,7 +1,7 @@
 """The program versions that a file is checked against.
 
-For corosync, these are the releases whose behaviour was tested: 2.4.6, 3.0.4, 3.1.7 (in Debian 12),
-and the main branch after 3.1.10 with its default build options, called `next`.
+For corosync, these are the releases whose behaviour was tested: 2.4.6, 3.0.4, 3.1.7 (in Debian 12)
+and 3.2.0. `next` is a program's main branch.
 """
 
 from __future__ import annotations
@@ -16,6 +16,17 @@ Origin = Literal["chosen", "node", "cib", "file", "installed", "default"]
 """Where a target comes from, in order of precedence: the user's choice, the facts of a node, the version
 recorded in a CIB, the syntax of the checked file, the programs installed on this machine, or hadoctor's
 default."""
+
+_FULL_BUILD = ("unencrypted", "udpu")
+_DEFAULT_BUILD = ("enforce_encryption", "without_udpu")
+BUILD_FEATURES = (*_FULL_BUILD, *_DEFAULT_BUILD)
+"""The words in `corosync -v` that say whether a build of 3.2 or later has unencrypted traffic and udpu."""
+
+
+def build_features(version_output: str) -> tuple[str, ...]:
+    """Returns the `BUILD_FEATURES` in the output of `corosync -v`."""
+    listed = re.search(r"Built-in features:(.*)", version_output)
+    return tuple(word for word in BUILD_FEATURES if listed and word in listed[1].split())
 
 
 @lru_cache(maxsize=100)
@@ -46,8 +57,28 @@ class Target(NamedTuple):
     distribution: str = ""
     """The key in DISTRIBUTIONS, if the user chose a distribution instead of a release."""
     features: tuple[str, ...] = ()
-    """What the installed program has beyond its release; empty if it was not asked. For pcs, these are the
-    `TWIN_AGENTS` that it finds twice."""
+    """What the installed program has beyond its release; empty if it was not asked. For corosync, these are
+    its `BUILD_FEATURES`. For pcs, they are the `TWIN_AGENTS` that it finds twice."""
+
+    @property
+    def build(self) -> tuple[str, ...]:
+        """Returns the `BUILD_FEATURES` of a corosync.
+
+        A version that the user has chosen is the default build. An installed one that could not be asked may
+        have everything that 3.1 has."""
+        if self.before("3.2") or (not self.features and self.origin in ("node", "installed")):
+            return _FULL_BUILD
+        return self.features or _DEFAULT_BUILD
+
+    @property
+    def lacks_udp(self) -> bool:
+        """Returns whether a corosync is built without the transports udp and udpu."""
+        return "udpu" not in self.build
+
+    @property
+    def requires_encryption(self) -> bool:
+        """Returns whether a corosync encrypts by default, and rejects a file that disables encryption."""
+        return "unencrypted" not in self.build
 
     def since(self, text: str) -> bool:
         """Returns whether the target is the release `text` or a later one."""
@@ -100,8 +131,9 @@ COROSYNC_TARGETS = {
     "2.4": Target("2.4", (2, 4, 6)),
     "3.0": Target("3.0", (3, 0, 4)),
     "3.1": Target("3.1", (3, 1, 7)),
-    # Not released yet: like 3.1.10, but without udp and udpu, and with encryption required.
-    "next": Target("next", (3, 1, 11)),
+    "3.2": Target("3.2", (3, 2, 0)),
+    # The main branch reads its configuration as 3.2.0 does.
+    "next": Target("next", (3, 2, 0)),
 }
 """The targets for corosync, by series."""
 DEFAULT_COROSYNC = COROSYNC_TARGETS["3.1"]._replace(origin="default")
@@ -125,6 +157,8 @@ PCS_TARGETS = {
     "0.10": Target("0.10", (0, 10, 18)),
     "0.11": Target("0.11", (0, 11, 5)),
     "0.12": Target("0.12", (0, 12, 0)),
+    # The main branch, which will become 1.0.
+    "next": Target("next", (1, 0, 0)),
 }
 TWIN_AGENTS = ("ClusterMon", "Dummy", "Stateful", "SysInfo")
 """The OCF agents that both resource-agents and Pacemaker provide."""
@@ -190,6 +224,9 @@ def nearest_target(program: str, exact: Release, origin: Origin) -> Target:
     """Returns the target for a release. An unknown release is treated as the newest known release before
     it, or otherwise as the oldest."""
     released = [target for target in PROGRAMS[program].values() if target.series]
+    upcoming = PROGRAMS[program].get("next")
+    if upcoming and released[-1].release < upcoming.release <= (*exact, 0):
+        return upcoming._replace(origin=origin, exact=exact)
     older = [target for target in released if target.series <= exact]
     if not older:
         return released[0]._replace(origin=origin, exact=exact)
@@ -258,6 +295,12 @@ class Targets(NamedTuple):
             if getattr(self, program).assumed and (exact := leading_release(version or ""))
         }
         return self._replace(**detected)
+
+    def with_corosync_build(self, features: tuple[str, ...]) -> Targets:
+        """Returns these targets with the `build_features` of the installed corosync."""
+        if self.corosync.before("3.2"):
+            return self
+        return self._replace(corosync=self.corosync._replace(features=features))
 
 
 DEFAULT_TARGETS = Targets()

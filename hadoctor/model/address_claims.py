@@ -36,8 +36,7 @@ class AddressClaim(NamedTuple):
 def multicast_groups(file: Corosync) -> Iterator[AddressClaim]:
     """Yields the multicast addresses that the udp transport sends to. A ring uses its port and the port
     below."""
-    # By default, the releases after 3.1.10 are built without the udp transport.
-    if file.transport != "udp" or file.target.since("3.1.11"):
+    if file.transport != "udp" or file.target.lacks_udp:
         return
     broadcast = next((link.broadcast for link in file.links if link.broadcast), None)
     name = file.entry("totem.cluster_name")

@@ -46,16 +46,16 @@ def effective_crypto(
     """Returns the cipher and hash for these settings. secauth is applied first, then crypto_cipher and
     crypto_hash. Unknown words have no effect.
 
-    2.x encrypts unless secauth is exactly `off`. 3.0 to 3.1.10 encrypt only if it is exactly `on`. Newer
-    releases encrypt if it is exactly `on` or not set."""
+    2.x encrypts unless secauth is exactly `off`. Later releases encrypt only if it is exactly `on`, except
+    that the default build of 3.2 also does if it is not set."""
     if target.before("3.0"):
         cipher, hash_ = ("none", "none") if secauth == "off" else ("aes256", "sha1")
-    elif target.before("3.1.11"):
+    elif not target.requires_encryption:
         cipher, hash_ = ("aes256", "sha256") if secauth == "on" else ("none", "none")
     else:
         cipher, hash_ = ("aes256", "sha256") if secauth in (None, "on") else ("none", "none")
     extra_ciphers = (
-        ("3des",) if target.before("3.0") else KNET_CIPHERS if target.since("3.1.11") else ()
+        ("3des",) if target.before("3.0") else KNET_CIPHERS if target.since("3.2") else ()
     )
     ciphers = (None, "none", *CIPHERS, *extra_ciphers)
     known = chosen_cipher in ciphers and chosen_hash in (None, *_HASHES)

@@ -66,6 +66,8 @@ class Option(NamedTuple):
     """The unit of a number, such as `ms`."""
     since: str = ""
     until: str = ""
+    build: str = ""
+    """Since 3.2, the row applies exactly to the builds with this one of the `BUILD_FEATURES`."""
     transports: str = ""
     """The transports for which the option has an effect, separated by blanks; empty for all."""
     reloadable: bool = False
@@ -92,6 +94,8 @@ class Option(NamedTuple):
 
     def applies_to(self, target: Target) -> bool:
         """Returns whether this row applies to the target release."""
+        if self.build and target.since("3.2"):
+            return self.build in target.build
         return (not self.since or target.since(self.since)) and (
             not self.until or target.before(self.until)
         )

@@ -7,6 +7,8 @@ The command has a form that newer versions of pcs no longer accept.
 Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource master`, `--clone`,
 `cluster setup --name`, `cluster auth` with nodes, and colocations without `with`. pcs 0.12 dropped the roles
 `Master` and `Slave`, `defaults` without `update`, `constraint rule`, and commas between fence devices.
+The main branch (`next`, the future 1.0) drops `--group` in `resource create`, a clone's settings without `meta`, a score
+without `score=`, rules in several arguments, `constraint location delete`, udp, udpu, SCTP and unencrypted traffic.
 
 Each form that the installed pcs or `--target pcs=SERIES` rejects is an error. So is a form of pcs 0.9 in a text
 whose other commands need a newer version. Otherwise one finding says which version the text was written for, and
@@ -29,7 +31,7 @@ pcs resource defaults update resource-stickiness=100
 ```
 
 ## Sources
-The changelog of pcs, 0.10.1 and 0.12.0; pcs 0.11.5 and 0.12.0, which the tests ask.
+The changelog of pcs, 0.10.1, 0.12.0 and the main branch; pcs 0.11.5 and 0.12.0, which the tests ask.
 """
 
 from collections.abc import Sequence
@@ -59,12 +61,13 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
             f" --target pcs={file.overruled_pcs} or set 'target' in hadoctor.toml. To let --fix rewrite the"
             f" command, add --target pcs={pcs.name}"
         )
+    program = f"pcs {pcs.name}" if pcs.series else "the main branch of pcs"
     for old_form in file.old_forms:
         title = f"write '{old_form.new_form}'"
         # The text of an edit has one character for each byte of the file.
         edit = Edit(old_form.at, old_form.replacement.encode().decode("latin-1"))
         yield Finding(
-            f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.new_form}'",
+            f"{program} does not accept {old_form.what}; write '{old_form.new_form}'",
             at=old_form.at,
             why=f"it was removed in pcs {old_form.removed_in}{hint}",
             blocks=Blocks.LOAD,

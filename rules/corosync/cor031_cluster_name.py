@@ -53,8 +53,8 @@ def cluster_name(corosync: Corosync) -> Findings:
             or not corosync.possible_local_nodes
         ):
             return  # COR008 reports a missing nodelist.
-        if corosync.target.since("3.1.11"):
-            return  # TOT001 reports udp in these releases.
+        if corosync.target.lacks_udp:
+            return  # TOT001 reports udp in this build.
     links = corosync.links
     unaddressed = [link for link in links if "mcastaddr" not in link.keys]
     if unaddressed and not any(link.broadcast for link in links):

@@ -71,7 +71,7 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.
     if (
         corosync.crypto.is_enabled
-        or corosync.target.since("3.1.11")
+        or corosync.target.requires_encryption
         or not corosync.crypto.has_valid_names
     ):
         return
@@ -90,6 +90,11 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
         why = must_be("secauth", "exactly 'on' to enable encryption", secauth.text)
     elif entry:
         why = f"{entry.pair.key} is '{entry.text}', and no other setting enables encryption"
+    is_before_3_2 = corosync.target.since("3.0") and corosync.target.before("3.2")
+    if entry and is_before_3_2 and corosync.transport == "knet":
+        why += "; the default build of corosync 3.2 rejects this"
+    elif is_before_3_2 and corosync.transport == "knet":
+        why += ", until corosync 3.2"
     can_encrypt = corosync.target.before("3.0") or corosync.transport == "knet"
     fix = None
     if can_encrypt and corosync.sections("totem"):

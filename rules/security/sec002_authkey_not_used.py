@@ -56,7 +56,7 @@ from hadoctor.rule import Findings, rule
 def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Findings:
     if (
         corosync.crypto.is_enabled
-        or corosync.target.since("3.1.11")
+        or corosync.target.requires_encryption
         or not corosync.crypto.has_valid_names
     ):
         return

@@ -65,7 +65,7 @@ def secauth_dialect(corosync: Corosync) -> Findings:
     if secauth is None or secauth.text in ("on", "off") or all(crypto_entries):
         return
     # SEC013 covers newer releases.
-    if corosync.target.since("3.1.11") or not corosync.crypto.has_valid_names:
+    if corosync.target.requires_encryption or not corosync.crypto.has_valid_names:
         return
     is_v2 = corosync.target.before("3.0")
     read_as = "on" if is_v2 else "off"

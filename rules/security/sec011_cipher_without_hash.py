@@ -52,7 +52,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule("SEC011", severity=Severity.ERROR, finds=Condition.CONF_FAULTY)
 def cipher_without_hash(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
-    if not crypto.encrypted or crypto.hash != "none" or corosync.target.since("3.1.11"):
+    if not crypto.encrypted or crypto.hash != "none" or corosync.target.requires_encryption:
         return
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
     entry = hash_ or cipher or corosync.entry("totem.secauth")

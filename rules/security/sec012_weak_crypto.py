@@ -79,7 +79,7 @@ def weak_crypto(corosync: Corosync) -> Findings:
             fix=_set_everywhere_fix(corosync, "totem.crypto_cipher", "aes256"),
         )
     # Newer releases reject a hash without a cipher (SEC013).
-    if not crypto.encrypted and corosync.target.before("3.1.11"):
+    if not crypto.encrypted and not corosync.target.requires_encryption:
         entry = cipher or hash_
         yield Finding(
             f"cluster traffic is authenticated ({crypto.hash}) but not encrypted",

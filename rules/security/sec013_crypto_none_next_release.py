@@ -1,12 +1,14 @@
 """# SEC013 crypto-none-next-release
 
-Encryption is off, and versions after 3.1.10 reject that.
+Encryption is off, and the default build of corosync 3.2 rejects that.
 
 ## Why
 
-These versions require a cipher and a hash, unless the packager decides otherwise. They do not support the value
-`none`, and reject `secauth` with any value other than `on`: `corosync is compiled to require enabled
-encryption`. Such a file works today, but stops the node after an upgrade.
+corosync 3.2 requires a cipher and a hash, unless the packager decides otherwise. It does not support the value
+`none`, and rejects `secauth` with any value other than `on`: `corosync is compiled to require enabled
+encryption`. Such a file works with 3.1, but stops the node after an upgrade.
+
+If 3.2 is installed, hadoctor asks `corosync -v` whether the build has the feature `unencrypted`.
 
 ## When to ignore it
 
@@ -14,7 +16,7 @@ If you do not plan an upgrade, or if your package is built with `--enable-unencr
 
 ## Bad
 
-```corosync three-nodes corosync=next
+```corosync three-nodes corosync=3.2
 totem {
     version: 2
     secauth: off
@@ -26,7 +28,7 @@ quorum {
 
 ## Good
 
-```corosync three-nodes corosync=next
+```corosync three-nodes corosync=3.2
 quorum {
     provider: corosync_votequorum
 }
@@ -34,7 +36,7 @@ quorum {
 
 ## Sources
 
-* the daemon, its main branch after 3.1.10
+* the daemon 3.2.0, `corosync -t`
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Occurrence, Severity
@@ -55,15 +57,15 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)
     set_to_none = [entry for entry in (cipher, hash_) if entry and entry.text == "none"]
-    if corosync.target.before("3.1.11"):
-        if corosync.target.since("3.0") and set_to_none:
+    if not corosync.target.requires_encryption:
+        if corosync.target.since("3.0") and corosync.target.before("3.2") and set_to_none:
             yield Finding(
                 " and ".join(entry.pair.key for entry in set_to_none)
                 + (" are" if set_to_none[1:] else " is")
                 + " none",
                 at=set_to_none[0].span,
                 notes=tuple(Occurrence(entry.span, "") for entry in set_to_none[1:]),
-                why="versions after 3.1.10 reject it unless they are built to allow it",
+                why="corosync 3.2 rejects it, unless it is built to allow it",
             )
         return
     entry = set_to_none[0] if set_to_none else secauth
@@ -80,7 +82,7 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
     yield Finding(
         f"{off_key} is '{entry.text}', so the cipher is {crypto.cipher} and the hash {crypto.hash}",
         at=entry.span if entry.text else entry.pair.span,
-        why="this version requires both, and rejects the whole file",
+        why="this build of corosync requires both, and rejects the whole file",
         blocks=Blocks.LOAD,
         severity=Severity.ERROR,
         fix=Fix(

@@ -5,7 +5,7 @@ Encryption is not configured: corosync 2 encrypts by default, corosync 3 does no
 ## Why
 
 Without secauth, crypto_cipher and crypto_hash, corosync 2 encrypts with aes256 and sha1 and needs an authkey.
-With the same file, corosync 3.0 to 3.1 silently send unencrypted traffic, and versions after 3.1.10 encrypt
+With the same file, corosync 3.0 to 3.1 silently send unencrypted traffic, and the default build of 3.2 encrypts
 again. An upgraded node can no longer communicate with the others.
 
 ## When to ignore it

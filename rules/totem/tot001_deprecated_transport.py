@@ -5,8 +5,8 @@ The transport is udp or udpu.
 ## Why
 
 These transports cannot encrypt traffic, use only one link, and often notice a pulled cable too late. knet has
-none of these limits. Versions after 3.1.10 are built without udp and udpu unless the distribution enables
-them, and then reject the file.
+none of these limits. corosync 3.2 is built without udp and udpu unless the distribution enables
+them, and then rejects the file. If 3.2 is installed, hadoctor asks `corosync -v` whether the build has `udpu`.
 
 ## When to ignore it
 
@@ -59,7 +59,7 @@ def deprecated_transport(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.transport")
     if entry is None or entry.value not in ("udp", "udpu") or corosync.target.before("3.0"):
         return
-    is_removed = corosync.target.since("3.1.11")
+    is_removed = corosync.target.lacks_udp
     # knet needs a name and a nodeid for every node, unlike udp and udpu.
     ready_for_knet = bool(corosync.nodes) and all(
         node.nodeid and node.name for node in corosync.nodes
@@ -69,9 +69,9 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         if is_removed
         else f"transport {entry.text} supports no encryption and only one link",
         at=entry.span,
-        why="default builds of corosync reject the whole file"
+        why="this build of corosync rejects the whole file"
         if is_removed
-        else "versions after 3.1.10 are built without this transport",
+        else "the default build of corosync 3.2 rejects this transport",
         blocks=Blocks.LOAD if is_removed else None,
         severity=Severity.ERROR if is_removed else None,
         about=(option("totem.transport"),),

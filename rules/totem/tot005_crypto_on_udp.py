@@ -58,8 +58,8 @@ def crypto_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.entry("totem.transport")
     if transport is None or corosync.transport == "knet" or not corosync.crypto.is_enabled:
         return
-    if corosync.target.before("3.0") or corosync.target.since("3.1.11"):
-        # Corosync 2 can encrypt with any transport. After 3.1.10, TOT001 reports the transport itself.
+    if corosync.target.before("3.0") or corosync.target.lacks_udp:
+        # Corosync 2 can encrypt with any transport. Without udp, TOT001 reports the transport itself.
         return
     keys = ("totem.crypto_cipher", "totem.crypto_hash", "totem.secauth")
     crypto_entries = [

@@ -55,8 +55,8 @@ CRYPTO_KEYS = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key",
 @rule("TOT011", severity=Severity.WARNING)
 def knet_key_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.transport
-    if transport == "knet" or corosync.target.before("3.0") or corosync.target.since("3.1.11"):
-        return  # Corosync 2 has no knet. After 3.1.10, TOT001 reports the transport itself.
+    if transport == "knet" or corosync.target.before("3.0") or corosync.target.lacks_udp:
+        return  # Corosync 2 has no knet. Without udp, TOT001 reports the transport itself.
     refused = [
         link.keys["knet_link_priority"]
         for link in corosync.links

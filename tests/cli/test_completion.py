@@ -38,7 +38,10 @@ def completed(line: str) -> list[str]:
         ("hadoctor check --forma", ["--format"]),
         ("hadoctor check --format j", ["json", "junit", "json-lines"]),
         ("hadoctor check --format=j", ["json", "junit", "json-lines"]),
-        ("hadoctor check --target coro", [f"corosync={r}" for r in ("2.4", "3.0", "3.1", "next")]),
+        (
+            "hadoctor check --target coro",
+            [f"corosync={r}" for r in ("2.4", "3.0", "3.1", "3.2", "next")],
+        ),
         ("hadoctor check --target corosync=3", ["3.0", "3.1"]),
         ("hadoctor check --target=corosync=3", ["3.0", "3.1"]),
         ("hadoctor check --ignore TOT001,COR00", [f"TOT001,COR00{n}" for n in range(1, 10)]),

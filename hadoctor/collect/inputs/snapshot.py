@@ -57,4 +57,4 @@ def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULT_TARGETS) 
     if isinstance(identity, Unknown):
         return chosen
     versions = {name: getattr(identity, name) for name in ("corosync", "pacemaker", "crmsh")}
-    return chosen.with_found(versions, "node")
+    return chosen.with_found(versions, "node").with_corosync_build(identity.corosync_build)

@@ -19,6 +19,11 @@ def with_installed_releases(targets: Targets) -> Targets:
     if os.environ.get(IGNORE_INSTALLED) or not any(target.assumed for target in targets):
         return targets
     targets = targets.with_found(_installed(), "installed")
+    if targets.corosync.origin == "installed" and targets.corosync.since("3.2"):
+        from hadoctor.collect.probe.identity.host import corosync_build
+        from hadoctor.collect.probe.machine import Machine
+
+        targets = targets.with_corosync_build(corosync_build(Machine()))
     if targets.pcs.origin == "installed":
         targets = targets._replace(pcs=targets.pcs._replace(features=_installed_twins()))
     return targets

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     support_end=NOT_COMPARED,
     os_like=NOT_COMPARED,
     corosync="release of corosync",
+    corosync_build="build options of corosync",
     pacemaker="release of Pacemaker",
     crmsh=Field("release of crmsh", topic=SymptomTopic.NONE),
     packages="release of {}",
@@ -73,6 +74,8 @@ class Identity(NamedTuple):
     """Whether pcs is installed; None in facts that an older hadoctor saved."""
     pcs_knows_hosts: bool = False
     """Whether `pcs host auth` is known to have run, which is the first step of a setup with pcs."""
+    corosync_build: tuple[str, ...] = ()
+    """The `BUILD_FEATURES` of corosync 3.2 or later; empty if they are not known."""
 
     @property
     def distribution(self) -> Distribution | None:

@@ -1,6 +1,5 @@
 """All options of corosync.conf, with the types, ranges and keywords that the daemon accepts. An option
-that releases treat differently has one `Option` for each range of releases. The release 3.1.11 stands
-for corosync's main branch after 3.1.10.
+that releases treat differently has one `Option` for each range of releases.
 
 The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the
 options. A `Schema` has the options of one release, and `suggestions` explains the names that it lacks."""

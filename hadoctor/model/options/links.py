@@ -7,8 +7,7 @@ In 2.x a `totem.interface` section defines a ring with its own address; since 3.
 addresses are in the nodelist.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself.
-The release 3.1.11 stands for corosync's main branch after 3.1.10."""
+corosync itself."""
 
 from __future__ import annotations
 
@@ -19,7 +18,7 @@ COMPRESSION_MODELS = ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd")
 
 
 _UDP_NOT_BUILT = "udp is no longer built by default"
-"""Why the options of the udp transport have no effect after corosync 3.1.10."""
+"""Why the options of the udp transport have no effect in the default build of corosync 3.2."""
 
 
 def _knet_link_option(
@@ -169,7 +168,8 @@ OPTIONS: tuple[Option, ...] = (
         Kind.ADDRESS,
         "address or network of the local interface; the nodelist is required and takes precedence",
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         transports="udp",
         source=MANUAL,
     ),
@@ -177,7 +177,8 @@ OPTIONS: tuple[Option, ...] = (
         "totem.interface.bindnetaddr",
         Kind.ADDRESS,
         "address or network of the local interface",
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         transports="udp",
         why_ignored=_UDP_NOT_BUILT,
         source="daemon",
@@ -197,7 +198,8 @@ OPTIONS: tuple[Option, ...] = (
         "multicast address, which must be a valid address regardless of the transport",
         default="derived from cluster_name",
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         transports="udp",
         source=MANUAL,
     ),
@@ -205,7 +207,8 @@ OPTIONS: tuple[Option, ...] = (
         "totem.interface.mcastaddr",
         Kind.ADDRESS,
         "multicast address, which must be a valid address even though it is not used",
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         transports="udp",
         why_ignored=_UDP_NOT_BUILT,
         source="daemon",
@@ -257,7 +260,8 @@ OPTIONS: tuple[Option, ...] = (
         Kind.U8,
         "time to live (TTL) of multicast packets, which must be 1 unless the transport is udp",
         default="1",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         transports="udp",
         source=MANUAL,
     ),
@@ -268,7 +272,8 @@ OPTIONS: tuple[Option, ...] = (
         default="1",
         low=1,
         high=1,
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         transports="udp",
         source="daemon",
     ),

@@ -2,8 +2,7 @@
 `quorum.device` of corosync.conf. Settings that must not change while the cluster runs are not reloadable.
 
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
-corosync itself.
-The release 3.1.11 stands for corosync's main branch after 3.1.10."""
+corosync itself."""
 
 from __future__ import annotations
 
@@ -88,7 +87,8 @@ OPTIONS: tuple[Option, ...] = (
         "unique node id (required with knet)",
         default="udp and udpu: generated from ring0_addr",
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         reloadable=True,
         source=NODELIST_MANUAL,
     ),
@@ -98,7 +98,8 @@ OPTIONS: tuple[Option, ...] = (
         "unique node id (required)",
         low=1,
         high=65535,
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         reloadable=True,
         source="daemon",
     ),

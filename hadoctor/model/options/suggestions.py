@@ -31,12 +31,7 @@ def describe_supporting_releases(path: str, target: Target) -> str:
     later = [row.since for row in rows if row.since and target.before(row.since)]
     if later:
         first = min(later, key=lambda text: tuple(map(int, text.split("."))))
-        # In the table of options, 3.1.11 stands for the next release, whose number is not known yet.
-        return (
-            "requires the release after 3.1.10"
-            if first == "3.1.11"
-            else f"requires corosync {first} or later"
-        )
+        return f"requires corosync {first} or later"
     earlier = [row.until for row in rows if row.until and target.since(row.until)]
     if earlier:
         last = max(earlier, key=lambda text: tuple(map(int, text.split("."))))

@@ -1,8 +1,6 @@
 """The options of the `totem` section of corosync.conf: the name of the cluster, its transport and
 encryption. The timers are in `timers`, the knet settings in `links`.
 
-The release 3.1.11 stands for corosync's main branch after 3.1.10, with its default build options.
-
 `source` names the manual that documents an option; "daemon" means that the option's behaviour was found in
 corosync itself."""
 
@@ -21,7 +19,7 @@ KNET_CIPHERS = tuple(
     for form in ("aes-{}-cbc", "aes-{}-ctr", "aes{}-ctr")
     for bits in (256, 192, 128)
 )
-"""Additional cipher names. After 3.1.10 corosync gets the valid ciphers from libknet, which may also list
+"""Additional cipher names. Since 3.2, corosync gets the valid ciphers from libknet, which may also list
 these. Source: libknet/crypto.c on its main branch."""
 HASHES = ("md5", "sha1", "sha256", "sha384", "sha512")
 
@@ -85,7 +83,8 @@ OPTIONS: tuple[Option, ...] = (
         words=("knet", "udpu", "udp"),
         rejection_stage="load",
         since="3.1",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         source=MANUAL,
     ),
     # udp and udpu still exist, but only in builds that enable them.
@@ -96,7 +95,8 @@ OPTIONS: tuple[Option, ...] = (
         default="knet",
         words=("knet",),
         rejection_stage="load",
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         source="daemon",
     ),
     Option(
@@ -117,7 +117,8 @@ OPTIONS: tuple[Option, ...] = (
         words=("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
         rejection_stage="load",
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         source=MANUAL,
     ),
     Option(
@@ -127,7 +128,8 @@ OPTIONS: tuple[Option, ...] = (
         default="ipv6-4",
         words=("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
         rejection_stage="load",
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         source=MANUAL,
     ),
     Option(
@@ -154,7 +156,8 @@ OPTIONS: tuple[Option, ...] = (
         default="65536 with knet, 1500 with udp and udpu",
         unit="bytes",
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         source=MANUAL,
     ),
     Option(
@@ -163,7 +166,8 @@ OPTIONS: tuple[Option, ...] = (
         "maximum packet size in bytes, before knet fragments the packet",
         default="65536",
         unit="bytes",
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         source=MANUAL,
     ),
     Option(
@@ -182,7 +186,8 @@ OPTIONS: tuple[Option, ...] = (
         default="no",
         words=("yes", "no"),
         since="3.0",
-        until="3.1.11",
+        until="3.2",
+        build="udpu",
         transports="udp udpu",
         source=MANUAL,
     ),
@@ -192,7 +197,8 @@ OPTIONS: tuple[Option, ...] = (
         "keep generated node ids below 2^31 (enabled only by the exact value yes)",
         default="no",
         words=("yes", "no"),
-        since="3.1.11",
+        since="3.2",
+        build="without_udpu",
         transports="udp udpu",
         why_ignored="corosync generates node ids only for udp and udpu, which are no longer built by default",
         source="daemon",
@@ -264,7 +270,8 @@ OPTIONS: tuple[Option, ...] = (
         default="off",
         words=("on", "off"),
         since="3.1",
-        until="3.1.11",
+        until="3.2",
+        build="unencrypted",
         transports="knet",
         reloadable=True,
         source=MANUAL,
@@ -275,7 +282,8 @@ OPTIONS: tuple[Option, ...] = (
         "shorthand for crypto_cipher aes256 and crypto_hash sha256; unless it is on, you must set both",
         default="on",
         words=("on", "off"),
-        since="3.1.11",
+        since="3.2",
+        build="enforce_encryption",
         transports="knet",
         reloadable=True,
         source="daemon",
@@ -310,10 +318,23 @@ OPTIONS: tuple[Option, ...] = (
         words=("none", *CIPHERS),
         rejection_stage="load",
         since="3.1",
-        until="3.1.11",
+        until="3.2",
         transports="knet",
         reloadable=True,
         source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_cipher",
+        Kind.WORD,
+        "cipher for cluster traffic; requires crypto_hash",
+        default="none",
+        words=("none", *CIPHERS, *KNET_CIPHERS),
+        rejection_stage="load",
+        since="3.2",
+        build="unencrypted",
+        transports="knet",
+        reloadable=True,
+        source="daemon",
     ),
     Option(
         "totem.crypto_cipher",
@@ -322,7 +343,8 @@ OPTIONS: tuple[Option, ...] = (
         default="aes256",
         words=(*CIPHERS, *KNET_CIPHERS),
         rejection_stage="load",
-        since="3.1.11",
+        since="3.2",
+        build="enforce_encryption",
         transports="knet",
         reloadable=True,
         source="daemon",
@@ -357,7 +379,8 @@ OPTIONS: tuple[Option, ...] = (
         words=("none", *HASHES),
         rejection_stage="load",
         since="3.1",
-        until="3.1.11",
+        until="3.2",
+        build="unencrypted",
         transports="knet",
         reloadable=True,
         source=MANUAL,
@@ -369,7 +392,8 @@ OPTIONS: tuple[Option, ...] = (
         default="sha256",
         words=HASHES,
         rejection_stage="load",
-        since="3.1.11",
+        since="3.2",
+        build="enforce_encryption",
         transports="knet",
         reloadable=True,
         source="daemon",

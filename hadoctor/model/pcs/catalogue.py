@@ -229,7 +229,9 @@ class _Usage(NamedTuple):
     def tolerated_by(self, pcs: Target) -> list[str]:
         """Returns those `tolerated` forms that the target release may accept."""
         is_open = pcs.origin != "chosen"
-        return [form for until, form in self.tolerated if is_open or pcs.series <= release(until)]
+        # The main branch ignores the same words as the newest series.
+        series = pcs.series or release("0.12")
+        return [form for until, form in self.tolerated if is_open or series <= release(until)]
 
 
 @cache

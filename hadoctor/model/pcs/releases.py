@@ -11,7 +11,7 @@ from hadoctor.source import Source
 from hadoctor.syntax.pcs import Invocation
 from hadoctor.target import PACEMAKER_TARGETS, PCS_TARGETS, Origin, Target, Targets, release
 
-_PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
+_PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0", "next": "3.0"}
 """The Pacemaker series that distributions ship with each pcs series. pcs 0.9 is for Pacemaker 1.1, which is
 treated as 2.0."""
 _PCS_FOR_PACEMAKER = {"2.0": "0.10", "2.1": "0.11", "3.0": "0.12"}
@@ -60,7 +60,7 @@ def targets_accepting(forms: Sequence[OldForm], targets: Targets, source: Source
     if not forms or not targets.pcs.assumed:
         return None
     first_rejecting = min(release(form.removed_in) for form in forms)
-    pcs = [target for target in PCS_TARGETS.values() if target.series < first_rejecting][-1]
+    pcs = [target for target in PCS_TARGETS.values() if target.release < first_rejecting][-1]
     if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_FOR_PCS[pcs.name]:
         return None
     commands = _all_commands(source)

@@ -76,7 +76,7 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
     meaning = ""
     for row in versions:
         if len(versions) > 1:
-            yield f"  corosync {release_range(row.since, row.until)}:"
+            yield f"  corosync {release_range(row.since, row.until)}{_describe_build(row)}:"
         margin = "    " if len(versions) > 1 else "  "
         if row.meaning != meaning:
             yield margin + row.meaning
@@ -101,6 +101,14 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
     if len(supported) < len(COROSYNC_TARGETS):
         yield f"  applies to --target corosync={'|'.join(supported)} (unknown and ignored on other targets)"
     yield f"  source: {versions[-1].source}"
+
+
+def _describe_build(row: Option) -> str:
+    if not row.build:
+        return ""
+    if row.build not in ("udpu", "unencrypted"):
+        return ", by default"
+    return f"{', or later' if row.until else ','} if built with --enable-{row.build}"
 
 
 def _describe_values(row: Option) -> str:

@@ -130,3 +130,10 @@ def test_sockets_by_ss_and_by_the_kernel() -> None:
     known = Sockets((UdpSocket("10.0.0.1", 5405), UdpSocket("::1", 323)))
     assert sockets(world(measures=[known])) == known
     assert isinstance(sockets(world()), Unknown)
+
+
+def test_the_build_of_corosync_3_2() -> None:
+    output = "Corosync Cluster Engine, version '3.2.0'\n\nBuilt-in features: unencrypted without_udpu pie\n"
+    found = identity(world(HOST, {"corosync -v": output}))
+    assert isinstance(found, Identity)
+    assert found.corosync_build == ("unencrypted", "without_udpu")

@@ -10,6 +10,7 @@ from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
+from hadoctor.target import build_features, leading_release
 
 PACKAGES = ("corosync", "pacemaker", "crmsh")
 OTHER_PACKAGES = (
@@ -52,6 +53,7 @@ def identity(world: World) -> Identity | Unknown:
         container=kind in CONTAINERS,
         systemd=runs_systemd(world),
         corosync=corosync or packages.get("corosync"),
+        corosync_build=corosync_build(world) if leading_release(corosync or "") >= (3, 2) else (),
         pacemaker=pacemaker or packages.get("pacemaker"),
         crmsh=packages.get("crmsh"),
         packages={name: release for name, release in packages.items() if name in OTHER_PACKAGES},
@@ -139,6 +141,13 @@ def _program_version(world: World, *command: str) -> str | None:
     result = best_effort(world).run(*command)
     number = None if isinstance(result, Unknown) or not result.ok else _VERSION.search(result.out)
     return number[1] if number else None
+
+
+def corosync_build(world: World) -> tuple[str, ...]:
+    """Returns whether the installed corosync was built with udpu and with unencrypted traffic, as its
+    `BUILD_FEATURES`; empty if it cannot be asked."""
+    result = best_effort(world).run("corosync", "-v")
+    return () if isinstance(result, Unknown) else build_features(result.out)
 
 
 def _iscsi_initiator(world: World) -> str | None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.model.pcs import next_forms
 from hadoctor.model.pcs.arguments import InvalidCommandError, span_of_words
 from hadoctor.model.pcs.cib import Attributes, Cib, remove_named, require_element
 from hadoctor.model.pcs.commands import command
@@ -115,6 +116,8 @@ def _require_assignee(cib: Cib, invocation: Invocation) -> Element | None:
     None if there is none."""
     _, *between, name = invocation.words
     tags = [_ASSIGNEE_TAGS[word.text] for word in between if word.text in _ASSIGNEE_TAGS]
+    if not tags:
+        next_forms.record(cib, name.at, "a name without 'user' or 'group'", "user|group NAME")
     matches = [
         assignee
         for tag in tags or _ASSIGNEE_TAGS.values()

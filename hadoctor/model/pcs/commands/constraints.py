@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from itertools import takewhile
 
+from hadoctor.model.pcs import next_forms
 from hadoctor.model.pcs.arguments import (
     InvalidCommandError,
     implied_setting,
@@ -43,7 +44,7 @@ def create_location(cib: Cib, invocation: Invocation) -> None:
     verb = invocation.words[1]
     if verb.text == "rule":
         options, expression = _parse_options_and_rule(
-            invocation, invocation.words[2:], (*_RULE_OPTIONS, *_CONSTRAINT_OPTIONS)
+            cib, invocation, invocation.words[2:], (*_RULE_OPTIONS, *_CONSTRAINT_OPTIONS)
         )
         attribute, resource = _parse_location_resource(cib, invocation.words[0])
         attributes: Attributes = {
@@ -74,6 +75,7 @@ def create_location(cib: Cib, invocation: Invocation) -> None:
 def add_location(cib: Cib, invocation: Invocation) -> None:
     id_, subject, node, *arguments = invocation.words
     score = "INFINITY" if not arguments or arguments[0].pair() else arguments.pop(0)
+    next_forms.record_score(cib, score)
     options = {pair.name.text: pair.value for pair in parse_pairs(arguments)}
     attribute, resource = _parse_location_resource(cib, subject)
     remove_named(cib, [id_], "rsc_location")
@@ -84,7 +86,9 @@ def add_location(cib: Cib, invocation: Invocation) -> None:
 
 @command("constraint rule add")
 def add_rule_to_location(cib: Cib, invocation: Invocation) -> None:
-    options, expression = _parse_options_and_rule(invocation, invocation.words[1:], _RULE_OPTIONS)
+    options, expression = _parse_options_and_rule(
+        cib, invocation, invocation.words[1:], _RULE_OPTIONS
+    )
     instead = "constraint location RESOURCE rule ..., a constraint for each rule"
     cib.notices.old_forms.append(OldForm(invocation.at, "'constraint rule add'", "0.12", instead))
     if constraint := require_element(
@@ -115,14 +119,16 @@ def _replace_location(cib: Cib, invocation: Invocation, attributes: Attributes) 
 
 
 def _parse_options_and_rule(
-    invocation: Invocation, words: Sequence[Word], names: Sequence[str]
+    cib: Cib, invocation: Invocation, words: Sequence[Word], names: Sequence[str]
 ) -> tuple[dict[str, Word], Expression]:
     """Parses a rule. Returns its leading options, whose names must be in `names`, and its expression."""
     options: dict[str, Word] = {}
     for number, word in enumerate(words):
         pair = word.pair()
         if pair is None or pair.name.text not in names:
-            return options, parse_rule(words[number:])
+            expression = parse_rule(words[number:])
+            next_forms.record_split_rule(cib, words[number:])
+            return options, expression
         options[pair.name.text] = pair.value
     raise InvalidCommandError("the rule is missing", invocation.at)
 
@@ -218,6 +224,7 @@ def add_colocation(cib: Cib, invocation: Invocation) -> None:
     score: Word | str = "INFINITY"
     if remaining and not remaining[0].pair():
         score = remaining.pop(0)
+        next_forms.record_score(cib, score)
     options = {pair.name.text: pair.value for pair in parse_pairs(remaining)}
     if not with_index:
         replacement, instead = f"with {words[1].at.text}", f"{resource.text} with {words[1].text}"
@@ -318,12 +325,17 @@ _CONSTRAINT_TAGS = ("rsc_location", "rsc_order", "rsc_colocation", "rsc_ticket")
 
 
 @command("constraint delete", "constraint remove")
-@command("constraint location delete", "constraint location remove")
 def delete_by_id(cib: Cib, invocation: Invocation) -> None:
     remove_named(cib, invocation.words, *_CONSTRAINT_TAGS)
     for word in invocation.words:
         if rule := cib.find(word.text, "rule"):
             _remove_with_empty_parents(cib, rule)
+
+
+@command("constraint location delete", "constraint location remove")
+def delete_location(cib: Cib, invocation: Invocation) -> None:
+    next_forms.record(cib, invocation.at, "'constraint location delete'", "constraint delete ID")
+    delete_by_id(cib, invocation)
 
 
 @command("constraint rule delete", "constraint rule remove")

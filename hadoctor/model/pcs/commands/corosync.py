@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from hadoctor.finding import Unchecked
+from hadoctor.model.pcs import next_forms
 from hadoctor.model.pcs.arguments import (
     LOGIN_OPTIONS,
     InvalidCommandError,
@@ -107,21 +108,21 @@ def _setup_0_10(cib: Cib, invocation: Invocation) -> CorosyncConf:
         _add_node(cib, conf, name, options)
     transport, *transport_words = parts["transport"] or [Word("knet", at)]
     conf.totem.set(setting_from_word("transport", transport))
+    next_forms.record_dropped_values(cib, [setting_from_word("transport", transport)])
     conf.totem.update(parse_pairs(parts["totem"]))
     conf.quorum.update(parse_pairs(parts["quorum"]))
     links = []
     for keyword, words in split_at_keywords(transport_words, "link", "compression", "crypto"):
         if keyword and keyword.text == "link":
             links.append((keyword.at, parse_pairs(words)))
+            next_forms.record_dropped_values(cib, parse_pairs(words), "knet_")
         else:
-            conf.totem.update(parse_pairs(words), _TOTEM_PREFIXES[keyword.text] if keyword else "")
-    if transport.text == "knet" and not any(
-        name.startswith("crypto_") for name in conf.totem.settings
-    ):
-        conf.totem.update(
-            (generated_setting("cipher", "aes256", at), generated_setting("hash", "sha256", at)),
-            "crypto_",
-        )
+            _update_totem(cib, conf, words, _TOTEM_PREFIXES[keyword.text] if keyword else "")
+    has_crypto = any(name.startswith("crypto_") for name in conf.totem.settings)
+    if transport.text == "knet" and (cib.targets.pcs.since(next_forms.NEXT_PCS) or not has_crypto):
+        for key, default in (("crypto_cipher", "aes256"), ("crypto_hash", "sha256")):
+            if key not in conf.totem.settings:
+                conf.totem.set(generated_setting(key, default, at))
     taken = {number.text for _, options in links if (number := _link_number(options))}
     free = (str(number) for number in LINK_NUMBERS if str(number) not in taken)
     # A link without a number gets the lowest free one, or the first invalid one if none is free.
@@ -134,6 +135,12 @@ def _setup_0_10(cib: Cib, invocation: Invocation) -> CorosyncConf:
         )
     conf.totem.sections.sort(key=lambda section: section.get("linknumber"))
     return conf
+
+
+def _update_totem(cib: Cib, conf: CorosyncConf, words: Sequence[Word], prefix: str) -> None:
+    settings = parse_pairs(words)
+    next_forms.record_dropped_values(cib, settings, prefix)
+    conf.totem.update(settings, prefix)
 
 
 def _parse_hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[PcsPair]]]:
@@ -255,7 +262,7 @@ def update_config(cib: Cib, invocation: Invocation) -> None:
     parts = words_by_keyword(invocation.words, *_TOTEM_PREFIXES)
     conf = cib.corosync_confs.last_or_excerpt(invocation)
     for keyword, prefix in _TOTEM_PREFIXES.items():
-        conf.totem.update(parse_pairs(parts[keyword]), prefix)
+        _update_totem(cib, conf, parts[keyword], prefix)
 
 
 @command("cluster node add")
@@ -283,6 +290,7 @@ def add_link(cib: Cib, invocation: Invocation) -> None:
     free = next((number for number in LINK_NUMBERS if number not in conf.links), len(LINK_NUMBERS))
     number = _link_number(parse_pairs(words_by_keyword(invocation.words, "options")["options"]))
     _change_link(
+        cib,
         conf,
         number or Word(str(free), command_name_span(invocation)),
         invocation.words,
@@ -295,7 +303,7 @@ def update_link(cib: Cib, invocation: Invocation) -> None:
     number = invocation.words[0]
     conf = cib.corosync_confs.last_or_excerpt(invocation)
     if conf is cib.corosync_confs.excerpt or number.text in map(str, conf.links):
-        _change_link(conf, number, invocation.words[1:], command_name_span(invocation))
+        _change_link(cib, conf, number, invocation.words[1:], command_name_span(invocation))
 
 
 @command("cluster link remove", "cluster link delete")
@@ -314,9 +322,12 @@ def remove_links(cib: Cib, invocation: Invocation) -> None:
                 )
 
 
-def _change_link(conf: CorosyncConf, number: Word, words: Sequence[Word], at: Span) -> None:
+def _change_link(
+    cib: Cib, conf: CorosyncConf, number: Word, words: Sequence[Word], at: Span
+) -> None:
     parts = words_by_keyword(words, "options")
     options = parse_pairs(parts["options"])
+    next_forms.record_dropped_values(cib, options, "knet_")
     nodes = [(conf.node(pair.name.text), pair) for pair in parse_pairs(parts[""])]
     if number.text not in map(str, LINK_NUMBERS):
         raise InvalidCommandError(f"links have the numbers 0 to {LINK_NUMBERS[-1]}", number.at)

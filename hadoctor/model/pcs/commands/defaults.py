@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from hadoctor.model.pcs import next_forms
 from hadoctor.model.pcs.arguments import parse_pairs, words_by_keyword
 from hadoctor.model.pcs.cib import Attributes, Cib, OldForm, remove_named, require_element
 from hadoctor.model.pcs.commands import Handler, command
@@ -62,6 +63,7 @@ def create_defaults_set(cib: Cib, invocation: Invocation) -> None:
     options = {pair.name.text: pair.value for pair in parse_pairs(parts[""]) if pair.value.text}
     settings = parse_pairs(parts["meta"])
     rule = parse_rule(parts["rule"]) if parts["rule"] else None
+    next_forms.record_split_rule(cib, parts["rule"])
     nvset = _add_defaults_set(cib, invocation, options)
     if rule is not None:
         add_rule(cib, nvset, rule, {"score": "INFINITY" if needs_scores(cib) else None})

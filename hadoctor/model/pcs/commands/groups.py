@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.command import sh
-from hadoctor.model.pcs import resources
+from hadoctor.model.pcs import next_forms, resources
 from hadoctor.model.pcs.arguments import (
     InvalidCommandError,
     option_value,
@@ -77,6 +77,7 @@ def clone_resource(cib: Cib, invocation: Invocation) -> None:
             f"'{clone_id.text}' already exists: the resource comes first, then the id of its clone"
         )
         raise InvalidCommandError(message, clone_id.at)
+    next_forms.record_clone_settings(cib, invocation.words[1:])
     _wrap_in_clone(cib, invocation, resource, clone_id, settings)
 
 

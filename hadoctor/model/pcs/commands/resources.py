@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pcs import resources
+from hadoctor.model.pcs import next_forms, resources
 from hadoctor.model.pcs.arguments import (
     InvalidCommandError,
     NotUnderstoodError,
@@ -95,10 +95,11 @@ def _create_primitive(cib: Cib, invocation: Invocation, agent: Attributes) -> No
     else:
         wrapper_id, wrapper_settings = resources.parse_id_and_settings(words)
         settings.operations.extend(wrapper_settings.operations)
-        # Without --future, `meta` belongs to the primitive wherever it is.
-        (wrapper_settings.parameters if "--future" in invocation.options else settings.meta).extend(
-            wrapper_settings.meta
-        )
+        if keyword.text in ("clone", "promotable"):
+            next_forms.record_clone_settings(cib, words)
+        # Until --future becomes the default, `meta` belongs to the primitive wherever it is.
+        is_future = "--future" in invocation.options or cib.targets.pcs.since(next_forms.NEXT_PCS)
+        (wrapper_settings.parameters if is_future else settings.meta).extend(wrapper_settings.meta)
         if keyword.text == "--master":
             # Older releases of pcs 0.9 give all meta attributes to the clone, and commands with --master
             # rely on that.
@@ -170,6 +171,8 @@ def _record_old_forms(
         )
     if group is not None and invocation.name[0].text == "stonith":
         record(OldForm(group.at, "a fence device in a group", "0.12", "the device on its own"))
+    else:
+        next_forms.record_group_option(cib, invocation)
 
 
 def _parse_group_arguments(
