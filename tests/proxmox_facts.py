@@ -44,6 +44,18 @@ def pmxcfs(**fields):
     return lambda node: node["facts"]["ClusterFiles"]["pmxcfs"].update(fields)
 
 
+def waits_for(*names):
+    return pmxcfs(synchronisation={"is_finished": False, "seconds": 30, "awaited": names})
+
+
+def daemon(name, **fields):
+    def change(node):
+        daemons = node["facts"]["ClusterFiles"]["pmxcfs"]["daemons"]
+        next(item for item in daemons if item["name"] == name).update(fields)
+
+    return change
+
+
 def database(version, guests=3):
     return pmxcfs(database={"version": version, "guests": guests})
 

@@ -136,6 +136,7 @@ def _answer_for_proxmox(
     names: Sequence[str], snapshots: Snapshots, on: Sequence[str] | None
 ) -> StopPlan:
     from hadoctor.diagnosis.proxmox.nodes import PveNode
+    from hadoctor.diagnosis.stop import StopCommand
     from hadoctor.diagnosis.stop.proxmox import cluster_state, plan_proxmox_stop
 
     nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
@@ -144,7 +145,11 @@ def _answer_for_proxmox(
         fail("cannot read the cluster's nodes from corosync.conf", Exit.INPUT)
     aliases = _aliases(snapshots, state, on)
     leaving = dict.fromkeys(node for name in names for node in _resolve_node(name, state, aliases))
-    return plan_proxmox_stop(nodes, list(leaving), live=snapshots.live)
+    plan = plan_proxmox_stop(nodes, list(leaving), live=snapshots.live)
+    if snapshots.is_local_only and plan.unknown and not plan.objections:
+        words = [f"--stop={node}" for node in leaving]
+        return plan._replace(next_command=StopCommand(sh("hadoctor plan {} --all", words)))
+    return plan
 
 
 def is_safe(part: ForecastPart) -> bool:

@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import best_member_view, matching_node, pacemaker_name
-from hadoctor.diagnosis.proxmox import may_only_look_writable
+from hadoctor.diagnosis.proxmox import has_proxmox, may_only_look_writable
 from hadoctor.diagnosis.served_clients import unproven_services
-from hadoctor.engine import Cause, Coverage, UnexaminedNode
+from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.engine import Cause, Coverage, UnexaminedNode, Unproven
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.replication import CopyState, Replications
@@ -34,8 +35,17 @@ def coverage_of(snapshots: Snapshots, causes: Sequence[Cause]) -> Coverage:
         tuple(unexamined_nodes(snapshots)),
         tuple(_caveats(snapshots, causes)),
         without_replica=tuple(_without_fit_replica(snapshots)),
-        unproven=tuple(unproven_services(snapshots)),
+        unproven=(*unproven_services(snapshots), *_unproven_on_proxmox(snapshots, causes)),
     )
+
+
+def _unproven_on_proxmox(snapshots: Snapshots, causes: Sequence[Cause]) -> Iterator[Unproven]:
+    """A current problem already withdraws the all-clear, and explains most of what is missing."""
+    has_problem = any(is_current_problem(cause.findings) for cause in causes)
+    if not has_problem and has_proxmox(member.facts for member in snapshots.members):
+        from hadoctor.diagnosis.proxmox.evidence import unproven_on_proxmox
+
+        yield from unproven_on_proxmox(snapshots)
 
 
 def _without_fit_replica(snapshots: Snapshots) -> Iterator[str]:
@@ -52,6 +62,11 @@ def unexamined_nodes(snapshots: Snapshots, *, with_idle: bool = False) -> Iterat
     not asked. `with_idle` adds the members that run no service."""
     missing = [*(host.name for host in snapshots.unreachable), *snapshots.absent]
     view = best_member_view(snapshots)
+    if view is None and has_proxmox(member.facts for member in snapshots.members):
+        from hadoctor.diagnosis.proxmox.evidence import unexamined_proxmox_nodes
+
+        yield from unexamined_proxmox_nodes(snapshots, missing)
+        return
     if view is None:
         yield from map(UnexaminedNode, missing)
         return

@@ -16,6 +16,7 @@ _FOLDER_PHRASES = {
     FolderState.SEPARATE: "separate from the cluster's on {}",
     FolderState.FROZEN: "frozen on {}",
     FolderState.DOWN: "down on {}",
+    FolderState.BLOCKED: "blocked on {}, where each write hangs",
     FolderState.READ_ONLY: "read-only on {}, where no guest can be started or changed",
     FolderState.WRITABLE: "writable on {}",
 }
@@ -24,14 +25,15 @@ _FOLDER_PHRASES = {
 def service_clauses(services: PveServices) -> Iterator[str]:
     """Yields the parts of the line `services`, the most urgent first."""
     if services.may_reset:
-        yield _reset_clause(services.may_reset)
+        is_blocked = FolderState.BLOCKED in services.folders
+        yield _reset_clause(services.may_reset, "last write" if is_blocked else "loss of quorum")
     yield folder_clause(services)
     if services.guests:
         yield _guest_clause(services)
 
 
-def _reset_clause(nodes: Mapping[str, tuple[str, ...]]) -> str:
-    when = "within a minute of the loss of quorum"
+def _reset_clause(nodes: Mapping[str, tuple[str, ...]], event: str) -> str:
+    when = f"within a minute of the {event}"
     if len(nodes) > 1:
         return f"the HA watchdog may reset {listed(nodes, _MAX_NAMES)} {when}"
     ((node, guests),) = nodes.items()

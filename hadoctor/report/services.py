@@ -170,6 +170,8 @@ def all_clear(operation: Operation, overview: ServiceOverview) -> str:
     """Returns as much good news as there is evidence for, as a clause; nothing if there is none."""
     if operation is not Operation.RUNNING:
         return "the cluster works" if operation.works else ""
+    if overview.proxmox:
+        return "no outage was found"
     has_stopped = any(service.state is ServiceState.STOPPED for service in overview.services)
     return f"all {'enabled ' if has_stopped else ''}resources are running"
 

@@ -14,6 +14,9 @@ it, so `pvecm status` on the other nodes shows nothing.
 * After `pmxcfs -l`, the node has an /etc/pve of its own. When it joins again, the newer of the two databases replaces
   the other. So a change on either side can be lost.
 * While it is frozen, each program that reads /etc/pve hangs. That includes the login with an SSH key.
+* When a node joins or leaves, all members synchronise, and hold back writes until each has answered. One frozen pmxcfs
+  then blocks the writes on all nodes. Only the log shows it: "starting data syncronisation" is not followed by
+  "all data is up to date".
 
 ## When to ignore it
 
@@ -36,6 +39,7 @@ While you have stopped pve-cluster for maintenance.
 * pve-cluster: pmxcfs.c, dcdb_select_leader() in dcdb.c, pve-cluster.service
 * pmxcfs 8.1.3, stopped, frozen and in local mode
 * pmxcfs 9.1.6, with a full disk, a damaged database, and files in the unmounted /etc/pve
+* pmxcfs 9.1.17, frozen on one node while another restarts
 """
 
 from typing import NamedTuple
@@ -47,9 +51,9 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.explanations import fill_steps
 from hadoctor.facts.node.capacity import Storage, largest_directories
-from hadoctor.facts.node.files import ClusterFiles, Pmxcfs
+from hadoctor.facts.node.files import ClusterFiles, Pmxcfs, Synchronisation
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.proxmox_ve import DATABASE, MEMBERS, SET_DATABASE_ASIDE
+from hadoctor.facts.node.proxmox_ve import DATABASE, MEMBERS, SET_DATABASE_ASIDE, restart_awaited
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.host_name import short_name
@@ -97,7 +101,7 @@ def pmxcfs_down(
     elif state.has_left_group:
         yield Finding(
             f"pmxcfs no longer shares /etc/pve{f', because {full_disk.reason}' if full_disk else ''}",
-            evidence(sh("corosync-cpgtool"), "pve_dcdb_v1 lacks this node"),
+            evidence(sh("corosync-cpgtool"), "pve_dcdb_v1 or pve_kvstore_v1 lacks this node"),
             why="after a failed write to its database, it serves old files and blocks writes"
             " until it is restarted",
             about=_ABOUT,
@@ -123,6 +127,8 @@ def pmxcfs_down(
             about=_ABOUT,
             fix=guided("back up its /etc/pve before you let it rejoin"),
         )
+    elif state.synchronisation and not state.synchronisation.is_finished:
+        yield _writes_hang(state.synchronisation)
     if state.silent_peers:
         peers = listed(state.silent_peers)
         yield Finding(
@@ -136,6 +142,17 @@ def pmxcfs_down(
             fix=guided(instruction("at the console", sh("hadoctor diagnose"), node=peers)),
             data=state,
         )
+
+
+def _writes_hang(waiting: Synchronisation) -> Finding:
+    return Finding(
+        "writes to /etc/pve hang, because pmxcfs is waiting for another node",
+        evidence(_LOG, "starting data syncronisation"),
+        why="no guest can be started or changed, and the watchdog will reset each node that has HA"
+        " guests",
+        fix=guided(restart_awaited(waiting.awaited) if waiting.awaited else _RESTART),
+        data=waiting,
+    )
 
 
 def _not_running(state: Pmxcfs, obstacles: list[_Obstacle]) -> Finding:

@@ -53,9 +53,9 @@ def proxmox_manager_dead(
     files: ClusterFiles | Unknown,
     corosync: Corosync | Unknown,
 ) -> Findings:
-    # Without quorum, /etc/pve is read-only, so the timestamps of all managers get old.
-    is_read_only = FolderState.of(files) is FolderState.READ_ONLY
-    if is_read_only or (isinstance(quorate, Quorate) and not quorate.value):
+    # While /etc/pve accepts no writes, as without quorum, the timestamps of all managers get old.
+    is_stale = FolderState.of(files) in (FolderState.READ_ONLY, FolderState.BLOCKED)
+    if is_stale or (isinstance(quorate, Quorate) and not quorate.value):
         return
     # The manager lists a node for an hour after its removal.
     listed = [] if isinstance(corosync, Unknown) else [entry.label for entry in corosync.nodes]

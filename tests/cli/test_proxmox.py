@@ -9,11 +9,12 @@ import pytest
 
 from hadoctor.report.proxmox import after_edit
 from tests.diagnosis.test_proxmox import NO_ANSWER, assert_in_order, without
-from tests.proxmox_facts import GUEST, OUTAGES, fact, pmxcfs, saved
+from tests.proxmox_facts import GUEST, OUTAGES, daemon, fact, pmxcfs, saved, waits_for
 from tests.repair.tables import table
 
 NEW_ADDRESS, SAME_VERSION = OUTAGES / "new-address.conf", OUTAGES / "same-version.conf"
 WITH_HA = OUTAGES / "sound-with-ha"
+IN_SYNC = pmxcfs(has_left_group=False, synchronisation={"is_finished": True})
 
 
 def on_all(change):
@@ -97,12 +98,20 @@ def in_error(node):
     "HA is unknown": ("n1", "sound", on_all(NO_ANSWER), "unknown"),
     "two of three": ("n1 --stop n2", "sound", {}, "unsafe"),
     "another one is missing": ("n1", "old-version", {}, "unsafe"),
-    "the one that is missing": ("n3", "old-version", on_all(pmxcfs(has_left_group=False)), "yes"),
+    "the one that is missing": ("n3", "old-version", on_all(IN_SYNC), "yes"),
     "the database group is unknown": ("n1", "sound", on_all(pmxcfs(has_left_group=None)), "unknown"),
     "another one has left the database group": ("n1", "sound", {"n2": pmxcfs(has_left_group=True)}, "unsafe"),
     "and it has an HA guest": ("n3", "key-copied", {}, "unknown"),
     "there is no quorum": ("n1", "never-removed", {}, "unsafe"),
     "/etc/pve is down on another": ("n1", "sound", {"n2": pmxcfs(down=True)}, "unsafe"),
+    "writes hang": ("n2", "sound", {"n1": waits_for("n3")}, "unsafe"),
+    "they hang on that one": ("n2", "sound", {"n2": waits_for("n3")}, "unsafe"),
+    "the log does not tell": ("n2", "sound", {"n1": pmxcfs(synchronisation=None)}, "unknown"),
+    "another one was not examined": ("n2", "sound", {"n3": None}, "unknown"),
+    "only that one was not": ("n2", "sound", {"n2": None}, "yes"),
+    "another one cannot take guests":
+        ("n1", "sound-with-ha", {"n3": daemon("pve-ha-lrm", state="failed")}, "unsafe"),
+    "it does not have to": ("n1", "sound", {"n3": daemon("pve-ha-lrm", state="failed")}, "yes"),
     "it is down on that one": ("n2", "sound", {"n2": pmxcfs(down=True)}, "yes"),
 })  # fmt: skip
 def test_the_answer_for_a_stop(nodes, name, changes, answer, cli, tmp_path):

@@ -1,6 +1,5 @@
 """The procedures for Proxmox VE, typed on nodes that run its cluster file system."""
 
-import os
 import shlex
 
 import pytest
@@ -13,9 +12,9 @@ from .faults import CONF
 from .fixtures import lab
 from .plan import Plan
 from .procedures.case import Case, followed
+from .proxmox.site import REAL_PMXCFS as PMXCFS
 
 __all__ = ["lab"]
-PMXCFS = os.environ.get("HADOCTOR_PMXCFS", "")
 pytestmark = [
     pytest.mark.lab,
     pytest.mark.exhaustive,

@@ -2,6 +2,7 @@
 
 * `nodes` says what each node has, and which of them may join the others without a loss.
 * `services` says what /etc/pve and the HA guests do.
+* `evidence` says what is missing for the claim that the cluster works.
 * `outages` chooses the way out for each cause, and `steps`, `joins` and `membership` write it.
 * `addresses` finds the new addresses of nodes that have moved.
 
@@ -14,7 +15,7 @@ from collections.abc import Iterable
 
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
-from hadoctor.facts.node.files import ClusterFiles
+from hadoctor.facts.node.files import ClusterFiles, Synchronisation
 from hadoctor.facts.node.gaps import is_clustered
 from hadoctor.facts.node.proxmox_ve import FolderState
 from hadoctor.thing import daemon
@@ -42,5 +43,10 @@ def may_only_look_writable(facts: Facts) -> bool:
 
 
 def is_local_pmxcfs_fault(cause: Cause) -> bool:
-    """Returns whether a cause is a pmxcfs that is down or stuck. No other node shows more about that."""
-    return daemon("pmxcfs") in cause.finding.finding.about and not cause.steps
+    """Returns whether a cause is a pmxcfs that is down or stuck. No other node shows more about that.
+
+    If writes hang, so will the login on the node that holds them up, and the watchdog leaves no time
+    for that."""
+    finding = cause.finding.finding
+    is_stuck = daemon("pmxcfs") in finding.about or isinstance(finding.data, Synchronisation)
+    return is_stuck and not cause.steps

@@ -14,6 +14,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodelist import NodelistNode
@@ -62,6 +63,11 @@ class PveNode(NamedTuple):
     def quorate(self) -> bool:
         quorum = self.facts.get(QuorumState)
         return isinstance(quorum, QuorumState) and quorum.quorate
+
+    @property
+    def nodeid(self) -> int | None:
+        quorum = self.facts.get(QuorumState)
+        return quorum.nodeid if isinstance(quorum, QuorumState) else None
 
     @property
     def lead(self) -> int:
@@ -299,6 +305,26 @@ def _has_conf_of(outsider: PveNode, member: PveNode) -> bool:
     common = {name for name in own.keys() & right.keys() if own[name].nodeid == right[name].nodeid}
     is_same_name = outsider.cluster_name == member.cluster_name
     return is_same_name and outsider.name in common and len(common) > 1
+
+
+def awaited_nodes(nodes: Sequence[PveNode], unreachable: Sequence[Unreachable]) -> list[str]:
+    """Returns the members that most likely hold up the writes of the others, by the best evidence."""
+    waiting = [node for node in nodes if node.folder is FolderState.BLOCKED]
+    members = {
+        name
+        for node in waiting
+        for name, entry in node.nodelist.items()
+        if entry.nodeid in node.member_ids
+    }
+    logs = (node.pmxcfs.synchronisation for node in waiting)
+    logged = {name for log in logs if log for name in log.awaited}
+    # A pmxcfs that has logged the start of the synchronisation has also answered, as a rule.
+    silent = members - {node.name for node in waiting}
+    frozen = {node.name for node in nodes if node.folder is FolderState.FROZEN}
+    # Root's keys are in /etc/pve, so a frozen pmxcfs blocks the login.
+    hanging = {host.name for host in unreachable if host.kind is ConnectionFailure.HANGS}
+    stuck = silent & (frozen | hanging)
+    return sorted(stuck & logged or stuck or silent & logged or logged)
 
 
 def ha_status_of(nodes: Sequence[PveNode]) -> HaStatus | Unknown:

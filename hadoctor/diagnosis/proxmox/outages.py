@@ -19,6 +19,7 @@ from hadoctor.diagnosis.proxmox.addresses import with_new_addresses
 from hadoctor.diagnosis.proxmox.nodes import (
     PveNode,
     are_rivals,
+    awaited_nodes,
     certainly_outranks,
     has_written_alone,
     only_needs_new_address,
@@ -33,12 +34,12 @@ from hadoctor.engine import Cause
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.absent_nodes import Alive
 from hadoctor.facts.node.config_drift import differences
-from hadoctor.facts.node.files import Pmxcfs
+from hadoctor.facts.node.files import Pmxcfs, Synchronisation
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState, HaManager
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, FolderState, HaManager, restart_awaited
 from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
@@ -95,7 +96,7 @@ def with_ways_out(causes: Sequence[Cause], snapshots: Snapshots) -> list[Cause]:
     """Returns the causes with the steps that end them."""
     nodes = [PveNode(member.name, member.facts) for member in snapshots.members]
     causes = [cause for cause in causes if not _is_seen_there(cause.finding, nodes)]
-    causes = _with_managers_explained(causes)
+    causes = _with_one_wait(_with_managers_explained(causes))
     causes = [_with_steps(cause, nodes, snapshots) for cause in _missing_nodes_first(causes)]
     causes = _way_back_before_votes(causes, nodes)
     # The fix for pmxcfs covers a full disk, and also has the restart that must follow.
@@ -113,7 +114,20 @@ def _is_seen_there(root: Reported, nodes: Sequence[PveNode]) -> bool:
     faults = (FolderState.DOWN, FolderState.FROZEN, FolderState.SEPARATE)
     faulty = {node.name for node in nodes if node.folder in faults or node.pmxcfs.is_cut_off}
     data = root.finding.data
-    return isinstance(data, Pmxcfs) and faulty.issuperset(data.silent_peers)
+    silent = data.silent_peers if isinstance(data, Pmxcfs) else ()
+    return bool(silent) and faulty.issuperset(silent)
+
+
+def _with_one_wait(causes: Sequence[Cause]) -> list[Cause]:
+    """Merges the findings of all nodes whose writes hang. Their logs may point to different nodes."""
+    waits = [item for item in causes if isinstance(item.finding.finding.data, Synchronisation)]
+    if not waits:
+        return list(causes)
+    first = waits[0]
+    nodes = tuple(sorted({name for item in waits for name in item.finding.on}))
+    consequences = tuple(reported for item in waits for reported in item.consequences)
+    merged = first._replace(finding=first.finding._replace(on=nodes), consequences=consequences)
+    return [merged if item is first else item for item in causes if item not in waits[1:]]
 
 
 def _with_managers_explained(causes: Sequence[Cause]) -> list[Cause]:
@@ -192,6 +206,18 @@ def _with_steps(cause: Cause, nodes: Sequence[PveNode], snapshots: Snapshots) ->
         root = root._replace(finding=root.finding._replace(fix=guided(way.title)))
     title = way.title or (root.finding.fix.title if root.finding.fix else "")
     return cause._replace(finding=root, steps=(title, in_order(*way.lines)))
+
+
+def _awaited_node(outage: _Outage) -> _Way | None:
+    """Returns the restart of the pmxcfs for which the others are waiting. The rule has said all that one
+    node knows."""
+    has_asked_others = len(outage.nodes) > 1 or outage.unreachable
+    if not (has_asked_others and isinstance(outage.root.finding.data, Synchronisation)):
+        return None
+    if not (names := awaited_nodes(outage.nodes, outage.unreachable)):
+        return None
+    title = f"end the wait for {' or '.join(names)}"
+    return _Way(title, iter([restart_awaited(names)]))
 
 
 def _separate_node(outage: _Outage) -> _Way | None:
@@ -517,6 +543,7 @@ def _answering_peers(node: PveNode) -> Iterator[str]:
 
 
 _IN_ORDER: tuple[Callable[[_Outage], _Way | None], ...] = (
+    _awaited_node,
     _separate_node,
     _outsider,
     _newer_database,

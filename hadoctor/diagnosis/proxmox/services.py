@@ -50,19 +50,19 @@ def pve_services(nodes: Sequence[PveNode]) -> PveServices:
         ),
         is_confirmed=not any(may_only_look_writable(node.facts) for node in nodes),
         guests=status.services if isinstance(status, HaStatus) else (),
-        are_guests_current=FolderState.WRITABLE in folders,
+        are_guests_current=FolderState.WRITABLE in folders or FolderState.BLOCKED in folders,
         may_reset={node.name: guests for node in nodes if (guests := _guests_at_risk(node))},
     )
 
 
 def _guests_at_risk(node: PveNode) -> tuple[str, ...]:
-    """Returns the HA guests of a node without quorum, if its local manager was last active.
+    """Returns the HA guests of a node that cannot write, if its local manager was last active.
 
     A manager without guests releases its watchdog, and one that is stopped freezes its guests."""
     status, running = node.facts.get(HaStatus), node.facts.get(RunningMap)
     if isinstance(status, Unknown) or status.fencing == "disarmed":
         return ()
-    if node.folder is not FolderState.READ_ONLY:
+    if node.folder not in (FolderState.READ_ONLY, FolderState.BLOCKED):
         return ()
     # After half a minute, the status hides the state of a manager. Then its guests show that it was active,
     # unless the node has been alone since its start.

@@ -6,12 +6,13 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import Command, Instructions, commands_in, sh
 from hadoctor.diagnosis.proxmox import may_only_look_writable
+from hadoctor.diagnosis.proxmox.evidence import unexamined_members
 from hadoctor.diagnosis.proxmox.nodes import PveNode, ha_status_of
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.dangerous_steps import ha_pause
-from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha
+from hadoctor.facts.node.proxmox_ve import FolderState, HaStatus, may_use_ha, needed_daemons
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import listed
 from hadoctor.scheduler.objection import Objection, Risk
@@ -55,6 +56,7 @@ def plan_proxmox_stop(nodes: Sequence[PveNode], leaving: Sequence[str], *, live:
     # Any member sees the process group of all members.
     if staying and may_only_look_writable(facts):
         doubts.append(f"whether pmxcfs still shares /etc/pve on {listed(staying)}")
+    doubts += _unconfirmed(nodes, staying)
     plan = StopPlan(
         tuple(leaving),
         live,
@@ -92,6 +94,31 @@ def _objections(
     broken.update(name for node in nodes for name in node.pmxcfs.silent_peers)
     if names := sorted(broken.intersection(staying)):
         yield Objection(Risk.NOT_READY, "", f"/etc/pve does not work on {listed(names)}")
+    if names := [node.name for node in nodes if node.folder is FolderState.BLOCKED]:
+        yield Objection(Risk.NOT_READY, "", f"writes to /etc/pve hang on {listed(names)}")
+    # Any node that stays may get the HA guests of the others.
+    guests = () if isinstance(status, Unknown) else status.services
+    has_moves = any(guest.node not in staying and not guest.is_stopped for guest in guests)
+    for node in (node for node in nodes if node.name in staying):
+        for daemon in node.pmxcfs.daemons or ():
+            if daemon.trouble and (has_moves or daemon.name in needed_daemons(node.name, status)):
+                yield Objection(
+                    Risk.NOT_READY, "", f"{daemon.name} {daemon.trouble} on {node.name}"
+                )
+
+
+def _unconfirmed(nodes: Sequence[PveNode], staying: Sequence[str]) -> Iterator[str]:
+    """A stop starts a synchronisation. One pmxcfs that hangs then blocks the writes on all nodes."""
+    if names := [name for name in unexamined_members(nodes) if name in staying]:
+        yield f"whether pmxcfs answers on {listed(names)}, which only a login there shows"
+    names = [
+        node.name
+        for node in nodes
+        if node.name in staying and node.pmxcfs.synchronisation is None
+        if node.folder in (None, FolderState.WRITABLE)
+    ]
+    if names:
+        yield f"whether /etc/pve accepts writes on {listed(names)}"
 
 
 def _doubts(

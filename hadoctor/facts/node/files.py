@@ -12,6 +12,7 @@ from hadoctor.facts.compared import (
     SymptomTopic,
     compared,
 )
+from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.stored_names import stored_as
 
 AUTHKEY = "/etc/corosync/authkey"
@@ -65,6 +66,40 @@ class PmxcfsDatabase(NamedTuple):
         return other is not None and self.version > other.version and not other.yields_to(self)
 
 
+class Synchronisation(NamedTuple):
+    """The last synchronisation of pmxcfs with the other members. All writes wait for its end."""
+
+    is_finished: bool
+    seconds: int = 0
+    """How long an unfinished one has lasted."""
+    awaited: tuple[str, ...] = ()
+    """The members that may hold it up."""
+
+
+class PveDaemon(NamedTuple):
+    """A daemon with which a node of Proxmox VE manages its guests."""
+
+    name: str
+    state: str
+    """The ActiveState of its unit, or `frozen` after `systemctl freeze`."""
+    is_masked: bool = False
+    is_frozen: bool = False
+    """Whether a signal has stopped all its processes."""
+    is_blocked: bool = False
+    """Whether it keeps waiting for a disk or a mount."""
+    listeners: tuple[Listener, ...] = ()
+    """The sockets on its port."""
+
+    @property
+    def trouble(self) -> str:
+        """Returns the words that follow its name if it certainly does not work; otherwise nothing."""
+        if self.is_blocked:
+            return "is blocked by a disk or a mount"
+        if self.is_frozen or self.state == "frozen":
+            return "is frozen"
+        return {"failed": "has failed", "inactive": "is not running"}.get(self.state, "")
+
+
 @compared(
     "/etc/pve",
     other_fields=STATE,
@@ -74,6 +109,10 @@ class PmxcfsDatabase(NamedTuple):
     offline_guests=NOT_COMPARED,
     own_guests=NOT_COMPARED,
     is_database_damaged=NOT_COMPARED,
+    synchronisation=NOT_COMPARED,
+    daemons=NOT_COMPARED,
+    orphaned_guests=NOT_COMPARED,
+    wrong_name=NOT_COMPARED,
 )
 class Pmxcfs(NamedTuple):
     """The cluster file system of Proxmox VE, mounted on /etc/pve."""
@@ -114,6 +153,14 @@ class Pmxcfs(NamedTuple):
     have the files of the other nodes' guests."""
     is_database_damaged: bool = False
     """While it is down: whether its log blames the content of the database, and not the disk."""
+    synchronisation: Synchronisation | None = None
+    """None if its log does not tell."""
+    daemons: tuple[PveDaemon, ...] | None = None
+    """The installed daemons that manage guests through it; None if they were not examined."""
+    orphaned_guests: tuple[str, ...] | None = None
+    """The guests of nodes that the cluster does not list, like `offline_guests`."""
+    wrong_name: tuple[str, str] | None = None
+    """The name that it uses for this node, and the one in the nodelist, if they differ."""
 
 
 @compared(

@@ -4,14 +4,16 @@ all nodes, and the advice that findings about it quote."""
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Instructions, instruction, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.model.corosync import Corosync
+from hadoctor.phrase import listed
 
 PROXMOX_CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces
@@ -33,6 +35,14 @@ RELOAD_LOCAL_CONF = sh("{} && sleep 2 && corosync-cfgtool -R", INSTALL_LOCAL_CON
 RESTORE_LOCAL_CONF = sh("cp {} {}", PROXMOX_CONF, LOCAL_CONF)
 SET_DATABASE_ASIDE = sh("mv --backup=numbered /var/lib/pve-cluster/config.db* /root/")
 """pmxcfs then creates an empty database, and gets the cluster's when it joins."""
+DAEMONS = {
+    "pvedaemon": "without it, the web interface and the API cannot manage this node's guests",
+    "pveproxy": "without it, neither users nor the other nodes reach this node's API",
+    "pvestatd": "without it, the status of this node, its guests and its storage is unknown",
+    "pve-ha-lrm": "without it, this node's HA guests are neither started, stopped nor moved",
+}
+"""The daemons with which a node manages its guests, and why each matters."""
+DAEMON_PORTS = {"pvedaemon": 85, "pveproxy": 8006}
 QDEVICE_SETUP = sh("pvecm qdevice setup ADDRESS")
 WHY_QDEVICE = (
     "the Proxmox VE HA manager has no fence device. With two_node: 1, both nodes will keep"
@@ -61,6 +71,8 @@ class FolderState(Enum):
     """It is the node's own. What is written there reaches no other node."""
     FROZEN = auto()
     DOWN = auto()
+    BLOCKED = auto()
+    """It can be read, and looks writable, but each write hangs."""
     READ_ONLY = auto()
     WRITABLE = auto()
 
@@ -75,7 +87,23 @@ class FolderState(Enum):
             return FolderState.SEPARATE
         if (shared := files.get(PROXMOX_CONF)) is None:
             return None
-        return FolderState.WRITABLE if accepts_writes(shared.mode) else FolderState.READ_ONLY
+        if not accepts_writes(shared.mode):
+            return FolderState.READ_ONLY
+        last = files.pmxcfs.synchronisation
+        return FolderState.BLOCKED if last and not last.is_finished else FolderState.WRITABLE
+
+
+def restart_awaited(names: Sequence[str]) -> Instructions:
+    """Returns the steps that end a synchronisation which one of these nodes holds up."""
+    restart, where = sh("systemctl restart pve-cluster"), listed(names, len(names))
+    how = "(the guests will keep running; SSH may hang, so use the console)"
+    if len(names) == 1:
+        return instruction(f"restart pmxcfs {how}", restart, node=where)
+    return instruction(
+        f"restart pmxcfs wherever it does not answer, or else on one node after the other {how}",
+        sh("timeout -s KILL 5 cat {} || {}", MEMBERS, restart),
+        node=where,
+    )
 
 
 def accepts_writes(mode: int) -> bool:
@@ -159,6 +187,12 @@ class HaStatus(NamedTuple):
         """Returns the HA guests that are meant to run on a node."""
         own = (service for service in self.services if service.node == node)
         return tuple(service.id for service in own if not service.is_stopped)
+
+
+def needed_daemons(node: str, status: HaStatus | Unknown) -> list[str]:
+    """Returns the names in `DAEMONS` that a node needs. Without HA guests, it can do without pve-ha-lrm."""
+    has_ha_guests = isinstance(status, HaStatus) and bool(status.guests_on(node))
+    return [name for name in DAEMONS if name != "pve-ha-lrm" or has_ha_guests]
 
 
 def may_use_ha(status: HaStatus | Unknown) -> bool:

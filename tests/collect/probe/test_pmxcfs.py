@@ -41,10 +41,10 @@ def quorum(quorate, *ids):
     return f"Node ID: 1\nQuorate: {quorate}\n\n{heading}\n{rows}"
 
 
-def groups(*database_ids):
+def groups(*database_ids, status_ids=(1, 2)):
     """Returns the answers of corosync, if pmxcfs has joined its other group on n1 and n2."""
     text = "Group Name\t       PID\t   Node ID\n"
-    for name, ids in {"pve_dcdb_v1": database_ids, "pve_kvstore_v1": (1, 2)}.items():
+    for name, ids in {"pve_dcdb_v1": database_ids, "pve_kvstore_v1": status_ids}.items():
         rows = "".join(f"\t\t{80 + id_:10}\t{id_:10} (10.10.0.{id_})\n" for id_ in ids)
         text += rows and f"{name}\\x00\n{rows}"
     return {QUORUM: quorum("Yes", 1, 2), "corosync-cpgtool": text}
@@ -79,6 +79,7 @@ WITH_GUESTS = {
     "/etc/pve/nodes/n2/lxc": ("101.conf", "101.conf.tmp.7"),
     "/etc/pve/nodes/n2/qemu-server": ("100.conf",),
 }
+REMOVED_NODE = {"/etc/pve/nodes": ("n1", "n2", "n3"), "/etc/pve/nodes/n3/lxc": ("103.conf",)}
 
 
 @table("machine, expected", {
@@ -93,6 +94,16 @@ WITH_GUESTS = {
         (node(members(0), 0o440, **{QUORUM: quorum("Yes", 1, 2)}), SOUND._replace(is_cut_off=True)),
     "all share the database": (node(members(), **groups(1, 2)), SOUND._replace(has_left_group=False)),
     "it has left the group": (node(members(), **groups(2)), SOUND._replace(has_left_group=True)),
+    "it has left the group for the status":
+        (node(members(), **groups(1, 2, status_ids=[2])), SOUND._replace(has_left_group=True)),
+    "a removed node has guests": (
+        node(members(), folders={**WITH_GUESTS, **REMOVED_NODE}, **groups(1, 2)),
+        SOUND._replace(has_left_group=False, orphaned_guests=("n3/lxc/103.conf",)),
+    ),
+    "its host name has changed": (
+        node(members().replace('"n1",', '"new",'), **groups(1, 2)),
+        SOUND._replace(has_left_group=False, wrong_name=("new", "n1")),
+    ),
     "a peer has left it":
         (node(members(), **groups(1)), SOUND._replace(has_left_group=False, silent_peers=("n2",))),
     "all have left it":

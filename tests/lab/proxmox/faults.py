@@ -144,6 +144,20 @@ def pmxcfs_frozen(_: Cluster, node: Node) -> None:
     sh(node, "kill -STOP $(cat /run/pve-cluster.pid)")
 
 
+def writes_hang(cluster: Cluster, node: Node, unit: str = "pve-cluster") -> None:
+    """pmxcfs hangs, and then a unit restarts on the last of the other nodes. They all wait for the node."""
+    pmxcfs_frozen(cluster, node)
+    others = _others(cluster, node)
+    sh(others[-1], f"systemctl stop {unit}", "sleep 2", f"systemctl start {unit}")
+    for other in others:
+        if not until(partial(_waits_with_quorum, other), bool):
+            raise LabError(f"writes do not hang on {other.name}")
+
+
+def _waits_with_quorum(node: Node) -> bool:
+    return judge.is_writable(node) and judge.is_synchronising(node)
+
+
 ALL = (
     off,
     reinstalled,

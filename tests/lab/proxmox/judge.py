@@ -123,6 +123,12 @@ def _is_in_database_group(node: Node) -> bool:
     return bool(own) and f" {own[1]} (" in rows
 
 
+def is_synchronising(node: Node) -> bool:
+    """Returns whether pmxcfs holds back the writes. A lab test compares that with a real write."""
+    log = node.run("journalctl", "--boot", "--identifier", "pmxcfs", "--output", "cat").out
+    return re.findall(r"\[dcdb\] notice: (starting data|all data)", log)[-1:] == ["starting data"]
+
+
 def _file_system(node: Node, names: set[str], local: str) -> Iterator[str]:
     answer = node.run("cat", MEMBERS, timeout=_FROZEN_AFTER)
     if answer.code != 0:
@@ -142,6 +148,8 @@ def _file_system(node: Node, names: set[str], local: str) -> Iterator[str]:
         yield f"/etc/pve is shared by {' '.join(sorted(online))}"
     elif not _is_in_database_group(node):
         yield "/etc/pve is stale"
+    elif is_synchronising(node):
+        yield "writes to /etc/pve hang"
     if shared != local:
         yield "the two copies of corosync.conf differ"
     if node.run("systemctl", "is-active", "pve-cluster").code != 0:

@@ -6,6 +6,7 @@ its database, and takes the newest database among corosync's members. With `-l`,
 corosync.conf, it works alone and is always writable.
 
 After a failed write to its database, it leaves its process group in corosync, and its files stop changing.
+After a change of the members, it logs a synchronisation, and blocks each open for writing until all answer.
 
 Unlike the real one, it refuses writes with EROFS, and spreads them up to a second later. If two nodes
 write within that time, one change is lost. After a failed write, further writes are lost instead of hanging.
@@ -54,8 +55,8 @@ FAN_CLOEXEC, FAN_CLASS_CONTENT = 0x1, 0x4
 FAN_MARK_ADD, FAN_MARK_MOUNT = 0x1, 0x10
 FAN_OPEN_PERM, FAN_ONDIR = 0x10000, 0x40000000
 FAN_ALLOW = 0x1
-FAN_EVENT = struct.Struct("16xi4x")
-"""Only the file descriptor is of interest."""
+FAN_EVENT = struct.Struct("16xii")
+"""Only the file descriptor and the process ID are of interest."""
 
 # From corosync/corotypes.h.
 CS_OK, CS_DISPATCH_ALL = 1, 2
@@ -260,7 +261,16 @@ def load(*, is_local: bool) -> Database:
     return Database(0, 0.0, {SHARED: conf} if conf else {})
 
 
-def allow_each_open() -> None:
+def opens_for_writing(pid: int) -> bool:
+    """The event lacks the flags, so they come from the third argument of the waiting openat()."""
+    with suppress(OSError, IndexError):
+        while (call := Path(f"/proc/{pid}/syscall").read_text().split()) == ["running"]:
+            time.sleep(0.001)
+        return bool(int(call[3], 16) & os.O_ACCMODE)
+    return False
+
+
+def allow_each_open(synchronised: threading.Event) -> None:
     """Lets each open in /etc/pve wait for this process, so that SIGSTOP freezes the readers too."""
     libc = ctypes.CDLL(None)
     events = libc.fanotify_init(FAN_CLOEXEC | FAN_CLASS_CONTENT, os.O_RDONLY | os.O_CLOEXEC)
@@ -268,12 +278,55 @@ def allow_each_open() -> None:
     if libc.fanotify_mark(events, FAN_MARK_ADD | FAN_MARK_MOUNT, mask, 0, MOUNT.encode()) != 0:
         log("main", "notice", "this kernel has no fanotify, so /etc/pve cannot freeze")
         return
+
+    def allow(opened: int) -> None:
+        os.write(events, struct.pack("iI", opened, FAN_ALLOW))
+        os.close(opened)
+
+    def allow_later(opened: int) -> None:
+        synchronised.wait()
+        with suppress(OSError):
+            allow(opened)
+
     while True:
         # The kernel refuses an open whose file has vanished, and reports that here.
         with suppress(OSError):
-            (opened,) = FAN_EVENT.unpack(os.read(events, FAN_EVENT.size))
-            os.write(events, struct.pack("iI", opened, FAN_ALLOW))
-            os.close(opened)
+            opened, pid = FAN_EVENT.unpack(os.read(events, FAN_EVENT.size))
+            if not synchronised.is_set() and opens_for_writing(pid):
+                threading.Thread(target=allow_later, args=[opened], daemon=True).start()
+            else:
+                allow(opened)
+
+
+class Synchronisation:
+    """Follows the members of the process group, and logs as the real pmxcfs does."""
+
+    def __init__(self) -> None:
+        self.pids: dict[int, int] = {}
+        """The process ID of each member, by its node ID. It is 0 until that member has answered."""
+        self.finished = threading.Event()
+        self.finished.set()
+
+    def follow(self, answers: dict[int, int | None]) -> None:
+        """`answers` has the same form as `pids`, with None for a member that is silent."""
+        pids = {node: pid or self.pids.get(node, 0) for node, pid in sorted(answers.items())}
+        if pids != self.pids:
+            self.pids, lowest = pids, min(pids)
+            members = ", ".join(f"{node}/{pid}" for node, pid in pids.items())
+            log("dcdb", "notice", f"members: {members}")
+            if self.finished.is_set():
+                self.finished.clear()
+                log("dcdb", "notice", "starting data syncronisation")
+            if answers[lowest]:
+                log("dcdb", "notice", f"received sync request (epoch {lowest}/{pids[lowest]}/01)")
+        if all(answers.values()) and not self.finished.is_set():
+            self.finished.set()
+            log("dcdb", "notice", "all data is up to date")
+
+    def end(self) -> None:
+        """Without corosync, writes fail at once."""
+        self.pids = {}
+        self.finished.set()
 
 
 class FileSystem:
@@ -286,6 +339,7 @@ class FileSystem:
         self.is_writable = self.is_alone
         self.must_reload = False
         self.group = DatabaseGroup()
+        self.synchronisation = Synchronisation()
         self.has_failed = False
         """Whether a write to the database has failed."""
         self.corosync: Corosync | None = None
@@ -348,6 +402,7 @@ class FileSystem:
             self.set_writable(False)
             self.store_own_changes()
             self.must_reload = False
+            self.synchronisation.end()
         set_modes(self.is_writable)
         self.write_members()
 
@@ -369,6 +424,11 @@ class FileSystem:
             if database.is_newer_than(self.database) and not self.has_failed:
                 self.take(database, is_join=name not in self.online)
         self.online = {NAME} | {name for name, answer in answers.items() if answer is not None}
+        pids = {name: answer.get("pid") for name, answer in answers.items() if answer is not None}
+        pids[NAME] = os.getpid()
+        ids = {name: nodeid for nodeid, (name, _) in corosync.nodes.items()}
+        if NAME in ids:
+            self.synchronisation.follow({ids[name]: pid for name, pid in pids.items()})
         self.set_writable(corosync.quorate)
         if self.must_reload and all(one == self.database for one in databases.values()):
             self.reload_corosync()
@@ -426,7 +486,7 @@ class FileSystem:
         with socket.create_server(("", PORT), backlog=socket.SOMAXCONN) as server:
             while True:
                 connection, _ = server.accept()
-                answer = {"address": self.address, "database": self.database}
+                answer = {"address": self.address, "database": self.database, "pid": os.getpid()}
                 with connection, suppress(OSError):
                     connection.sendall(json.dumps(answer).encode())
 
@@ -478,7 +538,8 @@ def main() -> None:
     # Only the main loop takes the signal, between two steps.
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
     become_daemon()
-    threading.Thread(target=allow_each_open, daemon=True).start()
+    synchronised = file_system.synchronisation.finished
+    threading.Thread(target=allow_each_open, args=[synchronised], daemon=True).start()
     if not file_system.is_alone:
         threading.Thread(target=file_system.answer_peers, daemon=True).start()
     while not signal.sigtimedwait([signal.SIGTERM], PAUSE):

@@ -6,9 +6,13 @@ keys are in /etc/pve, so a login needs pmxcfs on both sides.
 
 from __future__ import annotations
 
+import os
+import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+
+from tests.disks import show
 
 from ..administrator import sh
 from ..by_hand import install
@@ -24,6 +28,8 @@ from .judge import SHARED
 
 FIXTURES = CHECKOUT / "fixtures" / "proxmox"
 PMXCFS = "/usr/bin/pmxcfs"
+REAL_PMXCFS = os.environ.get("HADOCTOR_PMXCFS", "")
+"""The path of a real pmxcfs, which then replaces the stand-in."""
 HA_STATUS = "/var/lib/pve-manager/ha-status"
 """`ha-manager status` prints this file."""
 _UNITS = "/lib/systemd/system"
@@ -47,6 +53,7 @@ _START = f"""
 chmod 755 {PMXCFS} /usr/bin/pvecm /usr/sbin/ha-manager
 export SYSTEMCTL_SKIP_SYSV=1
 systemctl enable --now pve-cluster corosync pveproxy.socket pve-ha-crm pve-ha-lrm
+systemctl enable --now pvedaemon pveproxy pvestatd
 """
 
 
@@ -95,9 +102,10 @@ def site_plan(nodes: int = 3, network: int = 0) -> Plan:
         "/usr/sbin/ha-manager": _fixture("ha-manager"),
         HA_STATUS: "",
         f"{_UNITS}/corosync.service.d/pve.conf": f"[Unit]\nConditionPathExists={CONF}\n",
-        f"{_UNITS}/pve-ha-crm.service": _fixture("ha-daemon.service"),
-        f"{_UNITS}/pve-ha-lrm.service": _fixture("ha-daemon.service"),
     }
+    for name in ("pveproxy", "pvestatd", "pve-ha-crm", "pve-ha-lrm"):
+        files[f"{_UNITS}/{name}.service"] = _fixture("daemon.service")
+    files[f"{_UNITS}/pvedaemon.service"] = _fixture("pvedaemon.service")
     for unit in ("pve-cluster.service", "pveproxy.socket", "pveproxy@.service"):
         files[f"{_UNITS}/{unit}"] = _fixture(unit)
     for name in plan.names:
@@ -107,6 +115,10 @@ def site_plan(nodes: int = 3, network: int = 0) -> Plan:
 
 def set_up_site(cluster: Cluster, *, ha: bool = False) -> None:
     """Makes the site from the running hosts of `site_plan`."""
+    if REAL_PMXCFS:
+        show((node.pid for node in cluster.nodes), "/dev/fuse", "/dev/fuse")
+        for node in cluster.nodes:
+            sh(node, f"cp {shlex.quote(REAL_PMXCFS)} {PMXCFS}", "mkdir -p /var/lib/pve-cluster")
     write_key = f"perl -e 'print pack \"H*\", shift' {authkey().hex()} > {KEY}"
     everywhere(cluster, "\n".join((_REMOVE_PACEMAKER, NEW_SSH_KEYS, write_key, _START)))
     # `pvecm create` writes the key with this mode, and `pvecm add` with 0644.

@@ -4,12 +4,14 @@ manager for its status."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import parse_corosync_conf
 from hadoctor.collect.probe.corosync import quorum_state
 from hadoctor.collect.probe.failed_queries import ignoring_failures
+from hadoctor.collect.probe.files.pmxcfs_log import synchronisation
+from hadoctor.collect.probe.files.proxmox_daemons import proxmox_daemons
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import Pmxcfs, PmxcfsDatabase
@@ -32,9 +34,11 @@ _FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|di
 """The state of fencing, in its own line or at the end of the master's."""
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
 _NODE = re.compile(r'"(\w[\w.-]{0,63})": \{ "id": (\d{1,10}), "online": ([01])')
+_OWN_NAME = re.compile(r'"nodename": "(\w[\w.-]{0,63})"')
 _ADDRESS = re.compile(r'"(\w[\w.-]{0,63})": \{ [^{}\n]{1,60}"ip": "([\da-f.:]{1,45})"')
-_DATABASE_GROUP = re.compile(r"(?m)^pve_dcdb_v1\b.*((?:\n\t.*)*)")
-"""The rows of that group in the output of corosync-cpgtool. Each has a process ID and a node ID."""
+_GROUP = re.compile(r"(?m)^pve_(dcdb|kvstore)_v1\b.*((?:\n\t.*)*)")
+"""The rows of the groups for the database and for the status, in the output of corosync-cpgtool. Each has a
+process ID and a node ID."""
 _GUEST_FILE = re.compile(r"\d{1,10}\.conf")
 _DAMAGE = re.compile(r"(?m)^\[database\] crit: .*(?:DB load failed|not a database|is malformed)")
 _DISK_ERROR = re.compile(r"disk is full|disk I/O error")
@@ -74,7 +78,7 @@ def pmxcfs(world: World) -> Pmxcfs | None:
             return Pmxcfs()
         if has_local:
             return Pmxcfs(is_separate=True)
-        return Pmxcfs(own_guests=_all_guests(ignoring_failures(world)))
+        return Pmxcfs(own_guests=_guests_outside((), ignoring_failures(world)))
     state = (
         Pmxcfs(differs=not has_local, version=config_version(shared))
         if isinstance(local, Unknown)
@@ -90,7 +94,29 @@ def pmxcfs(world: World) -> Pmxcfs | None:
         members = _read_members(world) or ""
         if '"cluster"' not in members:
             return state._replace(is_separate=True)
-    return _with_members(state, members, world) if members else state
+    if not members:
+        return state
+    state = _with_members(state, members, world)
+    is_shared = is_writable and state.has_left_group is False
+    return _with_evidence(state, ignoring_failures(world)) if is_shared else state
+
+
+def _with_evidence(state: Pmxcfs, world: World) -> Pmxcfs:
+    """Adds whether an /etc/pve that looks writable accepts writes, and whether guests can be managed."""
+    members, quorum = _read_members(world) or "", quorum_state(world)
+    nodes = {int(nodeid): name for name, nodeid, _ in _NODE.findall(members)}
+    if not nodes or isinstance(quorum, Unknown):
+        return state
+    voters = {voter.nodeid for voter in quorum.voters} - {quorum.nodeid}
+    peers = {nodeid: name for nodeid, name in nodes.items() if nodeid in voters}
+    used = next(iter(_OWN_NAME.findall(members)), "")
+    in_nodelist = nodes.get(quorum.nodeid or 0, used)
+    return state._replace(
+        orphaned_guests=_guests_outside({*nodes.values(), used}, world),
+        wrong_name=(used, in_nodelist) if used and used != in_nodelist else None,
+        synchronisation=synchronisation(world, peers),
+        daemons=proxmox_daemons(world),
+    )
 
 
 def _while_down(world: World) -> Pmxcfs:
@@ -164,17 +190,24 @@ def _compared_with_corosync(state: Pmxcfs, members: str, world: World) -> Pmxcfs
 
 
 def _database_group(world: World) -> set[int] | None:
-    """Returns the IDs of the nodes whose pmxcfs shares the database; None if corosync does not answer."""
+    """Returns the IDs of the nodes whose pmxcfs shares the database, and has not left the group for the
+    status either; None if corosync does not answer."""
     result = run_checked(ignoring_failures(world), "corosync-cpgtool", required_text="Group Name")
     if isinstance(result, Unknown):
         return None
-    rows = "".join(_DATABASE_GROUP.findall(result.out))
-    return {int(nodeid) for nodeid in re.findall(r"\n\t\t *\d{1,10}\t *(\d{1,10})", rows)}
+    groups = {
+        name: {int(nodeid) for nodeid in re.findall(r"\n\t\t *\d{1,10}\t *(\d{1,10})", rows)}
+        for name, rows in _GROUP.findall(result.out)
+    }
+    return set.intersection(*groups.values()) if "dcdb" in groups else set()
 
 
-def _all_guests(world: World) -> tuple[str, ...] | None:
+def _guests_outside(known: Collection[str], world: World) -> tuple[str, ...] | None:
+    """Returns the guests of all nodes but these."""
     nodes = world.names(NODES)
-    return None if isinstance(nodes, Unknown) else _guests_of(nodes, world)
+    if isinstance(nodes, Unknown):
+        return None
+    return _guests_of((node for node in nodes if node not in known), world)
 
 
 def _guests_of(nodes: Iterable[str], world: World) -> tuple[str, ...] | None:
