@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import best_member_view, matching_node, pacemaker_name
-from hadoctor.diagnosis.proxmox import has_proxmox, may_only_look_writable
+from hadoctor.diagnosis.proxmox import hanging_logins, has_proxmox, may_only_look_writable
 from hadoctor.diagnosis.served_clients import unproven_services
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Cause, Coverage, UnexaminedNode, Unproven
@@ -120,6 +120,7 @@ def _caveats(snapshots: Snapshots, causes: Sequence[Cause]) -> Iterator[str]:
         yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
     if names := [node.name for node in snapshots.members if may_only_look_writable(node.facts)]:
         yield f"{listed(names)}: not checked: whether pmxcfs still shares /etc/pve"
+    yield from hanging_logins(snapshots)
     if not snapshots.bundle_origins:
         return
     # Live nodes do not need the readers of bundles.

@@ -86,8 +86,7 @@ def proxmox_guests_unmanaged(
         if daemon.trouble and daemon.name in needed_daemons(name, status):
             yield _daemon_finding(daemon)
     if isinstance(firewall, FirewallContext) and isinstance(interfaces, Interfaces):
-        has_proxy = any(daemon.name == "pveproxy" for daemon in state.daemons or ())
-        yield from _closed_api(firewall, interfaces) if has_proxy else ()
+        yield from _closed_api(firewall, interfaces)
     if state.wrong_name:
         yield _name_finding(*state.wrong_name)
     orphans = state.orphaned_guests or ()
@@ -153,10 +152,9 @@ def _name_finding(used: str, in_nodelist: str) -> Finding:
 
 def _orphan_finding(owner: str, paths: list[str]) -> Finding:
     ids = [path.rpartition("/")[2].removesuffix(".conf") for path in paths]
-    kinds = dict.fromkeys(path.split("/")[-2] for path in paths if "/" in path)
     moves = (
-        sh("mv {}/*.conf {}/", f"{NODES}/{owner}/{kind}", f"/etc/pve/local/{kind}")
-        for kind in kinds
+        sh("mv {} {}", f"{NODES}/{path}", f"/etc/pve/local/{path.partition('/')[2]}")
+        for path in paths
     )
     guests = f"the guests {listed(ids)} belong" if ids[1:] else f"the guest {ids[0]} belongs"
     return Finding(

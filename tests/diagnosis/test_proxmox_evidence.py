@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.command import commands_in
+from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.cures import cure_of
-from hadoctor.diagnosis.health import judge_health, judge_operation
+from hadoctor.diagnosis.health import HealthStatus, judge_health, judge_operation
 from hadoctor.diagnosis.proxmox.nodes import PveNode, awaited_nodes
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
@@ -104,3 +105,11 @@ def test_the_guests_of_a_removed_node_are_not_moved_on_every_node(tmp_path):
     diagnosis = diagnosed(tmp_path, "sound", n1=orphan, n2=orphan, n3=orphan)
     assert codes(diagnosis) == ["RUN463"]
     assert cure_of(diagnosis.report.causes[0].finding, diagnosis).nodes == ()
+
+
+def test_a_login_that_hangs_withdraws_the_all_clear(tmp_path):
+    diagnosis = diagnosed(tmp_path, "sound", n3=None)
+    hanging = (Unreachable("n3", ConnectionFailure.HANGS, ""),)
+    coverage = coverage_of(diagnosis.snapshots._replace(unreachable=hanging, absent=()), ())
+    report = diagnosis.report._replace(coverage=coverage, causes=())
+    assert judge_health(report).status is HealthStatus.UNKNOWN

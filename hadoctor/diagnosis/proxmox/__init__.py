@@ -11,14 +11,20 @@ those that stop corosync on a node with quorum."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
 from hadoctor.facts.node.files import ClusterFiles, Synchronisation
 from hadoctor.facts.node.gaps import is_clustered
 from hadoctor.facts.node.proxmox_ve import FolderState
+from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.phrase import listed
 from hadoctor.thing import daemon
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Snapshots
 
 
 def has_proxmox(nodes: Iterable[Facts]) -> bool:
@@ -40,6 +46,13 @@ def may_only_look_writable(facts: Facts) -> bool:
     state = files.pmxcfs if isinstance(files, ClusterFiles) else None
     is_unchecked = state is not None and state.has_left_group is None
     return is_unchecked and FolderState.of(files) is FolderState.WRITABLE
+
+
+def hanging_logins(snapshots: Snapshots) -> Iterator[str]:
+    """Yields the doubt about the nodes whose login hangs. Root's keys are in /etc/pve."""
+    names = [host.name for host in snapshots.unreachable if host.kind is ConnectionFailure.HANGS]
+    if names and has_proxmox(member.facts for member in snapshots.members):
+        yield f"pmxcfs may be frozen on {listed(names)}, where the login hangs"
 
 
 def is_local_pmxcfs_fault(cause: Cause) -> bool:
