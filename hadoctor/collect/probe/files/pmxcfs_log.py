@@ -27,6 +27,7 @@ _WANTED = "|".join((_STARTED, *_FINISHED, _MEMBERS, _REQUEST, _LEADER))
 SYNC_QUERY = (
     *"journalctl --boot --identifier pmxcfs --reverse --lines 40 --output short-unix --no-pager".split(),
     rf"--grep=^\[dcdb\] notice: ({_WANTED})|{_REFUSED}",
+    "_UID=0",  # Any user can log under the name of pmxcfs.
 )
 _LINE = re.compile(r"(?m)^(\d{1,12}\.\d{1,9}) \S+ pmxcfs\S*: \[\w+\] \w+: (.*)")
 _PROCESS = re.compile(r"(\d{1,10})/(\d{1,10})")
