@@ -61,6 +61,8 @@ _TOPIC_PATTERNS = {
 
 def topic_of(name: str) -> ChangeTopic:
     """Returns the area that a path, unit, package or program belongs to."""
+    if name.startswith("/etc/logrotate.d/"):
+        return ChangeTopic.OTHER  # These files only have the names of the daemons.
     matches = (
         area
         for area, pattern in _TOPIC_PATTERNS.items()

@@ -63,6 +63,7 @@ def test_samples(kind):
         ("/etc/ufw/user.rules", ChangeTopic.FIREWALL),
         ("/etc/sysctl.d/99-tuning.conf", ChangeTopic.HOST),
         ("/etc/shop/vhosts", ChangeTopic.OTHER),
+        ("/etc/logrotate.d/corosync", ChangeTopic.OTHER),
     ],
 )
 def test_topics(name, expected):

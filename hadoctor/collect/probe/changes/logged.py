@@ -29,10 +29,15 @@ RESTART_SECONDS = 60.0
 JOURNAL_MATCHES = (
     ["_PID=1", "SYSLOG_IDENTIFIER=systemd-logind"],
     ["SYSLOG_IDENTIFIER=sudo", "_SYSTEMD_UNIT=NetworkManager.service", "_AUDIT_TYPE=1325"],
-    ["_SYSTEMD_UNIT=corosync.service", "_SYSTEMD_UNIT=pacemaker.service"],
+    [
+        "_SYSTEMD_UNIT=corosync.service",
+        "_SYSTEMD_UNIT=pacemaker.service",
+        "_UID=0 _COMM=corosync",
+    ],
 )
 """Groups of matches for journalctl. Each group is queried separately, so that a flood of one kind does not
-push out the others. The audit type 1325 is NETFILTER_CFG, a change of the firewall's rules."""
+push out the others. The audit type 1325 is NETFILTER_CFG, a change of the firewall's rules. The lines of
+corosync lack its unit once it has moved itself to the root cgroup."""
 AUTH_LOGS = ("/var/log/auth.log", "/var/log/secure")
 _COROSYNC_VERBS = {"corosync": "Starting", "stopped": "Stopping"}
 """The verb of systemd that each event of corosync stands for. Without systemd, only these events show its
