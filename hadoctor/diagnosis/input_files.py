@@ -103,12 +103,13 @@ def read_inputs(paths: Sequence[str], stdin: bytes, *, with_history: bool = Fals
 def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     """Returns the parts with the passwords of the pasted configurations masked in the other lines."""
     # Only the parts are searched. In a text with the log, a password would look like a name that it mentions.
-    masks = configuration_masks(
+    configurations = (
         part.source.part.text.encode(errors="replace")
         for part in parts
         if part.has_cib
         or (part.source.config and part.source.config.notation in (CIB, CRM, PCS, PCS_CONFIG))
     )
+    masks = configuration_masks(configurations, [part.extracted.log for part in parts])
     if not masks.in_messages:
         return parts
     return [

@@ -49,10 +49,12 @@ class Masks:
 
     `vocabulary` has the words by which log messages are recognised. A password that is one of them, or the
     name of a node or resource, is only masked next to its name: stars elsewhere would change findings, and
-    would show which word the password is."""
+    would show which word the password is. `values` are masked like the passwords."""
 
-    def __init__(self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> None:
-        known = known_passwords(cibs, vocabulary)
+    def __init__(
+        self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = (), values: Iterable[bytes] = ()
+    ) -> None:
+        known = {*known_passwords(cibs, vocabulary), *values}
         self.in_messages = any_of(known)
         """Matches every known password."""
         self._beginnings = tuple(

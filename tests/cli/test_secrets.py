@@ -316,6 +316,16 @@ def test_free_text_in_a_logged_change_is_withheld(cli, command):
     assert "pcs resource update app licence=***" in outputs[0]
 
 
+@pytest.mark.parametrize("command", ["history", "diagnose"])
+def test_free_text_is_withheld_where_an_agent_repeats_it(cli, write, command):
+    log = (FIXTURES / "free-text-in-a-log/n1.log").read_text()
+    error = "Jan 04 10:00:03 n1 app(app)[700]: ERROR: licence Jw71qMadeUp has expired\n"
+    write({"n1.log": log.replace("Jan 04 10:00:03", f"{error}Jan 04 10:00:03")})
+    outputs = [cli(f"{command} n1.log --format {name}").out for name in FORMATS[command]]
+    assert not [out for out in outputs if "MadeUp" in out]
+    assert "has expired" in outputs[0]
+
+
 @pytest.mark.parametrize(
     "test", ["@name='password'", "contains(@name,'passwd')", "@name = 'password' and @value='SEK1'"]
 )

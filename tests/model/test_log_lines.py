@@ -5,7 +5,7 @@ import string
 
 import pytest
 
-from hadoctor.model.public.log_lines import withheld_line
+from hadoctor.model.public.log_lines import logged_values, withheld_line
 
 SUDO = "sudo:    admin : TTY=pts/0 ; PWD=/home/admin ; USER=root ; COMMAND=/usr/sbin/"
 SET = "/cib/configuration/resources/primitive[@id='app']/instance_attributes[@id='a']"
@@ -71,3 +71,15 @@ def test_other_free_text_is_withheld(line):
 )
 def test_what_a_diagnosis_needs_stays(line):
     assert withheld_line(line) == line
+
+
+@pytest.mark.parametrize(
+    ("value", "is_hidden"),
+    [("Jw71qMadeUp", True), ("postgres15", False), ("operation", False), ("20270104", False)],
+)
+def test_another_log_loses_a_value_unless_it_is_a_name_word_or_number(value, is_hidden):
+    command = f"Jan 04 10:00:00 n1 {SUDO}pcs resource update app licence={value}\n"
+    result = (
+        f"Jan 04 10:00:03 n1 crmd: Result of start operation for postgres15-ip on n1: {value}\n"
+    )
+    assert logged_values([command, result]) == ([value.encode()] if is_hidden else [])

@@ -153,7 +153,8 @@ def test_the_real_pcs_rejects_the_same_commands(host_pcs):
         ("ssh east CREATE\nssh west CREATE", 0),
         ("for node in a b; do CREATE; done", 0),
         (
-            "pcs resource create $name ocf:heartbeat:Dummy\nread name\npcs resource create $name Dummy",
+            "pcs resource create $name ocf:heartbeat:Dummy\nread name\n"
+            "pcs resource create $name ocf:heartbeat:Dummy",
             0,
         ),
     ],

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Any, TypeVar, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.model.public.log_lines import logged_values
 from hadoctor.util.masks import Masks
 from hadoctor.util.secret_names import mentions_secret
 
@@ -67,12 +68,13 @@ def _shared_masks(cibs: frozenset[bytes]) -> Masks:
     return configuration_masks(cibs)
 
 
-def configuration_masks(configurations: Iterable[bytes]) -> Masks:
+def configuration_masks(configurations: Iterable[bytes], logs: Sequence[str] = ()) -> Masks:
     """Returns a `Masks` that hides, in any other text, the passwords found in these CIBs, or crm or pcs
-    texts."""
+    texts. It also hides the withheld values that lines of the `logs` set."""
+    values = logged_values(logs)
     with_secrets = [text for text in configurations if b"://" in text or mentions_secret(text)]
     if not with_secrets:
-        return Masks(())
+        return Masks((), values=values)
     from hadoctor.facts.logs.catalogue import vocabulary
 
-    return Masks(with_secrets, map(str.encode, vocabulary()))
+    return Masks(with_secrets, map(str.encode, vocabulary()), values)

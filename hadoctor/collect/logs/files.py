@@ -134,8 +134,9 @@ class ArchiveLogs:
 def _sorted_logs(reader: _LogReader, paths: Sequence[str]) -> Logs:
     """Returns the log of each node, after `reader` has read all `paths`."""
     now, unread = reader.now, list(reader.gaps)
-    masks = reader.configurations.masks()
-    scans = [masked_scan(scan, masks) for scan in reader.scanner.scans()]
+    scans = reader.scanner.scans()
+    masks = reader.configurations.masks(scans)
+    scans = [masked_scan(scan, masks) for scan in scans]
     placed_scans = zip(scans, reader.log_places, strict=True)
     logs = [
         ScannedLog(

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks, without_passwords
 from hadoctor.collect.logs.by_node import Logs, ScannedLog, node_names, sort_by_node
-from hadoctor.collect.logs.passwords import MAX_CONFIGURATION_SIZE, masked_scan
+from hadoctor.collect.logs.passwords import MAX_CONFIGURATION_SIZE, masked_scan, texts_of
 from hadoctor.collect.logs.period import Period
 from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH, stored_configurations
 from hadoctor.collect.probe.tasks.old_logs import OldLogs, read_old_logs
@@ -58,7 +58,7 @@ def _fetch_logs(world: World, since: float, until: float) -> NodeSnapshot:
             world.read(CIB_PATH, MAX_CONFIGURATION_SIZE) if isinstance(world, DirectWorld) else b""
         )
         cib = b"" if isinstance(cib, Unknown) else cib
-        masks = configuration_masks([cib])
+        masks = configuration_masks([cib], texts_of(logs.scans))
         logs = logs._replace(scans=tuple(masked_scan(scan, masks) for scan in logs.scans))
         answer = LiveLogs(logs, names, without_passwords(_read_actions(world, logs), masks))
     return NodeSnapshot(short_name(name), world.now(), {}, {LiveLogs: answer})

@@ -17,6 +17,10 @@ _SHELL_CONFIGURATION = re.compile(rb"primitive |Attributes:|pcs [^\n]{0,80}(?:cr
 MAX_CONFIGURATION_SIZE = 64 * MIB
 
 
+def texts_of(scans: Iterable[Scan]) -> list[str]:
+    return [scan.text.decode("utf-8", "replace") for scan in scans]
+
+
 def masked_scan(scan: Scan, masks: Masks) -> Scan:
     """Returns a scan without the known passwords, before any of its lines is shortened or split up."""
     if not masks.in_messages:
@@ -86,8 +90,8 @@ class NearbyConfigurations:
                 if reader.config_notation
             )
 
-    def masks(self) -> Masks:
-        return configuration_masks(self.texts())
+    def masks(self, scans: Iterable[Scan]) -> Masks:
+        return configuration_masks(self.texts(), texts_of(scans))
 
     def texts(self) -> list[bytes]:
         return [b"\n".join(self._xml_lines), *self._shell_texts]

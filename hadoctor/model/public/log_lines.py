@@ -6,7 +6,7 @@ Such a line names the parameter, so it gets the same stars as the configuration 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hadoctor.model.public.cib_xml import xml_parts
 from hadoctor.model.public.commands import argument_parts
@@ -31,14 +31,50 @@ _NODE_ATTRIBUTE = (
 _ABORTING_CHANGE = (
     rb"aborted by \S+ doing \w+ ([^\s=]+)=(.*?)(?=: (Transient|Configuration|Non-status) |\Z)"
 )
+_SIGNS_OF_SETTINGS = ("COMMAND=", "@value=", "<nvpair ", " doing ", "Setting ")
+_UNUSUAL_WORD = r"(?![/-])(?=.*[A-Za-z])(?=.*\d|.*[a-z][A-Z]).{8,300}"
+"""Matches a long word that mixes letters with digits or capitals, and is neither a path nor an option."""
+_NAME_IN_LOG = r"operation for (\S+) on ([\w.-]+)|\d:\d\d:\d\d\S* (\S+)|@(?:id|uname)='([^']+)"
+"""Matches the name of a resource or node."""
+_MAX_SETTING_LINES = 5000
+_MAX_VALUES = 200
 
 
 def withheld_line(line: str) -> str:
     """Returns a log line or a command with stars for the values that are not known to be public."""
     data = line.encode("utf-8", "replace")
-    parts = [*_command_parts(data), *_cib_change_parts(data), *_attribute_change_parts(data)]
-    shown = with_stars(data, parts)
+    shown = with_stars(data, _line_parts(data))
     return line if shown == data else shown.decode("utf-8", "replace")
+
+
+def logged_values(logs: Sequence[str]) -> list[bytes]:
+    """Returns the withheld values that lines of the logs set. Other lines may repeat them, such as the error
+    of an agent.
+
+    They are masked before the logs are analysed, so ordinary words, numbers and names are left out."""
+    if not (values := {value for log in logs for value in _unusual_values(log)}):
+        return []
+    names = {name for log in logs for match in re.findall(_NAME_IN_LOG, log) for name in match}
+    # The ID of a resource may begin with the value, which would then be masked within it.
+    all_names = " ".join(names)
+    return [value.encode() for value in sorted(values)[:_MAX_VALUES] if value not in all_names]
+
+
+def _unusual_values(log: str) -> Iterator[str]:
+    if not any(sign in log for sign in _SIGNS_OF_SETTINGS):
+        return
+    lines = (line for line in log.split("\n") if any(sign in line for sign in _SIGNS_OF_SETTINGS))
+    # Pacemaker repeats its own attributes thousands of times, after other times and line numbers.
+    messages = dict.fromkeys(re.sub(r"^.{0,60}?\d:\d\d:\d\d\S*", "", line) for line in lines)
+    for message in list(messages)[-_MAX_SETTING_LINES:]:
+        data = message.encode("utf-8", "replace")
+        for part in (part for part in _line_parts(data) if not part.is_public):
+            words = re.split(r"[\s\"'=,]", data[part.start : part.end].decode("utf-8", "replace"))
+            yield from (word for word in words if re.fullmatch(_UNUSUAL_WORD, word))
+
+
+def _line_parts(data: bytes) -> list[Part]:
+    return [*_command_parts(data), *_cib_change_parts(data), *_attribute_change_parts(data)]
 
 
 def _command_parts(data: bytes) -> Iterator[Part]:
