@@ -163,7 +163,8 @@ def _is_harmless_here(name: re.Match[bytes], has_corosync_conf: bool) -> bool:
     names in `CERTAIN_SECRET_NAME` are not."""
     if not name[0].lower().endswith(b"token"):
         return has_corosync_conf and not re.search(CERTAIN_SECRET_NAME, name[0].lower())
-    number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
+    # The Ansible role ha_cluster writes `name: token` and then `value: NUMBER`.
+    number = rb"(?:[\"']?,?\s+value)?[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
     return bool(re.compile(number).match(name.string, name.end())) or (
         has_corosync_conf and not _in_parameters(name)
     )
