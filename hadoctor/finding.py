@@ -216,6 +216,10 @@ class Finding(NamedTuple):
     """Overrides the kind that the rule reports. The engine fills it in: see `Rule.kind_of`."""
     is_in_optional_input: bool = False
     """Whether it is in a file that is checked apart from the plain configurations. The engine fills it in."""
+    value_at: Span | None = None
+    """If `at` is the tag of a known variable: the place in its value. The engine fills it in."""
+    noted_values: tuple[tuple[Note, Span], ...] = ()
+    """The same for the notes."""
 
     def quoting(self, program: str, log_text: str) -> Finding:
         """Returns this finding with a program's log text appended to its message. It still counts as the

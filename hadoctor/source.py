@@ -138,6 +138,17 @@ class Evidence(Source):
     line."""
 
 
+class VariablesFile(Source):
+    """A file whose values the file `user` puts into its commands. Those decide what a report may show."""
+
+    def __init__(self, name: str, data: bytes, user: Source) -> None:
+        super().__init__(name, data)
+        self.user = user
+
+    def renamed(self, name: str) -> Source:
+        return VariablesFile(name, self.data, self.user)
+
+
 class Position(NamedTuple):
     """Line and column, both from 1; columns count characters, not bytes."""
 

@@ -4,7 +4,7 @@ It is here and not in `engine/`, because one step finds the causes among the fin
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cache
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -18,9 +18,11 @@ from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
+from hadoctor.engine.variable_values import with_findings_at_values
 from hadoctor.engine.withholding import places_of
-from hadoctor.facts.subject import HOST, SYNTAX, Subject
+from hadoctor.facts.subject import HOST, SYNTAX, Input, Subject
 from hadoctor.facts.subject_streams import split_optional, with_parts
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Severity
 from hadoctor.source import Span
 from hadoctor.target import Targets
@@ -39,6 +41,8 @@ class OptionalSteps(NamedTuple):
     """The Python interface leaves this off: its callers get the findings of saved nodes file by file."""
     examines_host: bool = False
     """Whether this node's own corosync.conf is compared with this node."""
+    is_for_editor: bool = False
+    """An editor shows one file, so a finding about a variable's value stays at the variable's tag."""
 
 
 def check_inputs(
@@ -98,6 +102,7 @@ def check_inputs(
     report = report._replace(
         host=host_check(report, hosts, rules),
         notable_gaps=notable_gaps(report, (*counted, *uncounted)),
+        unknown_value_count=_count_unknown_values((*counted, *uncounted)),
     )
     report = _with_inputs(report, inputs, subjects)
     if verdicts is not None:
@@ -112,6 +117,8 @@ def check_inputs(
         report = report._replace(findings=findings, baseline=new.baseline)
     report = divided(report, inputs.kind_by_path, inputs.counted_kinds)
     report = _without_explained_unread(report)
+    if not steps.is_for_editor:
+        report = with_findings_at_values(report)
     if steps.is_hook:
         untouched = untouched_by_commit(_paths_in(report))
         report = report._replace(
@@ -134,6 +141,15 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
     recognise renamed files. An upgrade check and a hook add findings afterwards."""
     return not (steps.baseline or steps.is_hook or targets.distribution)
+
+
+def _count_unknown_values(items: Iterable[Subject | Input]) -> int:
+    """Returns the number of different placeholders. One that several files use is counted once."""
+    templates = (
+        part.facts.get(Template) for part in with_parts(items) if isinstance(part, Subject)
+    )
+    values = (found.unknown_values for found in templates if isinstance(found, Template))
+    return len(frozenset().union(*values))
 
 
 def _has_inherited_findings(report: Report) -> bool:

@@ -116,6 +116,7 @@ class Config(NamedTuple):
             per_object_ignores=self.per_object_ignores,
             platform=self.platform,
             profile=self.profile,
+            is_excluded=self.excludes if self.exclude else None,
         )
         return (
             settings._replace(fixable=self.fixable, unfixable=self.unfixable)

@@ -20,7 +20,8 @@ def sort_key(reported: Reported) -> tuple[str, int, str]:
 
 def duplicate_key(reported: Reported) -> tuple[str, Span, str]:
     """Returns a key that is equal for duplicate findings."""
-    return reported.code, reported.finding.at, reported.finding.message
+    finding = reported.finding
+    return reported.code, finding.value_at or finding.at, finding.message
 
 
 def deduplicate(

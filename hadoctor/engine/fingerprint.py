@@ -10,6 +10,7 @@ import os
 import re
 from hashlib import sha256
 
+from hadoctor.collect.inputs.withheld_parts import is_withheld
 from hadoctor.engine.registry import has_trait
 from hadoctor.finding import Finding, Reported
 from hadoctor.rule import Trait
@@ -53,9 +54,11 @@ def fingerprint(reported: Reported) -> str:
     if severity and has_trait(reported, Trait.SEVERITY_BY_FILE_KIND):
         severity = None
     stage = finding.blocks.value if finding.blocks else None
-    return digest(
-        reported.code, f"{severity} {stage}", _first_line(finding.at), *finding_objects(finding)
-    )
+    line = _first_line(finding.at)
+    # A value that a report withholds could be guessed from its hash.
+    if finding.value_at and not is_withheld(finding.value_at):
+        line += _first_line(finding.value_at)
+    return digest(reported.code, f"{severity} {stage}", line, *finding_objects(finding))
 
 
 def finding_objects(finding: Finding) -> list[str]:

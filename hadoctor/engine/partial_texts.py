@@ -211,7 +211,7 @@ def _is_about_placeholder(reported: Reported) -> bool:
     """Returns whether a finding says that a placeholder is not filled in. Some tool probably does that."""
     if has_trait(reported, Trait.REPEATED_VALUE):
         return False  # Whatever fills it in gives both nodes the same value.
-    at, data = reported.finding.at, reported.finding.data
+    at, data = reported.finding.value_at or reported.finding.at, reported.finding.data
     if isinstance(data, MisspeltWord) and data.is_literal_in(at.text):
         return False
     is_tag = at.source.data.startswith((b"{{", b"{%", b"<%"), at.start)

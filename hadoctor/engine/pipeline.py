@@ -19,6 +19,7 @@ from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.suppressions import Suppressions
 from hadoctor.engine.uncertain_inputs import Weigher, release_notices
+from hadoctor.engine.variable_values import at_values
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.node.gaps import Unseen
@@ -205,7 +206,7 @@ def _check_groups(
             results.findings = without_idle_commands(results.findings, group.members[0])
         results.findings, accepted = weigher.weigh(results.findings, group)
         if on_final_findings and _has_final_findings(group):
-            on_final_findings(suppressions.remaining(deduplicate(results.findings, ())))
+            on_final_findings(at_values(suppressions.remaining(deduplicate(results.findings, ()))))
         groups.append(group)
         total.add(results)
         for_other_release += accepted

@@ -213,6 +213,8 @@ class Report(NamedTuple):
     """In a hook without a baseline: whether a finding may be older than the commit."""
     unfixed_kinds: tuple[tuple[str, str], ...] = ()
     """The found files that `--fix` leaves alone, each with the value of `--count` that would include it."""
+    unknown_value_count: int = 0
+    """How many different variables and placeholders in the inputs have an unknown value."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

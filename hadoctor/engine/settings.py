@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from hadoctor.finding import FindingKind, Reported, Severity, guided
@@ -36,6 +36,8 @@ class Settings(NamedTuple):
     """The codes whose fixes may be applied; empty for all."""
     unfixable: tuple[str, ...] = ()
     """The codes whose fixes must not be applied."""
+    is_excluded: Callable[[str], bool] | None = None
+    """Returns whether the setting `exclude` covers a file; None without that setting."""
 
     def ignored_codes(self, path: str) -> tuple[str, ...]:
         """Returns the codes and prefixes that are ignored for a file."""
@@ -51,12 +53,15 @@ class Settings(NamedTuple):
         it is about."""
         if self.per_object_ignores and self._ignores_objects(reported):
             return True
+        finding, value = reported.finding, reported.finding.value_at
+        # An excluded file of variables is still read for the tasks that use it.
+        if value and self.is_excluded and self.is_excluded(value.source.name):
+            return True
         if not self.per_file_ignores:
             return False
-        finding = reported.finding
         return any(
             bool(codes := self.ignored_codes(at.source.name)) and reported.within(codes)
-            for at in (finding.at, *(note.at for note in finding.notes))
+            for at in (finding.at, value or finding.at, *(note.at for note in finding.notes))
         )
 
     def _ignores_objects(self, reported: Reported) -> bool:

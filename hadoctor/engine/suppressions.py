@@ -215,12 +215,12 @@ def apply_suppressions(
 
 
 def _suppressible_spans(finding: Finding) -> list[Span]:
-    """Returns the spans at which a finding can be suppressed: its own, and the first one in each other
-    file."""
+    """Returns the spans at which a finding can be suppressed: its own, the first one in each other
+    file, and that of a variable's value."""
     by_file = {finding.at.source.name: finding.at}
     for note in finding.notes:
         by_file.setdefault(note.at.source.name, note.at)
-    return list(by_file.values())
+    return [*by_file.values(), *filter(None, [finding.value_at])]
 
 
 def _is_expired(suppression: Suppression) -> bool:

@@ -16,7 +16,7 @@ from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, Severity, guided
 from hadoctor.rule import Trait
 from hadoctor.source import Span
-from hadoctor.syntax.derived import original_span
+from hadoctor.syntax.derived import original_span, value_span
 
 _RESOURCES = Topic.LOCATIONS | Topic.RELATIONS | Topic.SETTINGS
 _TOPICS_BY_RULES = {
@@ -92,6 +92,7 @@ class Agreement:
                         reported.code,
                         reported.severity,
                         original_span(reported.finding.at),
+                        value_span(reported.finding.at),
                         named.finding.message,
                     )
                     by_key.setdefault(key, {}).setdefault(number, named)

@@ -5,17 +5,18 @@ Rules, repairs and fingerprints work with the result as it was."""
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import chain
 from typing import Any, TypeVar, cast
 
 from hadoctor.collect.inputs.read_once import shared_reads
-from hadoctor.collect.inputs.withheld_parts import file_parts
+from hadoctor.collect.inputs.withheld_parts import file_parts, value_parts
 from hadoctor.command import rewritten
 from hadoctor.engine.results import Report
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Edit, Reported
 from hadoctor.model.public.messages import WithheldValues
 from hadoctor.model.public.parts import Part
-from hadoctor.source import Evidence, Source, Span
+from hadoctor.source import Evidence, Source, Span, VariablesFile
 
 _T = TypeVar("_T")
 _TEXT_FIELDS = ("message", "text", "reason")
@@ -66,7 +67,9 @@ def withheld_values(
     sources = {source.data: source for source in configurations}
     lines: dict[bytes, set[int]] = {}
     for at in places:
-        if not isinstance(at.source, Evidence):
+        if isinstance(at.source, VariablesFile):
+            sources.setdefault(at.source.user.data, at.source.user)
+        elif not isinstance(at.source, Evidence):
             sources.setdefault(at.source.data, at.source)
             lines.setdefault(at.source.data, set()).add(at.line)
 
@@ -77,7 +80,9 @@ def withheld_values(
 
     # The tasks of a role are read together with its other files.
     with shared_reads():
-        return WithheldValues((data, parts(source)) for data, source in sources.items())
+        own = ((data, parts(source)) for data, source in sources.items())
+        filled = (file for source in sources.values() for file in value_parts(source).items())
+        return WithheldValues(chain(own, filled))
 
 
 def without_values(result: _T, values: WithheldValues) -> _T:

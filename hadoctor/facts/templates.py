@@ -88,3 +88,5 @@ class Template(NamedTuple):
     """The words with placeholders that may be a keyword, an option or any number of words."""
     bare_header: Span | None = None
     """A tag `{{ ansible_managed }}` that is not in a comment."""
+    unknown_values: frozenset[str] = frozenset()
+    """The different placeholders, as they are written."""

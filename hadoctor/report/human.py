@@ -27,6 +27,7 @@ from hadoctor.report.gaps import dropped_lines, host_gap_lines, skipped_lines
 from hadoctor.report.summary import commit_line, fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.source import VariablesFile
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report, Unused
@@ -346,9 +347,11 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
                 rule_file.code == entry.reported.code and rule_file.scope == COROSYNC
                 for rule_file in rule_files()
             )
-            kind = CONF if is_corosync_rule else kinds.get(at.source.name, "")
+            # The value of a variable is rejected by the program of the file that uses it.
+            path = (at.source.user if isinstance(at.source, VariablesFile) else at.source).name
+            kind = CONF if is_corosync_rule else kinds.get(path, "")
             phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejection_phrase
-            if not is_corosync_rule and at.source.name in with_crm and at.source.name in with_pcs:
+            if not is_corosync_rule and path in with_crm and path in with_pcs:
                 phrase = "a command is rejected in"
             lines.setdefault((at.source.name, phrase), []).extend(
                 reported.finding.at.line

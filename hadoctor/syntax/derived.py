@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 from itertools import accumulate, compress
 from typing import NamedTuple
 
 from hadoctor.finding import Edit, Finding, guided
-from hadoctor.source import Source, Span
+from hadoctor.source import Source, Span, VariablesFile
 
 
 class Piece(NamedTuple):
@@ -25,6 +25,36 @@ class Piece(NamedTuple):
     text: str
     start: int
     end: int
+
+
+class FilledPiece(Piece):
+    """A piece of a variable's value. It corresponds to the whole tag that names the variable."""
+
+    value: Span
+    """Where its text is written, usually in another file."""
+
+    @staticmethod
+    def of(text: str, tag: Span | Piece, value: Span) -> FilledPiece:
+        piece = FilledPiece(text, tag.start, tag.end)
+        piece.value = value
+        return piece
+
+
+def _cut(piece: Piece, first: int, last: int) -> Piece:
+    """Returns the part of a piece between two offsets in its text."""
+    _, start, end = piece.value if isinstance(piece, FilledPiece) else piece
+    # Only a piece that is as long as its place in the file can be cut at the same offsets there.
+    if len(piece.text) == end - start:
+        start, end = start + first, start + last
+    if isinstance(piece, FilledPiece):
+        return FilledPiece.of(piece.text[first:last], piece, piece.value.source.span(start, end))
+    return Piece(piece.text[first:last], start, end)
+
+
+def moved_piece(piece: Piece, text: str, distance: int) -> Piece:
+    """Returns a piece with another text, for a base in which its place is `distance` bytes later."""
+    moved = Piece(text, piece.start + distance, piece.end + distance)
+    return FilledPiece.of(text, moved, piece.value) if isinstance(piece, FilledPiece) else moved
 
 
 def copied_piece(source: Source, start: int, end: int) -> Piece:
@@ -45,21 +75,23 @@ def joined_text(pieces: Iterable[Piece]) -> str:
     return "".join(piece.text for piece in pieces)
 
 
-def replace_ranges(pieces: list[Piece], changes: Iterable[Change]) -> list[Piece]:
-    """Returns the pieces with the changes applied. The changes must be in order, and must not overlap."""
-    if not pieces:
-        return []
+def piece_cutter(pieces: list[Piece]) -> Callable[[int, int], Iterator[Piece]]:
+    """Returns a function that yields the pieces of a range of the text."""
     starts = list(accumulate((len(piece.text) for piece in pieces), initial=0))
 
     def between(start: int, end: int) -> Iterator[Piece]:
         for number in range(bisect_right(starts, start) - 1, bisect_left(starts, end)):
-            text, begins, ends = pieces[number]
-            first, last = max(0, start - starts[number]), min(len(text), end - starts[number])
-            # Only a piece that is as long as its place in the file can be cut at the same offsets there.
-            if len(text) == ends - begins:
-                begins, ends = begins + first, begins + last
-            yield Piece(text[first:last], begins, ends)
+            piece, offset = pieces[number], starts[number]
+            yield _cut(piece, max(0, start - offset), min(len(piece.text), end - offset))
 
+    return between
+
+
+def replace_ranges(pieces: list[Piece], changes: Iterable[Change]) -> list[Piece]:
+    """Returns the pieces with the changes applied. The changes must be in order, and must not overlap."""
+    if not pieces:
+        return []
+    between = piece_cutter(pieces)
     edited: list[Piece] = []
     position = 0
     for start, end, new in changes:
@@ -67,7 +99,7 @@ def replace_ranges(pieces: list[Piece], changes: Iterable[Change]) -> list[Piece
         at = edited[-1].end if edited else pieces[0].start
         edited += [added_piece(new, at)] if isinstance(new, str) else new
         position = end
-    return [*edited, *between(position, starts[-1])]
+    return [*edited, *between(position, sum(len(piece.text) for piece in pieces))]
 
 
 class DerivedSource(Source):
@@ -112,12 +144,31 @@ class DerivedSource(Source):
             _, piece_start, piece_end = self._pieces[number]
             if (
                 self._copied[number]
+                or isinstance(self._pieces[number], FilledPiece)
                 or len(self.base.data[piece_start:piece_end].split(None, 1)) == 1
             ):
                 yield self.base.span(
                     self._base_offset(number, start, piece_start),
                     self._base_offset(number, end, piece_end),
                 )
+
+    @cached_property
+    def has_values(self) -> bool:
+        """Returns whether the values of variables are filled into this text or its base."""
+        if isinstance(self.base, DerivedSource) and self.base.has_values:
+            return True
+        return any(isinstance(piece, FilledPiece) for piece in self._pieces)
+
+    def origins(self, start: int, end: int) -> Iterator[Span]:
+        """Yields the spans of the base for these offsets, or those of the values that are filled in."""
+        first = max(0, bisect_right(self._starts, start) - 1)
+        for number in range(first, bisect_left(self._starts, end)):
+            piece, offset = self._pieces[number], self._starts[number]
+            piece = _cut(piece, max(0, start - offset), min(len(piece.text), end - offset))
+            if isinstance(piece, FilledPiece):
+                yield piece.value
+            elif piece.end > piece.start:
+                yield self.base.span(piece.start, piece.end)
 
     def place_in_base(self, at: Span) -> Span | None:
         """Returns the span of the base for a place in this text or in a text derived from it; None for any
@@ -200,6 +251,37 @@ def copied_spans(span: Span) -> Iterator[Span]:
         yield span
 
 
+def _origins(span: Span) -> Iterator[Span]:
+    if isinstance(span.source, DerivedSource) and span.source.has_values:
+        for origin in span.source.origins(span.start, span.end):
+            yield from _origins(origin)
+    else:
+        yield span
+
+
+def value_spans(span: Span) -> Iterator[Span]:
+    """Yields the places in the values of variables that a span was made of."""
+    return (at for at in _origins(span) if isinstance(at.source, VariablesFile))
+
+
+def value_span(span: Span) -> Span | None:
+    """Returns the place in a variable's value at which a span begins, or that fills its `name=`."""
+    if not (isinstance(span.source, DerivedSource) and span.source.has_values):
+        return None
+    name = re.compile(r"[\w-]+(?:=|: )[\"']?(?=\S*\Z)").match(
+        span.source.text, span.start, span.end
+    )
+    for start in (span.start, name.end()) if name else (span.start,):
+        first, *others = [*_origins(span.source.span(start, max(span.end, start + 1)))] or [span]
+        if isinstance(first.source, VariablesFile):
+            for following in others:
+                if following.source is not first.source or following.start != first.end:
+                    break
+                first = first._replace(end=following.end)
+            return first
+    return None
+
+
 def changes_only_words(edit: Edit) -> bool:
     """Returns whether an edit only changes or adds plain words.
 
@@ -233,9 +315,24 @@ def relocate_finding(finding: Finding) -> Finding:
     if fix and fix.edits:
         edits = _relocate_edits(fix.edits)
         fix = fix._replace(edits=edits) if edits else guided(fix.title)
+    notes = tuple(note._replace(at=original_span(note.at)) for note in finding.notes)
+    at = original_span(finding.at)
+    # Two rounds of a loop have the same place, so only their first values tell them apart.
+    compares_rounds = any(
+        moved.at == at and note.at != finding.at
+        for note, moved in zip(finding.notes, notes, strict=True)
+    )
+
+    def value_of(span: Span) -> Span | None:
+        return value_span(span) or (next(value_spans(span), None) if compares_rounds else None)
+
+    values = zip(notes, (value_of(note.at) for note in finding.notes), strict=True)
     return finding._replace(
-        at=original_span(finding.at),
-        notes=tuple(note._replace(at=original_span(note.at)) for note in finding.notes),
+        at=at,
+        notes=notes,
+        value_at=finding.value_at or value_of(finding.at),
+        noted_values=finding.noted_values
+        or tuple((note, value) for note, value in values if value),
         fix=fix,
         mirror=finding.mirror and relocate_finding(finding.mirror),
     )

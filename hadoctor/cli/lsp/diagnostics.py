@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.cli.lsp.document import OpenDocument
 from hadoctor.cli.lsp.protocol import Json
-from hadoctor.diagnosis.check import check_inputs
+from hadoctor.diagnosis.check import OptionalSteps, check_inputs
 from hadoctor.edit import apply
 from hadoctor.engine import Report, buffer
 from hadoctor.engine.withholding import withheld_report
@@ -35,7 +35,8 @@ def diagnose(document: OpenDocument) -> list[Diagnostic]:
         return []
     setup, problem = setup_of(document)
     inputs = buffer.read(document.path, document.data, setup)
-    report = check_inputs(inputs, setup.rules, setup.targets, setup.settings)
+    steps = OptionalSteps(is_for_editor=True)
+    report = check_inputs(inputs, setup.rules, setup.targets, setup.settings, steps)
     return [
         *([notice(document, problem)] if problem else []),
         *_from_report(document, withheld_report(report, report)),

@@ -210,12 +210,7 @@ def _read_with_parts(
     try:
         parts = embedded.parts_or_whole(source, kind)
         subjects = [
-            _read_embedded(
-                part,
-                targets,
-                companion_folder,
-                unknown_text(part.source, part.kind, certainty, search_root),
-            )
+            _read_embedded(part, targets, companion_folder, certainty, search_root)
             for part in parts
         ]
     except TooLargeError as error:
@@ -265,16 +260,23 @@ def _read_embedded(
     part: EmbeddedPart,
     targets: Targets,
     companion_folder: str | None,
-    unknown_ranges: list[tuple[int, int]],
+    certainty: Certainty,
+    search_root: str | None,
 ) -> Subject | Input:
     """Reads one configuration in a file, and adds what the text around it provides: the `hadoctor:` comments,
     its alternatives, and whether it is an excerpt."""
+    text = part.source
+    if b"{{" in text.data:
+        from hadoctor.collect.inputs.templates.jinja_files import filled_template
+
+        text = filled_template(text)
     subject = _read_part(
-        part.source,
+        text,
         part.kind,
         targets,
         None if part.example_key else companion_folder,
-        unknown_ranges,
+        unknown_text(text, part.kind, certainty, search_root),
+        is_filled=text is not part.source,
     )
     if isinstance(subject, Input):
         return subject
@@ -312,6 +314,8 @@ def _read_part(
     targets: Targets,
     companion_folder: str | None,
     unknown_ranges: list[tuple[int, int]],
+    *,
+    is_filled: bool,
 ) -> Subject | Input:
     """Reads one configuration, as a template if it has placeholders or other unknown text."""
 
@@ -321,13 +325,16 @@ def _read_part(
     template = None
     if (
         unknown_ranges
+        or is_filled
         or may_have_placeholders(source.data, kind)
         or (kind == CONF and _has_described_address(source, targets, companion_folder))
         or (not NOTATIONS[kind].is_program_output and may_be_blanked(source.data))
     ):
         from hadoctor.collect.inputs.templates.readings import subject_of_template
 
-        template = subject_of_template(source, kind, targets, read, unknown_ranges)
+        template = subject_of_template(
+            source, kind, targets, read, unknown_ranges, is_filled=is_filled
+        )
     subject = template or read(source)
     # In a template or an extracted text, the `hadoctor:` comments must be moved to their places in the
     # user's file.

@@ -34,7 +34,7 @@ from hadoctor.collect.inputs.unsupported import (
     describe_binary,
     describe_structured,
 )
-from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
@@ -57,12 +57,38 @@ def subjects_at_paths(
     collects files that look like configurations but were skipped."""
     unread = [] if unread is None else unread
     search = search or SearchOptions()
+    read = partial(_read_file, targets=targets)
     for path in paths:
+        users = _variable_users(path)
         if os.path.isdir(path) or (search.is_pre_commit_hook and os.path.lexists(path)):
-            yield from search_path(path, partial(_read_file, targets=targets), unread, search)
+            yield from search_path(path, read, unread, search)
         else:
             search.root_by_path[path] = None
-            yield from _read_file(path, None, targets)
+            for item in _read_file(path, None, targets):
+                if isinstance(item, Subject) or item.is_failure or not users:
+                    yield item
+        for user in users:
+            yield from map(_without_edits, search_path(user, read, unread, search))
+
+
+def _without_edits(item: Subject | Input) -> Subject | Input:
+    """Keeps `--fix` from changing a file that the user has not passed."""
+    if isinstance(item, Input):
+        return item
+    parts = tuple(part._replace(allows_edit=allow_no_edit) for part in item.parts)
+    return item._replace(allows_edit=allow_no_edit, parts=parts)
+
+
+def _variable_users(path: str) -> list[str]:
+    """Returns the files that use a file of Ansible's variables, whose values mean nothing without them."""
+    if not re.search(r"\.ya?ml\Z|_vars/", os.path.abspath(path)) or not os.path.isfile(path):
+        return []
+    data = read_bytes(path)
+    if isinstance(data, Input) or not re.search(rb"(?m)^[\w{\"']|hosts:", data):
+        return []  # A list of tasks defines no variables.
+    from hadoctor.collect.inputs.embedded.variable_users import users_of
+
+    return users_of(path)
 
 
 def is_companion(path: str, paths: Sequence[str]) -> bool:

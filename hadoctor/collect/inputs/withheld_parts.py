@@ -13,13 +13,18 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.inputs import embedded
 from hadoctor.model.public import parts_of
 from hadoctor.model.public.parts import Part, comment, stars, withheld
-from hadoctor.source import Evidence, Source, Span, TooLargeError
+from hadoctor.source import Evidence, Source, Span, TooLargeError, VariablesFile
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.embedded.shell_flow import ShellFlow
 
 _FILE_WITH_COMMENTS = r"(?:^|[/:])(?:hosts|sbd|corosync|pacemaker)\Z"
 """Matches the names of the other files that reports quote."""
+_KEY_OR_WORD = (
+    rb"(?m)^[ -]*[\w.-]+:(?=\s)|(?<=[{,]) ?[\w-]+:(?= )|\{\{ *[\w.]+ *\}\}"
+    rb"|(?P<word>#.*|(?!- )[^\s,\[\]{}]+)"
+)
+"""In YAML, matches a key or the tag of a variable, or else any other text as the group `word`."""
 
 
 def file_parts(source: Source) -> tuple[Part, ...]:
@@ -59,6 +64,8 @@ def _mask_repeats(source: Source, parts: Iterable[Part], shown: bytearray) -> No
 
 
 def _find_parts(source: Source) -> tuple[Part, ...]:
+    if isinstance(source, VariablesFile):
+        return tuple(_parts_of_variables(source))
     if isinstance(source, Evidence) or source.file is not source:
         return parts_of(source.data)
     if embedded.container_kind(source):
@@ -88,6 +95,68 @@ def _embedded_parts(source: Source) -> Iterator[Part]:
                 yield part._replace(start=at.start, end=at.end)
             else:
                 yield from withheld(source.data, at.start, at.end)
+    yield from value_parts(source).get(source.data, ())
+
+
+def value_parts(source: Source) -> dict[bytes, list[Part]]:
+    """Returns the parts of the variables' values that a file fills in, by the content of their files."""
+    return source.cached(_find_value_parts)
+
+
+def _filled_texts(source: Source) -> list[Source]:
+    return source.cached(_find_filled_texts)
+
+
+def _find_filled_texts(source: Source) -> list[Source]:
+    """Returns the configurations of a playbook or template that have values of variables in them."""
+    from hadoctor.syntax.derived import DerivedSource
+
+    if b"{{" not in source.data or source.file is not source:
+        return []
+    from hadoctor.collect.inputs.templates.jinja_files import filled_template
+
+    try:
+        texts = [filled_template(part.source) for part in embedded.parts_or_whole(source, "")]
+    except TooLargeError:
+        return []
+    return [text for text in texts if isinstance(text, DerivedSource) and text.has_values]
+
+
+def _find_value_parts(source: Source) -> dict[bytes, list[Part]]:
+    by_file: dict[bytes, list[Part]] = {}
+    if not (texts := _filled_texts(source)):
+        return by_file
+    from hadoctor.collect.inputs.embedded.playbook import flow_with_runs
+    from hadoctor.syntax.derived import value_spans
+
+    is_playbook = embedded.container_kind(source) == "playbook"
+    located = list(_argument_parts(flow_with_runs(source)[0])) if is_playbook else []
+    for text in texts:
+        located += ((text.span(*part[:2]), part) for part in parts_of(text.data, source.name))
+    for span, part in located:
+        for file, start, end in value_spans(span):
+            is_plain = part.is_public or part.is_prose
+            by_file.setdefault(file.data, []).extend(
+                [part._replace(start=start, end=end)]
+                if is_plain
+                else withheld(file.data, start, end)
+            )
+    return by_file
+
+
+def _parts_of_variables(file: VariablesFile) -> Iterator[Part]:
+    """Yields the parts of the values that are filled in. Of the rest of the file, only keys are shown."""
+    from hadoctor.syntax.derived import value_spans
+
+    yield from value_parts(file.user).get(file.data, ())
+    rest = bytearray(file.data)
+    for text in _filled_texts(file.user):
+        for used, start, end in value_spans(text.whole):
+            if used.data == file.data:
+                rest[start:end] = b" " * (end - start)
+    for word in re.finditer(_KEY_OR_WORD, rest):
+        if word["word"]:
+            yield Part(*word.span(), is_prose=True)
 
 
 def _argument_parts(flow: ShellFlow) -> Iterator[tuple[Span, Part]]:

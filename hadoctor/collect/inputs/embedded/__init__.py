@@ -8,7 +8,9 @@ to that file (`syntax/derived.py`). Nothing is ever executed.
   `script_faults` finds what a shell would not run as it is meant, with `continuations`.
 * `document` reads the `code_blocks` of a document.
 * `playbook` reads `ansible_tasks`, those of their `ansible_role`, `salt_states` and `yaml_values`.
-  `ansible_modules` has the pcs commands that modules run, in the notation of `command_forms`.
+  `ansible_modules` and `ha_cluster` have the pcs commands that modules and that role run, in the notation of
+  `command_forms`. `ansible_variables` fills in the values that `ansible_definitions` finds in the
+  `ansible_project`, and `variable_users` finds the files that use them.
 
 All three give one list of commands (`facts/script_commands.py`), each with its `guards`. `samples` recognises
 the lines that only describe a command, and `command_index` has the lists of all files."""
@@ -45,9 +47,7 @@ _TASK = (
 """The key of an Ansible task or a Salt state that runs a command, or of a module that runs pcs."""
 _IN_STRING = rb"""[\s"'](?:primitive \S|totem \{|<(?:primitive|rsc_[a-z]+) |(?:colocation|order) \S+ \S+: )"""
 """A sign of a configuration in a string."""
-_OR_ROLE_VARIABLE = (
-    rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
-)
+_OR_ROLE_VARIABLE = rb"|(?<!\w)ha_cluster_\w+[\"']?:"
 """A further alternative for `_TASK`: a variable of the Ansible role `ha_cluster`."""
 
 

@@ -1,19 +1,15 @@
-"""Gives the pcs commands that Ansible modules run for their parameters, and those of the role
-`ha_cluster`.
+"""Gives the pcs commands that Ansible modules run for their parameters.
 
-`command_forms` explains the notation of the tables."""
+`command_forms` explains the notation of the table."""
 
 from __future__ import annotations
-
-from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.inputs.embedded.command_forms import (
     Pieces,
     ReadScalar,
     fill_command,
-    shell_quoted,
 )
-from hadoctor.syntax.yaml import Node, Scalar, YamlMapping, items_at, text_at
+from hadoctor.syntax.yaml import YamlMapping
 
 _CREATE = "{resource_type} [{options}]"
 _NODES = "cluster setup {cluster_name} {node_list:addresses} [totem token={token}]"
@@ -74,68 +70,6 @@ MODULE_FORMS = {
 }
 """The form for each module."""
 
-ROLE_PREFIX = "ha_cluster_"
-_META = "[meta {meta_attrs.0.attrs}]"
-_DEFAULTS = "defaults set create [id={id}] [score={score}] meta [{attrs}] [rule {rule}]"
-_SETTINGS = f"{{id}} {{agent}} [{{instance_attrs.0.attrs}}] {_META} [<operations: op {{action}} [{{attrs}}]>]"
-_OPTIONS = "[id={id}] [{options}]"
-_SETS = (
-    "<resource_sets: set {resource_ids} [{options}]>"
-    f" [setoptions (ticket={{ticket}} {_OPTIONS}|id={{id}} [{{options}}]|{{options}})]"
-)
-_SCORE = "(<options: {name=score}{value}>|INFINITY) [<options: {name!score}{name}=[{value}]>]"
-_TARGET = "(regexp%{resource.pattern}|{resource.id})"
-_ALERT = f"[id={{id}}] [options {{instance_attrs.0.attrs}}] {_META}"
-_ROLE_VARIABLES = {
-    "cluster_properties.0": ("property set {attrs}",),
-    "node_options": (
-        "node attribute {node_name} {attributes.0.attrs}",
-        "node utilization {node_name} {utilization.0.attrs}",
-    ),
-    "resource_defaults.meta_attrs": (f"resource {_DEFAULTS}",),
-    "resource_operation_defaults.meta_attrs": (f"resource op {_DEFAULTS}",),
-    "resource_bundles": (
-        "resource bundle create {id} container [{container.type}] [{container.options}]"
-        " [network <network_options: {name!add-host}{name}=[{value}]>]"
-        f" [<port_map: port-map {{}}>] [<storage_map: storage-map {{}}>] {_META}",
-    ),
-    "resource_primitives": (
-        f"(stonith create {_SETTINGS.replace('{agent}', '{agent:fence_agent}')}|resource create"
-        f" {_SETTINGS} [bundle {{bundle.id}}] [{{copy_operations_from_agent=false}}--no-default-ops])",
-        "resource utilization {id} {utilization.0.attrs}",
-    ),
-    "resource_groups": (
-        "resource group add {id} {resource_ids}",
-        "resource meta {id} {meta_attrs.0.attrs}",
-    ),
-    "resource_clones": (
-        f"resource ({{promotable=true}}promotable|clone) {{resource_id}} [{{id}}] {_META}",
-    ),
-    "stonith_levels": (
-        "stonith level add {level} (attrib%{target_attribute}=[{target_value}]|{target}"
-        "|regexp%{target_pattern}) {resource_ids}",
-    ),
-    "constraints_location": (
-        f"constraint location ({_TARGET} rule [constraint-id={{id}}] [role={{resource.role}}]"
-        f" [{{options}}] {{rule}}|add ({{id}}|location-{{node:offset}}) {_TARGET} {{node}} {_SCORE})",
-    ),
-    "constraints_colocation": (
-        f"constraint colocation ({_SETS}|add <resource_follower: [{{role}}] {{id}}>"
-        f" with <resource_leader: [{{role}}] {{id}}> {_SCORE} [id={{id}}])",
-    ),
-    "constraints_order": (
-        f"constraint order ({_SETS}|<resource_first: [{{action}}] {{id}}>"
-        f" then <resource_then: [{{action}}] {{id}}> {_OPTIONS})",
-    ),
-    "constraints_ticket": (
-        f"constraint ticket ({_SETS}|add {{ticket}} <resource: [{{role}}] {{id}}> {_OPTIONS})",
-    ),
-    "alerts": (f"alert create path={{path}} {_ALERT}",),
-    "alerts.recipients": (f"alert recipient add {{alert.id}} value={{value}} {_ALERT}",),
-}
-"""The forms for each item of a variable of `ha_cluster`, in the order in which the role runs them. The role
-ignores all attribute sets but the first. The nodes come from the inventory, so there is no setup."""
-
 
 def module_command(module: str, parameters: YamlMapping, read: ReadScalar) -> Pieces:
     """Returns the command that a module runs; empty if it only deletes something, or a parameter that
@@ -144,32 +78,3 @@ def module_command(module: str, parameters: YamlMapping, read: ReadScalar) -> Pi
     if "{state=absent}" not in form:
         form = "{state!absent}" + form
     return fill_command(form, parameters, read)
-
-
-def role_commands(variables: YamlMapping) -> Iterator[Pieces]:
-    """Yields the commands that the role `ha_cluster` runs for its variables."""
-
-    def items(name: str) -> Iterable[Node]:
-        if name == "alerts.recipients":
-            return (
-                _with_entry(recipient, "alert", alert)
-                for alert in items("alerts")
-                for recipient in items_at(alert, "recipients")
-            )
-        return items_at(variables, ROLE_PREFIX + name)
-
-    bundles = {text_at(bundle, "resource_id"): bundle for bundle in items("resource_bundles")}
-    for name, forms in _ROLE_VARIABLES.items():
-        for item in items(name):
-            scope = _with_entry(item, "bundle", bundles.get(text_at(item, "id")))
-            yield from filter(None, (fill_command(form, scope, _as_word) for form in forms))
-
-
-def _with_entry(item: Node, key: str, value: Node | None) -> Node:
-    if value is None or not isinstance(item, YamlMapping):
-        return item
-    return item._replace(entries=item.entries | {key: (Scalar(item.at, key, ""), value)})
-
-
-def _as_word(scalar: Scalar) -> Pieces:
-    return shell_quoted(scalar.pieces)

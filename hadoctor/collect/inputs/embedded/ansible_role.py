@@ -23,6 +23,7 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
     with_loop_item,
     yaml_roots,
 )
+from hadoctor.collect.inputs.embedded.ansible_variables import variables_of
 from hadoctor.collect.inputs.file_content import head_of
 from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.facts.script_commands import Guard, Guards
@@ -222,16 +223,19 @@ def _commands_in(folder: _TaskFolder, path: str) -> Sequence[TaskCommand]:
     if os.path.realpath(path).startswith(os.path.join(os.path.realpath(folder.path), "")):
         name = path if folder.name_prefix is None else folder.name_prefix + os.path.relpath(path)
         with suppress(OSError):
-            return _stored_commands(name, head_of(path, _MAX_FILE_SIZE))
+            tasks = _stored_tasks(name, head_of(path, _MAX_FILE_SIZE))
+            if tasks:
+                # The files of the variables may have changed since the tasks were stored.
+                variables_of(tasks[0].at.source).forget()
+            return equivalent_commands(tasks, _MAX_FILE_SIZE, fills_variables=True) or []
     return ()
 
 
 @lru_cache(maxsize=MAX_ROLE_FILES)
-def _stored_commands(name: str, data: bytes) -> list[TaskCommand]:
-    """Returns the commands of a file. Cached, as an editor checks a role after each change."""
+def _stored_tasks(name: str, data: bytes) -> list[Task]:
+    """Returns the tasks of a file. Cached, as an editor checks a role after each change."""
     is_relevant = re.search(rb"pcs|crm|pacemaker_|include|import_tasks", data)
-    tasks = file_tasks(yaml_roots(Source(name, data))) if is_relevant else []
-    return equivalent_commands(tasks, _MAX_FILE_SIZE) or []
+    return file_tasks(yaml_roots(Source(name, data))) if is_relevant else []
 
 
 def _included_names(task: Task) -> Iterator[str]:

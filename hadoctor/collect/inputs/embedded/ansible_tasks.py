@@ -4,10 +4,13 @@ command."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.embedded.ansible_definitions import content_of
 from hadoctor.collect.inputs.embedded.ansible_modules import MODULE_FORMS, module_command
+from hadoctor.collect.inputs.embedded.ansible_variables import variables_of
 from hadoctor.collect.inputs.embedded.command_forms import shell_quoted
 from hadoctor.collect.inputs.embedded.guards import ansible_guards
 from hadoctor.collect.inputs.embedded.salt_states import in_state_file, parse_states, state_commands
@@ -45,6 +48,9 @@ _INCLUDE_MODULES = ("include_tasks", "import_tasks", "include")
 _UNCONDITIONAL_SECTIONS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
 _CONDITIONAL_SECTIONS = ("rescue", "handlers")
 _READ_ONLY_MODULES = ("assert", "debug", "fail", "pause", "set_fact", "setup", "stat", "wait_for")
+_LOOP_KEYS = ("loop", "with_items", "with_list")
+_MAY_BE_FOR_CLUSTER = re.compile(r"(?i)pcs|crm|totem|(?:command|shell|cmd): *[\"'>|-]*\s*\{\{")
+"""Matches a task that names a cluster program, or whose program is a variable."""
 JINJA_TAG = r"\{\{.{0,500}?\}\}|\{%.{0,500}?%\}"
 """A tag of Jinja."""
 _WORD = re.compile(rf"""(?s)(?:{JINJA_TAG}|"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s\\])+""")
@@ -97,8 +103,15 @@ class Task(NamedTuple):
     @property
     def items(self) -> Sequence[Node | None]:
         """Returns the items of its loop; a single None if it has no loop over a literal list."""
-        loop = next(filter(None, map(self.keys.get, ("loop", "with_items", "with_list"))), None)
+        loop = next(filter(None, map(self.keys.get, _LOOP_KEYS)), None)
         return loop.items if isinstance(loop, YamlSequence) else (None,)
+
+    @property
+    def has_plain_loop(self) -> bool:
+        """Returns whether `item` goes through a literal list, in which no item is only a variable."""
+        is_variable = (text_at(item).startswith("{{") for item in self.items)
+        is_renamed = node_at(self.keys, "loop_control.loop_var")
+        return None not in self.items and not is_renamed and not any(is_variable)
 
 
 class TaskCommand(NamedTuple):
@@ -121,19 +134,24 @@ def yaml_roots(source: Source) -> list[Node]:
         return []
 
 
-def equivalent_commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
+def equivalent_commands(
+    tasks: Iterable[Task], limit: int, *, fills_variables: bool = False
+) -> list[TaskCommand] | None:
     """Returns the shell commands that are equivalent to the tasks; None if they are too long."""
     commands, size = [], 0
     for task in tasks:
         seen = set()
-        for pieces in _task_commands(task):
+        rounds = _filled_rounds(task) if fills_variables else [(task, 0)]
+        for pieces, copy in (
+            (found, copy) for one, copy in rounds for found in _task_commands(one)
+        ):
             text = joined_text(pieces)
             size += max(len(text), _MIN_COMMAND_SIZE)
             if size > limit:
                 return None
-            if text not in seen and (pieces or task.module in _INCLUDE_MODULES):
+            if (text, copy) not in seen and (pieces or task.module in _INCLUDE_MODULES):
                 commands.append(TaskCommand(pieces, text, task))
-            seen.add(text)
+            seen.add((text, copy))
     return commands
 
 
@@ -220,6 +238,29 @@ def _salt_tasks(root: Node) -> Iterator[Task]:
         for command in state_commands(name, state):
             arguments = YamlMapping(state.at, {"cmd": (name, command)})
             yield Task(at, "shell", arguments, arguments, (guard,))
+
+
+def _filled_rounds(task: Task) -> Iterator[tuple[Task, int]]:
+    """Yields a task with the known values of its variables, once for each item of its loop. Each comes
+    with the number of earlier items that are equal to its own."""
+    is_for_cluster = task.module in MODULE_FORMS or _MAY_BE_FOR_CLUSTER.search(task.at.text)
+    if task.module in _INCLUDE_MODULES or not is_for_cluster or "{{" not in task.at.text:
+        yield task, 0
+        return
+    variables = variables_of(task.at.source)
+    # Ansible splits `name=value` before it fills in the variables.
+    value = task.parameters if task.module in MODULE_FORMS else task.value
+    kept = {key: entry for key, entry in task.keys.entries.items() if key == "args"}
+    if task.has_plain_loop:
+        kept |= {key: entry for key, entry in task.keys.entries.items() if key in _LOOP_KEYS}
+    rounds = [{}] if task.has_plain_loop else variables.rounds(task.keys, task.conditions)
+    copies: Counter[Hashable] = Counter()
+    for bindings in rounds:
+        item = tuple(map(content_of, filter(None, bindings.values())))
+        keys = {name: (key, variables.filled(node, bindings)) for name, (key, node) in kept.items()}
+        filled = variables.filled(value, bindings)
+        yield task._replace(value=filled, keys=YamlMapping(task.keys.at, keys)), copies[item]
+        copies[item] += 1
 
 
 def _task_commands(task: Task) -> Iterator[list[Piece]]:

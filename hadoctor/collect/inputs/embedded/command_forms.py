@@ -17,7 +17,7 @@ import re
 from collections.abc import Callable, Iterable
 from functools import cache
 
-from hadoctor.syntax.derived import Piece, added_piece, joined_text, replace_ranges
+from hadoctor.syntax.derived import FilledPiece, Piece, added_piece, joined_text, replace_ranges
 from hadoctor.syntax.yaml import Node, Scalar, YamlSequence, items_at, node_at
 
 Pieces = list[Piece]
@@ -165,10 +165,17 @@ def _fence_agent(agent: Pieces, _parameter: Lookup) -> Pieces:
     return replace_ranges(agent, [(*prefix.span(1), "")]) if prefix else []
 
 
+def _offset(value: Pieces, _parameter: Lookup) -> Pieces:
+    """Returns a number that differs for each place at which a value is written."""
+    first = value[0]
+    suffix = f"-{first.value.start}" if isinstance(first, FilledPiece) else ""
+    return [added_piece(f"{first.start}{suffix}", first.start)]
+
+
 _FILTERS: dict[str, Callable[[Pieces, Lookup], Pieces]] = {
     "clone_id": _clone_id,
     "addresses": _addresses,
     "list": _list,
     "fence_agent": _fence_agent,
-    "offset": lambda value, _parameter: [added_piece(str(value[0].start), value[0].start)],
+    "offset": _offset,
 }

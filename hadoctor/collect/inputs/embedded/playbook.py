@@ -25,6 +25,7 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
     nested_tasks,
     yaml_roots,
 )
+from hadoctor.collect.inputs.embedded.ansible_variables import variables_of
 from hadoctor.collect.inputs.embedded.salt_states import in_state_file
 from hadoctor.collect.inputs.embedded.script import ScriptStep, join_steps, parts_of_steps
 from hadoctor.collect.inputs.embedded.script_parts import ALWAYS, PartCollector, TaskContext
@@ -36,7 +37,7 @@ from hadoctor.facts.script_commands import CommandList, Guard, Guards
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import (
     JoinedSource,
-    Piece,
+    moved_piece,
     original_span,
 )
 from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX, SuppressionComment
@@ -69,10 +70,11 @@ def parts(source: Source) -> list[EmbeddedPart]:
     if not source.name.endswith(".sls"):
         found += parts_in_values(source, roots, {task.at: task for task in tasks})
     # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
-    return [
-        part._replace(suppression_comments=tuple(comments_above_tasks(source, roots)))
-        for part in found[:1]
-    ] + found[1:]
+    comments = list(comments_above_tasks(source, roots))
+    for file in variables_of(source).files.values():
+        if SUPPRESSION_PREFIX in file.data and file.name != source.name:
+            comments += comments_above_tasks(file, yaml_roots(file))
+    return [part._replace(suppression_comments=tuple(comments)) for part in found[:1]] + found[1:]
 
 
 def commands(source: Source) -> tuple[list[ScriptStep], list[Span]]:
@@ -133,7 +135,9 @@ def flow_with_runs(source: Source) -> tuple[ShellFlow, list[Hashable]]:
 def _follow(source: Source, tasks: list[Task]) -> tuple[ShellFlow, list[Task]]:
     """Returns the calls of the tasks, and the task for each of their block numbers."""
     found = [
-        item for item in equivalent_commands(tasks, MAX_SCRIPT_BYTES) or () if item.text.strip()
+        item
+        for item in equivalent_commands(tasks, MAX_SCRIPT_BYTES, fills_variables=True) or ()
+        if item.text.strip()
     ]
     script = join_steps(source, ((command.pieces, False) for command in found))
     return follow_script(*script), [command.task for command in found]
@@ -186,7 +190,7 @@ def _hosts_by_task(roots: list[Node]) -> dict[Span, Guards]:
 
 def _script_parts(source: Source, roots: list[Node], tasks: list[Task]) -> list[EmbeddedPart]:
     """Returns the configurations that the tasks build, together with the related tasks of their role."""
-    if (own := equivalent_commands(tasks, MAX_SCRIPT_BYTES)) is None:
+    if (own := equivalent_commands(tasks, MAX_SCRIPT_BYTES, fills_variables=True)) is None:
         raise TooLargeError(
             f"too large: its tasks have more than {MAX_SCRIPT_BYTES:,} bytes of commands"
         )
@@ -207,8 +211,8 @@ def _script_parts(source: Source, roots: list[Node], tasks: list[Task]) -> list[
         if offset := joined.offsets.get(task.at.source):
             # The comments for hadoctor in another file apply when that file is checked.
             pieces = [
-                Piece(words.replace("hadoctor:", "hadoctor "), start + offset, end + offset)
-                for words, start, end in pieces
+                moved_piece(piece, piece.text.replace("hadoctor:", "hadoctor "), offset)
+                for piece in pieces
             ]
         steps.append((pieces, False))
 

@@ -7,9 +7,10 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.embedded.ansible_modules import ROLE_PREFIX, role_commands
 from hadoctor.collect.inputs.embedded.ansible_tasks import Task, reads_crm_text
+from hadoctor.collect.inputs.embedded.ansible_variables import variables_of
 from hadoctor.collect.inputs.embedded.document import configuration_in
+from hadoctor.collect.inputs.embedded.ha_cluster import ROLE_PREFIX, role_scripts
 from hadoctor.collect.inputs.embedded.script import parts_of_steps
 from hadoctor.collect.inputs.notations import CIB, PCS
 from hadoctor.source import Source, Span
@@ -17,7 +18,7 @@ from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, joined_te
 from hadoctor.syntax.yaml import Node, Scalar, YamlSequence
 
 _PROSE_KEYS = re.compile(
-    r"(?:\w+_)?(?:msg|name|description|prompt|doc\w*|help|notes?|regexp|when|that)"
+    r"(?:\w+_)?(?:msg|name|description|prompt|doc\w*|help|notes?|regexp|when|that|argument_specs)"
 )
 _SCRIPT = re.compile(
     r"#!|(?![\s\S]*^[^#\n]*\w[.:]$)(?:[ \t]*(?:#.*|set -.*|\{%.*%\})?\n)*[ \t]*(?:sudo )?(?:pcs|crm) ",
@@ -46,8 +47,9 @@ def parts_in_values(
             todo += filter(None, (node.get("vars"), stdin))
         else:
             if any(key.startswith(ROLE_PREFIX) for key in node.entries):
-                lines = ((*line, added_piece("\n", line[-1].end)) for line in role_commands(node))
-                if pieces := [piece for line in lines for piece in line]:
+                for script in filter(None, role_scripts(node, variables_of(source))):
+                    lines = ((*line, added_piece("\n", line[-1].end)) for line in script)
+                    pieces = [piece for line in lines for piece in line]
                     yield EmbeddedPart(DerivedSource(source, pieces), PCS)
             if isinstance(action := node.get("cib"), Scalar) and action.parsed[:1] != "<":
                 seen.add(id(action))
@@ -67,8 +69,9 @@ def _with_indented_lines_joined(pieces: list[Piece]) -> list[Piece]:
 def _string_parts(source: Source, string: Scalar, pieces: list[Piece]) -> list[EmbeddedPart]:
     if not (string.style == "|" or "\n" in string.parsed.strip() or string.parsed.startswith("<")):
         return []
+    variables = variables_of(source)
     if _SCRIPT.match(string.parsed):
-        return parts_of_steps(source, [(string.pieces, False)])
+        return parts_of_steps(source, [(variables.filled_pieces(string.pieces, {}), False)])
     code = DerivedSource(source, pieces)
     # The notation is recognised without the control tags of Jinja, with which a text may begin.
     bare = Source(source.name, re.sub(rb"(?s)\{%.{0,500}?%\}", b"", code.data))
@@ -78,5 +81,6 @@ def _string_parts(source: Source, string: Scalar, pieces: list[Piece]) -> list[E
         part.kind == CIB and not re.search(r"<(?:cib|nvpair|primitive|rsc_)", code.text)
     ):
         return []
+    code = DerivedSource(source, variables.filled_pieces(pieces, {}))
     # As an example, it is not taken for the whole configuration, nor paired with other files.
     return [part._replace(source=code, example_key=f"{source.name} {string.at.line}")]

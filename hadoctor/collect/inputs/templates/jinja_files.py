@@ -8,15 +8,30 @@ from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 
+from hadoctor.collect.inputs.embedded import container_kind
 from hadoctor.collect.inputs.file_content import head_of
 from hadoctor.collect.inputs.notations import TEMPLATE_SUFFIXES, is_template, notation_by_name
 from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.templates.salt import is_rendered_by_salt
 from hadoctor.source import Source
+from hadoctor.syntax.jinja import parse_jinja
 
 _JINJA_SUFFIXES = (".j2", ".jinja", ".jinja2")
 _MAX_TASK_FILES = 200
 _HEAD_SIZE = 128 * 1024
+
+
+def filled_template(text: Source) -> Source:
+    """Returns a text from a template of Ansible with the values of its known variables, and any other text
+    as it is."""
+    file = text.file
+    if b"{{" not in text.data or not is_template(file.name) or not is_jinja_template(file):
+        return text
+    if container_kind(file) not in ("", "script") or parse_jinja(file).error:
+        return text
+    from hadoctor.collect.inputs.embedded.ansible_variables import with_known_values
+
+    return with_known_values(text)
 
 
 def is_jinja_template(source: Source) -> bool:

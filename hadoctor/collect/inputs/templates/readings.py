@@ -58,16 +58,20 @@ def subject_of_template(
     unknown: Sequence[tuple[int, int]] = (),
     *,
     pasted: bool = False,
+    is_filled: bool = False,
 ) -> Subject | Input | None:
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text.
 
     `unknown` has further ranges to treat as placeholders. `pasted` says that the text is a published copy,
-    so that its blanked values are not mistakes. Raises TooLargeError."""
+    so that its blanked values are not mistakes. `is_filled` says that it is a template in which known values
+    have replaced tags. Raises TooLargeError."""
     # This node's daemons read their files literally, so those are checked literally.
     if is_local_file(source.name) and not is_template(source.name):
         return None
     text = TemplateText(source, kind, unknown, pasted=pasted)
-    if not text.placeholder_words and (text.is_ready_to_load or not text.control_tags):
+    has_unknown_text = text.placeholder_words or (text.control_tags and not text.is_ready_to_load)
+    # A template stays one even if all its values are known, so that it is not compared with other files.
+    if not (has_unknown_text or is_filled):
         return None
     is_readable = len(source.data) <= MAX_TEMPLATE_SIZE and not _jinja_error(text)
     blocks = parse_blocks(text.tags, len(source.data)) if is_readable else None
@@ -91,9 +95,11 @@ def subject_of_template(
             from hadoctor.collect.inputs.partial_configs import as_partial
 
             parsed = as_partial(parsed, hides_statements=text.has_unknown_lines)
-            # A placeholder may stand for any number of nodes, so the corosync.conf that pcs would write,
-            # which is in `parts`, is unknown.
-            parsed = parsed._replace(parts=()) if has_nodes else parsed
+        if has_nodes:
+            # A placeholder may stand for any number of nodes. So of the corosync.conf that pcs would write,
+            # which is in `parts`, only the single settings are known.
+            parts = (part._replace(excerpt=True, complete_for=("QUO015",)) for part in parsed.parts)
+            parsed = parsed._replace(parts=tuple(parts))
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(parsed, filled, included, stand_ins.names))
     return _template_subject(text, targets, readings, read, blocks or [])
@@ -171,6 +177,7 @@ def _template_subject(
         open_ranges=[
             (word.start, word.end) for word in text.placeholder_words if not text.is_one_word(word)
         ],
+        unknown_values=text.unknown_values(),
         bare_header=header and source.span(header.start, header.end),
         incomplete=bool(doubts),
         doubts=doubts,
@@ -278,9 +285,11 @@ def _doubt_from(word: PlaceholderWord, text: TemplateText) -> Doubt | None:
     return None if is_plain_value else doubt
 
 
-def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unchecked:
+def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unchecked | None:
     """Returns a finding for the placeholders in a configuration that is ready to load, or else what was not
     checked."""
+    if not (text.placeholder_words or text.control_tags):
+        return None
     source = text.source
     public = (word for word in text.placeholder_words if not is_secret_word(word, text.kind))
     first_uses: dict[str, Span] = {}

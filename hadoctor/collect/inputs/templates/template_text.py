@@ -121,6 +121,13 @@ class TemplateText:
             for words in split_statements(self.masked_text, self.kind)
         ]
 
+    def unknown_values(self) -> frozenset[str]:
+        """Returns the different placeholders whose values are unknown."""
+        places = (at for word in self.placeholder_words for at in self.within(word.start, word.end))
+        return frozenset(
+            _normalise_placeholder(self.source.text[start:end]) for start, end in places
+        )
+
     def written(self, word: PlaceholderWord) -> str:
         return self.source.text[word.start : word.end]
 
@@ -277,12 +284,19 @@ class TemplateText:
         )
 
     def is_one_word(self, word: PlaceholderWord) -> bool:
-        """Returns whether a word is a name or a value, and has quotes that keep a shell from splitting it."""
+        """Returns whether a word is one name or value: it is in quotes, or joined to literal text, as in
+        `g-{{ name }}` and `score={{ score }}`."""
         text = self.source.text
         before, after = text[word.start - 1 : word.start], text[word.end : word.end + 1]
         is_quoted = before == after and before in ("'", '"')
         is_list = re.search(r"""\$\{?@|\[@\]|["']\s""", self.written(word))
-        return is_quoted and not is_list and (word.role is Role.VALUE or self.is_name(word))
+        has_literal_part = re.search(r"\w", self.masked_text[word.start : word.end])
+        is_joined = before == "=" or has_literal_part is not None
+        return (
+            (is_quoted or is_joined)
+            and not is_list
+            and (word.role is Role.VALUE or self.is_name(word))
+        )
 
     @cached_property
     def _ids(self) -> set[str]:
