@@ -230,6 +230,7 @@ def _counts(
         for verdict in report.verdicts or ()
     )
     says_more = hidden or has_outage or omits_old_advice or _has_remarks(report)
+    says_more = says_more or report.unknown_value_count
     absent = "errors or warnings" if says_more or uncounted else "problems found"
     totals = ", ".join(words) or f"{no} {absent}"
     if report.cut_off and not words:
@@ -237,16 +238,24 @@ def _counts(
     if report.dropped and not words:
         return [
             HANG,
-            ("warning", f"{no} errors or warnings in the checked part of {checked}"),
+            (
+                "warning",
+                f"{no} errors or warnings in the checked part of {checked}{_unknown_values(report)}",
+            ),
             ("dim", targets and f" (target: {targets})"),
         ]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [
         HANG,
         ("good" if worst is None else worst.word, totals),
-        ("plain", f" in {checked}{clusters}"),
+        ("plain", f" in {checked}{clusters}{_unknown_values(report)}"),
         ("dim", targets and f" (target: {targets})"),
     ]
+
+
+def _unknown_values(report: Report) -> str:
+    count = report.unknown_value_count
+    return f"; {plural(count, 'unknown value')} not checked" if count else ""
 
 
 def _has_remarks(report: Report) -> bool:
