@@ -116,7 +116,7 @@ class Inputs(NamedTuple):
             subject.input.path
             for subject in subjects
             if isinstance(syntax := subject.facts.get(FileSyntax), FileSyntax)
-            and syntax.is_rejected
+            and (syntax.is_rejected or syntax.misspelt_role_names)
         }
         items, unread = [], list(self.unread)
         for item in self.items:

@@ -15,6 +15,14 @@ class SyntaxFault(NamedTuple):
     at: Span
 
 
+class MisspeltName(NamedTuple):
+    """A name that the role `ha_cluster` does not have. `what` is a word such as `variable` or `key`."""
+
+    what: str
+    at: Span
+    similar: str
+
+
 class FileSyntax(NamedTuple):
     """What is wrong with a script, playbook or template, whatever it does to the cluster."""
 
@@ -27,6 +35,7 @@ class FileSyntax(NamedTuple):
     is_for_ansible: bool = False
     misspelt_variables: tuple[tuple[Span, str], ...] = ()
     """The variables that no other file mentions, each with the similar name that a file defines."""
+    misspelt_role_names: tuple[MisspeltName, ...] = ()
 
     @property
     def is_rejected(self) -> bool:

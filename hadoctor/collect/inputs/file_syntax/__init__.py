@@ -1,7 +1,7 @@
 """Checks the language around a cluster's commands or configuration, even if no reader could follow them.
 
 This module chooses the files, and finds merge conflicts. `ansible` asks PyYAML and Jinja2 about tasks and
-templates, and `variables` finds the misspelt variables."""
+templates, `variables` finds the misspelt variables, and `role_names` those of the role `ha_cluster`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hadoctor.collect.inputs.counting import PLAYBOOKS, SCRIPTS, TEMPLATE_FILES
 from hadoctor.collect.inputs.embedded import DOCUMENTS, is_script
 from hadoctor.collect.inputs.templates.jinja_files import is_jinja_template
 from hadoctor.facts import Facts
-from hadoctor.facts.file_syntax import FileSyntax
+from hadoctor.facts.file_syntax import FileSyntax, MisspeltName
 from hadoctor.facts.subject import SYNTAX, Input, Subject
 from hadoctor.source import Source, Span
 
@@ -97,8 +97,19 @@ def _judge(source: Source, *, is_known: bool) -> tuple[str, FileSyntax, tuple[Sp
         if (has_yaml_name or "." not in os.path.basename(name)) and ansible.is_ansible_yaml(source):
             if conflicts:
                 return PLAYBOOKS, FileSyntax(conflicts), ()
-            return PLAYBOOKS, *ansible.judge_yaml(source, _CLUSTER_COMMAND)
+            syntax, variables = ansible.judge_yaml(source, _CLUSTER_COMMAND)
+            return PLAYBOOKS, syntax._replace(misspelt_role_names=_role_names(source)), variables
+        if not is_shell and (names := _role_names(source)):
+            return PLAYBOOKS, FileSyntax(misspelt_role_names=names), ()
     return (SCRIPTS, FileSyntax(conflicts), ()) if is_shell else None
+
+
+def _role_names(source: Source) -> tuple[MisspeltName, ...]:
+    if b"ha_cluster" not in source.data:
+        return ()
+    from hadoctor.collect.inputs.file_syntax.role_names import misspelt_role_names
+
+    return tuple(dict.fromkeys(misspelt_role_names(source)))
 
 
 def _conflict_markers(source: Source) -> tuple[Span, ...]:
