@@ -6,7 +6,8 @@ import pytest
 
 import hadoctor
 from hadoctor.collect.inputs import embedded
-from hadoctor.finding import Severity
+from hadoctor.collect.inputs.embedded import ha_cluster
+from hadoctor.finding import FindingKind, Severity
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 
@@ -85,3 +86,80 @@ def test_findings_point_into_the_variables():
 def test_what_a_template_supplies_is_not_missing():
     text = 'ha_cluster_resource_primitives: "{{ ours }}"\n' + VARIABLES.replace("_primitives", "_x")
     assert not hadoctor.check(text=text, name="vars.yml").count(Severity.ERROR)
+
+
+COROSYNC = """\
+ha_cluster_cluster_name: web
+ha_cluster_node_options:
+  - {node_name: a, corosync_addresses: [192.0.2.1, 198.51.100.1]}
+  - {node_name: b, pcs_address: b.example.com}
+ha_cluster_transport:
+  options: [{name: link_mode, value: passive}]
+  links:
+    - [{name: linknumber, value: 1}, {name: link_priority, value: 5}]
+    - [{name: transport, value: udp}]
+  compression: [{name: model, value: zlib}]
+  crypto: [{name: cipher, value: aes256}, {name: hash, value: sha256}]
+ha_cluster_totem:
+  options: [{name: token, value: 5000}]
+ha_cluster_quorum:
+  options: [{name: wait_for_all, value: 1}]
+  device:
+    model: net
+    model_options:
+      - {name: host, value: judge}
+      - {name: algorithm, value: lms}
+      - {name: pcs-address, value: judge}
+ha_cluster_sbd_options: [{name: startmode, value: always}]
+ha_cluster_acls:
+  acl_roles: [{id: viewer, permissions: [{kind: read, xpath: /cib}]}]
+  acl_users: [{id: alice, roles: [viewer]}]
+"""
+
+
+def problems(text):
+    findings = hadoctor.check(text=text, name="group_vars/all.yml").findings
+    return [item for item in findings if item.severity > Severity.INFO]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        COROSYNC,
+        COROSYNC + "ha_cluster_token: 1\nha_cluster_tags: []\nha_cluster_ssh_options: a\n",
+        COROSYNC + "ha_cluster_totem2: {}\nha_cluster_alert: a\nmail: '{{ ha_cluster_alert }}'\n",
+        COROSYNC.replace("  device:", "  added_later: true\n  device:"),
+        "ha_cluster_totem:\n  options: [{name: transport, value: udpu}, {name: version, value: 2}]",
+        "ha_cluster_transport: {type: '{{ kind }}', crypto: [{name: cipher, value: '{{ c }}'}]}",
+        "ha_cluster_totem: {options: '{{ ours }}'}\nha_cluster_quorum: {options: '{{ more }}'}",
+        "ha_cluster_quorum:\n  options: [{name: last_man_standing, value: 1}]",
+        *(f"ha_cluster_{name}: '{{{{ ours }}}}'" for name in ha_cluster._COMMAND_BY_VARIABLE),
+    ],
+)
+def test_valid_variables_pass(text):
+    assert [item.code for item in problems(text) if item.kind is FindingKind.MISTAKE] == []
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong"),
+    [
+        ("passive", "pasive"),
+        ("link_priority", "link_prority"),
+        ("zlib", "zlip"),
+        ("aes256", "aes265"),
+        ("5000", "5s"),
+        ("wait_for_all", "wait_for_al"),
+        ("lms", "lsm"),
+        ("198.51.100.1", "198.51.100.256"),
+        ("read", "raed"),
+        ("startmode", "start-mode"),
+        ("ha_cluster_totem", "ha_cluster_totme"),
+        ("ha_cluster_sbd_options", "ha_cluster_options_sbd"),
+        ("ha_cluster_quorum", "hacluster_quorum"),
+        ("model_options", "model-options"),
+        ("compression", "compresion"),
+    ],
+)
+def test_a_slip_is_reported_in_its_line(right, wrong):
+    line = COROSYNC[: COROSYNC.index(right)].count("\n") + 1
+    assert line in {item.finding.at.line for item in problems(COROSYNC.replace(right, wrong))}
