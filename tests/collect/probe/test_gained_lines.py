@@ -69,6 +69,8 @@ def test_the_logs_of_clients_are_not_read(quoted, name):
         '10.0.0.9 - - "GET /reset?user=alice HTTP/1.1" 200 5',
         "LOG:  statement: TABLE alice",
         "running select name from people where name = 'alice'",
+        "DETAIL:  Key (name)=(alice) already exists.",
+        "+ echo alice",
         "\tAND name = 'alice'",
     ],
 )
@@ -86,8 +88,22 @@ def test_a_secret_is_masked(quoted):
     assert "hunter2secret" not in line
 
 
-def test_a_log_may_be_private_as_agents_create_them(quoted):
-    assert quoted(["starting"], mode=0o640) == ["starting"]
+@pytest.mark.parametrize("is_of_root", [True, False])
+def test_only_a_file_of_root_may_name_a_private_log(quoted, monkeypatch, is_of_root):
+    monkeypatch.setattr(task, "_is_written_by_root", lambda *_: is_of_root)
+    assert quoted(["starting"], mode=0o640) == ["starting"] * is_of_root
+
+
+@pytest.mark.parametrize(("mode", "expected"), [(0o600, []), (0o644, ["line"])])
+def test_a_configuration_from_the_cib_names_no_private_log(tmp_path, monkeypatch, mode, expected):
+    monkeypatch.setattr(task, "_journal_records", lambda *_: LogRecords("journal", ()))
+    log, config = tmp_path / "other.log", tmp_path / "chosen.conf"
+    log.write_text("line\n")
+    log.chmod(mode)
+    config.write_text(f"log = {log}\n")
+    question = ServiceQuestion("no-such-app", config=str(config), parameters=[f"config={config}"])
+    found = task.gained_lines(Machine(), [*question], {}, [], [0, time.time() + 5])
+    assert [line.text for line in found] == expected
 
 
 def test_a_link_to_a_private_file_is_not_followed(quoted, tmp_path):

@@ -4,7 +4,7 @@
   is stored.
 * `failed_actions` adds to the state of the cluster what the logs say about the actions that failed here.
   `look_ups` adds what the node shows about them now, with `awaited_connections`, `gained_logs`,
-  `unmet_needs` and `port_holders`.
+  `missing_paths`, `unmet_needs` and `port_holders`.
 * `discarded` looks for configurations that Pacemaker has discarded."""
 
 from __future__ import annotations

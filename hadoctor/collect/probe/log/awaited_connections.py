@@ -63,7 +63,7 @@ def _unanswered(
     node: str, server: str, packet: Packet | None, firewall: Firewall | Unknown | None
 ) -> tuple[str, str]:
     """Returns the finding about a connection without an answer, and the advice."""
-    text = f"{server} does not answer its connection"
+    text = f"it gets no answer from {server}"
     undecided = text, f"check the firewall and the route of {node}, and the server at {server}"
     if packet is None or not isinstance(firewall, Firewall):
         return undecided

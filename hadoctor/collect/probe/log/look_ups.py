@@ -19,6 +19,11 @@ from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.log.awaited_connections import observe_connections
 from hadoctor.collect.probe.log.failed_actions import ACTIONS_MAX, local_stamp
 from hadoctor.collect.probe.log.gained_logs import observe_gained_lines
+from hadoctor.collect.probe.log.missing_paths import (
+    VOLATILE,
+    advice_for_missing,
+    lacks_only_its_server,
+)
 from hadoctor.collect.probe.log.port_holders import PortHolders, describe_processes, keep_running
 from hadoctor.collect.probe.log.unmet_needs import observe_needs
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
@@ -96,11 +101,6 @@ NAMED_MAX = 3
 """How many processes or settings a message names."""
 _RECENT_SECONDS = 60
 """An error that is younger than this describes the present."""
-_VOLATILE = ("/run", "/var/run")
-"""An agent or a unit may create a folder there right before the start."""
-_IF_SAME_DATA = (
-    "only use a similar path if you know that it is not an old copy, or another service's"
-)
 _OUTPUT_PARAMETERS = ("errlogfile", "logfile")
 _JOB_REFUSED = "Unable to invoke systemd"
 """The beginning of Pacemaker's exit reason if systemd does not accept a job."""
@@ -457,7 +457,7 @@ class _Inspector:
                 is_missing = bool(accounts) and value not in accounts[keyword == "group"]
                 subject = f"the {keyword} {value}"
             else:
-                is_needed = keyword in REQUIRED_BY_UNIT and not is_below(value, _VOLATILE)
+                is_needed = keyword in REQUIRED_BY_UNIT and not is_below(value, VOLATILE)
                 is_missing = is_needed and value[0] == "/" and self._path(value).kind == MISSING
                 subject = value
             if is_missing:
@@ -499,7 +499,7 @@ class _Inspector:
             paths += (item.value for item in self._settings() if keyword.fullmatch(item.keyword))
         for path in dict.fromkeys(path for path in paths if path.startswith("/")):
             state, folder = self._path(path, user), posixpath.dirname(path)
-            if state.kind == MISSING and not is_below(folder, _VOLATILE):
+            if state.kind == MISSING and not is_below(folder, VOLATILE):
                 state = self._path(folder, user)
                 if state.kind == MISSING:
                     text = f"the folder of its log {path} is missing"
@@ -591,47 +591,30 @@ class _Inspector:
     def _missing_path(self, error: _Error) -> Iterator[Observation]:
         path = missing_path(error.line)
         # /run itself was never missing.
-        if not path or path in _VOLATILE:
+        if not path or path in VOLATILE:
             return
         state = self._path(path)
         if state.kind == MISSING and self._has_all_prerequisites:
             text = f"{path} is still missing"
             similar = (
                 ()
-                if is_below(path, _VOLATILE)
+                if is_below(path, VOLATILE)
                 else self._ask(similar_paths, path, self.hidden_folders)
             )
             if similar:
                 text += f", but {listed(similar)} {'exist' if similar[1:] else 'exists'}"
-            advice = self._advice_for_missing(path, error, has_similar=bool(similar))
+            advice = advice_for_missing(
+                path, error.headline, self.resource, self.local.node, has_similar=bool(similar)
+            )
             is_named = any(is_below(item.value, [path]) for item in self._all_settings)
             yield self._obstacle(error, text, advice, is_named=is_named)
-        elif state.kind not in (MISSING, HIDDEN) and not _lacks_only_its_server(error.line, path):
+        elif state.kind not in (MISSING, HIDDEN) and not lacks_only_its_server(error.line, path):
             if error.precedes(state.changed):
                 yield Observation(f"{path} exists now", is_gone=True)
             else:
                 # It may have come with a folder above it, or the service cannot see it.
                 advice = f"unless that was the cause, check that the service can see {path}"
                 yield Observation(f"{path} exists now", advice)
-
-    def _advice_for_missing(self, path: str, error: _Error, *, has_similar: bool) -> str:
-        is_explained = bool(error.headline.meaning and error.headline.meaning.next_step)
-        settings = (setting for setting in self.resource.own_params.all if not setting.secret)
-        advice = f"{self.here} provide {path}, or correct the setting that names it"
-        if name := next((setting.name for setting in settings if setting.value == path), ""):
-            advice = (
-                f"{self.here} provide {path}, or correct the parameter {name}, which may be wrong"
-            )
-            advice = in_order(
-                advice, error.headline.advice if is_explained and not has_similar else ""
-            )
-        elif is_explained:
-            advice = error.headline.advice if has_similar else ""
-        elif is_below(path, _VOLATILE):
-            advice = (
-                f"{self.here} create {path}; /run is emptied at boot, so let tmpfiles.d do that"
-            )
-        return in_order(advice, _IF_SAME_DATA) if has_similar else advice
 
     def _denied_path(self, error: _Error) -> Iterator[Observation]:
         path, user = denied_path(error.line), next(iter(self.service.user), "")
@@ -721,10 +704,3 @@ class _Inspector:
         for path in filter(None, (setting_text(self.resource.param(name)) for name in known)):
             return f"{self.here} read the output of its program in {path}"
         return f"set its parameter {known[-1]} to keep the output of its program" if known else ""
-
-
-def _lacks_only_its_server(line: str, folder: str) -> bool:
-    """Returns whether a line misses a pid file or a socket in a folder. These go with their server, so the
-    folder need not have been missing."""
-    misses_file = re.search(rf"{re.escape(folder)}/[^/\s]*\.(?:pid|sock|lock)\b", line)
-    return bool(misses_file) and not re.search(r"(?i)\b(?:bind|creat|writ|mkdir|touch)", line)

@@ -79,7 +79,7 @@ def _by_program(processes: Sequence[MainProcess]) -> list[list[MainProcess]]:
     groups: dict[str, list[MainProcess]] = {}
     for process in processes:
         groups.setdefault(process.name, []).append(process)
-    # The first process of a unit stands for the others.
+    # The first process of a unit comes first, as the advice is based on it.
     return [sorted(group, key=lambda item: not item.unit) for group in groups.values()]
 
 

@@ -56,7 +56,7 @@ class ServiceLogs(NamedTuple):
     shared_mounts: tuple[str, ...] = ()
     """The mount points that may hang, and so are not touched."""
     named_paths: tuple[str, ...] = ()
-    """The paths that the service's own files name. An agent creates its logs so that only root can read."""
+    """The paths that the agent or unit names. Others cannot read the logs that an agent creates."""
 
 
 def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, ...]:

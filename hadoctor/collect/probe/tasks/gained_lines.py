@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from hadoctor.collect.probe.tasks.action_logs import (
@@ -56,12 +56,13 @@ _OTHER_LOG = re.compile(
 )
 """Matches the paths of the logs of clients' requests, and of those that many programs share."""
 _CLIENT_LINE = re.compile(
-    r"^\s|\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) +\"?(?:/|https?:)|HTTP/\d"
-    r"|(?i:\b(?:statement|query|parameters|duration|context):|\bexecute \S+:|\d (?:Query|Execute)\b"
+    r"^\s|^\++ |\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) +\"?(?:/|https?:)|HTTP/\d"
+    r"|(?i:\b(?:statement|query|parameters|duration|context|detail):|\bexecute \S+:|\d (?:Query|Execute)\b"
     r"|\bselect\b.*\bfrom\b|\binsert +into\b|\bupdate\b.*\bset\b|\bdelete +from\b"
     r"|\b(?:create|alter) +(?:user|role)\b)"
 )
-"""Matches a request or query in any other log. An indented line may continue one."""
+"""Matches a request or query in any other log. An indented line may continue one, and a shell's trace has
+the values of its variables."""
 _OUTPUT_FILE = re.compile(r"(?m)^Standard(?:Output|Error) *= *(?:file|append|truncate):(/\S+)")
 
 
@@ -93,35 +94,52 @@ def _is_own_log(path: str) -> bool:
 def _with_named_logs(
     world: World, service: ServiceQuestion, known: ServiceLogs, hidden_folders: list[str]
 ) -> ServiceLogs:
-    """Adds the paths that may be logs of the service. `log_files` decides which of them may be quoted."""
+    """Adds the paths that may be logs of the service. `log_files` decides which of them may be quoted.
+
+    Neither the CIB nor the service's user may choose a private file. So such a file must be named by the
+    agent or the unit, or by a file of root that these name."""
     properties = f"{UNIT_SOURCES},FragmentPath,DropInPaths,User"
     unit = show_properties(world, [service.unit], properties).get(service.unit, [])
-    sources = ServiceSources(world, LocalFiles(hidden_folders), service, unit)
-    names = {
-        service.id,
+    settings, files = dict(unit), LocalFiles(hidden_folders)
+    installed = ServiceSources(world, files, service._replace(parameters=(), config=""), unit)
+    own_names = (
         os.path.basename(service.script),
         re.split(r"[.@]", service.unit)[0],
         *service.process_names,
-        *sources.unit.get("LogsDirectory", "").split(),
-    }
-    paths = [
+        *settings.get("LogsDirectory", "").split(),
+    )
+    trusted = [
         *_OUTPUT_FILE.findall(unit_text(world, unit)),
-        *(
-            path
-            for path, place in sources.paths.items()
-            if _LOG.search(path) or _LOG.search(f"{path}/")
-            # Whoever can write the CIB must not choose a private file elsewhere.
-            if path.startswith("/var/log/") or not place.startswith("the parameter")
-        ),
+        *(path for path, place in installed.paths.items() if _is_written_by_root(world, place)),
+        *_in_log_directory(own_names),
     ]
-    for name in sorted(names - {""}):
-        paths += (f"/var/log/{name}", f"/var/log/{name}.*")
-    patterns = (pattern for path in paths if path != "/var/log" for pattern in (path, f"{path}/*"))
+    others = [*ServiceSources(world, files, service, unit).paths, *_in_log_directory([service.id])]
     return known._replace(
-        named_paths=tuple(patterns),
-        users=(*known.users, sources.unit.get("User", "")),
+        paths_from_cib=(*known.paths_from_cib, *_log_patterns(others)),
+        named_paths=tuple(_log_patterns(trusted)),
+        users=(*known.users, settings.get("User", "")),
         shared_mounts=tuple(hidden_folders),
     )
+
+
+def _is_written_by_root(world: World, place: str) -> bool:
+    """`place` is a line of a file, or a setting of the unit."""
+    if not place.startswith("/"):
+        return True
+    state = world.stat(re.sub(r":\d+$", "", place))
+    return not isinstance(state, Unknown) and state.owner == "root" and not state.mode & 0o022
+
+
+def _in_log_directory(names: Iterable[str]) -> Iterator[str]:
+    for name in sorted({*names} - {""}):
+        yield from (f"/var/log/{name}", f"/var/log/{name}.*")
+
+
+def _log_patterns(paths: Iterable[str]) -> Iterator[str]:
+    """Yields each path that looks like a log, and the files in it in case it is a directory."""
+    for path in paths:
+        if path != "/var/log" and (_LOG.search(path) or _LOG.search(f"{path}/")):
+            yield from (path, f"{path}/*")
 
 
 def _file_records(world: World, path: str) -> LogRecords:
