@@ -63,13 +63,14 @@ def ask_cluster_name(name: str) -> str:
 
 
 @progress_paused()
-def ask_to_keep_repair() -> bool:
+def ask_to_keep_repair(seconds_left: int = CONFIRM_TIMEOUT) -> bool:
     """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
+    seconds = min(seconds_left, CONFIRM_TIMEOUT)
     show_prompt(
-        f"  Applied. It will roll back in {CONFIRM_TIMEOUT} s unless you confirm. Keep it? [y/N]",
+        f"  Applied. It will roll back in {seconds} s unless you confirm. Keep it? [y/N]",
         sys.stdout,
     )
-    ready, _, _ = select.select([sys.stdin], [], [], CONFIRM_TIMEOUT)
+    ready, _, _ = select.select([sys.stdin], [], [], seconds)
     if not ready:
         print()
         return False

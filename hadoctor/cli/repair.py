@@ -105,7 +105,8 @@ def _exit_code(
     if outcome.failed or outcome.missed:
         return Exit.CHANGE_FAILED
     if consent.approved:
-        return Exit.CLEAN
+        has_failed = any(result.has_failed_start for result in outcome.results)
+        return Exit.CHANGE_FAILED if has_failed else Exit.CLEAN
     return exit_code(planner.diagnosis.report, options)
 
 

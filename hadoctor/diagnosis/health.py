@@ -54,7 +54,7 @@ class HealthVerdict(NamedTuple):
 
     @property
     def is_about_this_node(self) -> bool:
-        """Returns whether clients are served on a node that only `--all` would examine."""
+        """Returns whether the verdict only covers this node, as a service is on one that needs `--all`."""
         return any(item.needs_all for item in self.unproven)
 
     @property

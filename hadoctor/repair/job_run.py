@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Sequence
 
 from hadoctor import thing
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.diagnosis.member_view import best_member_view
-from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
@@ -31,6 +32,7 @@ from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describ
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.unwatched import ResumedMonitors, failed_with_dependents
 from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.apply import CONFIRM_TIMEOUT
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.operator import RepairOperator
@@ -56,6 +58,8 @@ from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair, Run, com
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
+_TIME_TO_KEEP = 5
+"""Seconds for a confirmation to reach the node before its timer rolls the repair back."""
 _NETWORK_PROGRAMS = frozenset(
     "ip tc ethtool nmcli sysctl hostname hostnamectl iptables ip6tables nft ufw firewall-cmd".split()
 )
@@ -108,7 +112,7 @@ class JobRun:
         """The starts that earlier jobs have not watched, because another service was still down."""
         self._watched_starts: tuple[NewStart, ...] = ()
         cleaned_up = {cleanup.resource for cleanup in job.cleanups}
-        self._watcher = StartWatcher(self._snapshots_before, cleaned_up)
+        self._watcher = StartWatcher(self._snapshots_before, cleaned_up, _restarted_by(job))
         self._restorable: tuple[LiveLoss, ...] = ()
         self._has_announced = False
         self._lock_out = ""
@@ -164,6 +168,7 @@ class JobRun:
         why = ""
         has_failed = False
         is_interrupted = False
+        began = time.monotonic()
         with DeferSignals() as signals:
             try:
                 with signals.deferring():
@@ -172,7 +177,7 @@ class JobRun:
                 if result.status is Status.WAITING:
                     why = self._verify()
                     has_failed = bool(why)
-                    if not why and ask and not self._is_confirmed(work):
+                    if not why and ask and not self._is_confirmed(work, began):
                         why = "nobody confirmed it"
             except StoppedError as error:
                 why = str(error)
@@ -190,10 +195,12 @@ class JobRun:
             interrupted=is_interrupted,
         )
 
-    def _is_confirmed(self, work: Repair | Transfer) -> bool:
-        """Asks the user whether a repair of this node has left their connection working."""
+    def _is_confirmed(self, work: Repair | Transfer, began: float) -> bool:
+        """Asks the user whether a repair of this node has left their connection working. The node's rollback
+        timer has been running since about the time `began`."""
         if _may_disconnect(work) and self._planner.scope.is_local:
-            return self._operator.confirm_keeping()
+            left = CONFIRM_TIMEOUT - _TIME_TO_KEEP - (time.monotonic() - began)
+            return self._operator.confirm_keeping(max(0, int(left)))
         return True
 
     def _keep_or_roll_back(self, work: Repair | Transfer, why: str, *, has_failed: bool) -> Result:
@@ -499,8 +506,24 @@ class JobRun:
         """A job that can be rolled back is only watched after it is kept, because a rollback would not help
         a service that keeps failing."""
         if result.verified and not (self._job.cleanups or self._is_commit):
-            self._watch_new_starts()
+            try:
+                with DeferSignals():
+                    why = self._watch_new_starts()
+                result = (
+                    result._replace(worse=(why,)) if why and self._has_hit_running() else result
+                )
+            except StoppedError:
+                # The change is kept, and the user needs its result and its undo.
+                result = result._replace(interrupted=True)
         return result._replace(starts=latest_starts((*self._new_starts(), *self._watched_starts)))
+
+    def _has_hit_running(self) -> bool:
+        """Returns whether a service that was running before the job has failed after its start."""
+        failed = {
+            item.resource for item in self._watched_starts if item.monitor is MonitorResult.FAILED
+        }
+        services = service_overview(self._snapshots_before).services
+        return any(item.name in failed and item.state is ServiceState.RUNNING for item in services)
 
     def _with_announcements(self, result: JobResult) -> JobResult:
         """Announces once more when the cluster has settled, as a copy may have gone only then."""
@@ -554,6 +577,12 @@ class JobRun:
         if not (self._job.is_retry and loss.kind is LossKind.FAILURE and is_about_it):
             return False
         return {failure.task for failure in self._new_failures()} == {"start"}
+
+
+def _restarted_by(job: Job) -> set[str]:
+    """Returns the resources that a commit starts, also if they are running before."""
+    reactions = job.prediction.reactions if commit_of(job.work) else ()
+    return {without_instance_number(item.resource) for item in reactions if item.task == "start"}
 
 
 def _started_nodes(job: Job) -> set[str]:

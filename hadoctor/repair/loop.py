@@ -289,7 +289,7 @@ class RepairLoop:
 
     def _ends_the_run(self, result: JobResult) -> bool:
         if result.verified:
-            return False
+            return result.interrupted
         if result.worse or result.interrupted or self._agenda.plan.is_from_files:
             return True
         return not (self._permission.goes_on_after_failure or result.job.is_retry)

@@ -47,6 +47,7 @@ from hadoctor.phrase import FIX_COMMAND, PLAN_STOP, listed
 from hadoctor.repair.apply.properties import property_command
 from hadoctor.repair.observe.failures import cause_in_view, has_outage
 from hadoctor.repair.outcome import Reason, RepairOutcome
+from hadoctor.repair.permit.outage_order import are_clients_waiting
 from hadoctor.repair.plan.planners.missing_nodes import is_search
 from hadoctor.repair.plan.retry_offer import RetryOffer, retry_offer
 from hadoctor.repair.program_command import (
@@ -304,10 +305,12 @@ def _run_open_job(end: RunEnd) -> NextSteps | None:
 
 
 def _run_postponed_job(end: RunEnd) -> NextSteps | None:
-    """Returns the same run again, if the fix has only waited for the end of the outage."""
-    if not (end.cause and end.jobs(Reason.POSTPONED)):
+    """Returns the run that offers a fix which has waited. While the outage lasts, that needs --select."""
+    postponed = end.jobs(Reason.POSTPONED) if end.cause else []
+    if not postponed:
         return None
-    return NextSteps((NextStep(commands=(end.fix_again,)),))
+    options = ("--select", postponed[0].selection) if are_clients_waiting(end.diagnosis) else ()
+    return NextSteps((NextStep(commands=(end.run.diagnose_command("--fix", *options),)),))
 
 
 def _follow_procedure(end: RunEnd) -> NextSteps | None:

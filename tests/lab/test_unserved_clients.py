@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -14,7 +15,7 @@ from .lab import Lab
 from .layout import everywhere
 from .node import Node
 from .polling import until
-from .services import LIMIT, PAF, options
+from .services import LIMIT, NGINX, PAF, options
 from .shop import WAIT, configured
 from .terminal import on_a_terminal
 
@@ -92,3 +93,24 @@ def test_a_primary_that_waits_for_a_replica_of_another_name(lab: Lab) -> None:
         seen = until(lambda: findings(primary, "--probe"), lambda found: "RUN434" in found, LIMIT)
         assert seen["RUN434"]["severity"] == "error"
         assert "RUN434" not in findings(primary)
+
+
+CLOSING = {
+    "ufw": "ufw insert 1 deny 80/tcp",
+    "firewalld": """firewall-cmd --add-rich-rule='rule port port="80" protocol="tcp" drop'""",
+    "nftables": "nft insert rule inet filter input tcp dport 80 drop",
+}
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("firewall", CLOSING)
+def test_the_printed_command_opens_a_closed_port(lab: Lab, firewall: str) -> None:
+    with lab.cluster(**options(NGINX), firewall=firewall) as cluster:
+        active = NGINX.active(cluster)
+        sh(active, CLOSING[firewall])
+        assert not NGINX.answers(cluster)
+        screen = active.hadoctor("diagnose", "--select", "RUN432", "--color", "never").out
+        commands = re.findall(r"(?m)^\s+(?:\$ )?((?:ufw|firewall-cmd|nft) .*)", screen)
+        assert commands, screen
+        sh(active, *dict.fromkeys(commands))
+        assert NGINX.answers(cluster), screen

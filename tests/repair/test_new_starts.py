@@ -141,3 +141,30 @@ def test_the_time_since_a_start_was_first_seen_shortens_the_wait(clock):
     (start,) = watcher.watch(watcher.new_starts(now), lambda: status(APP))
     assert start.monitor is PASSED
     assert 32 <= clock.elapsed < 40
+
+
+def seen(*resources, failures=()):
+    text = "primitive app Dummy op monitor interval=10s\nprimitive site Dummy op monitor interval=10s\n"
+    facts = {ClusterState: status(*resources, failures=failures), Pacemaker: pacemaker(text)}
+    return snapshots(facts)
+
+
+def test_the_wait_begins_anew_after_a_move(clock):
+    watcher, moved = StartWatcher(seen(stopped(APP)), ()), APP._replace(nodes=("n2",))
+    watcher.new_starts(seen(APP))
+    clock.sleep(20)
+    watcher.watch(watcher.new_starts(seen(moved)), lambda: status(moved))
+    assert clock.elapsed >= 32
+
+
+def test_a_later_start_does_not_hide_the_failure_of_an_earlier_one():
+    watcher = StartWatcher(seen(stopped(APP), stopped(SITE)), ())
+    watcher.new_starts(seen(APP, stopped(SITE)))
+    starts = watcher.new_starts(seen(APP, SITE, failures=(MONITOR,)))
+    app, _ = watcher.watch(starts, lambda: status(APP, SITE, failures=(MONITOR,)))
+    assert app.monitor is FAILED
+
+
+def test_a_predicted_restart_in_place_is_a_start():
+    starts = StartWatcher(seen(APP, SITE), (), {"app"}).new_starts(seen(APP, SITE))
+    assert [start.resource for start in starts] == ["app"]

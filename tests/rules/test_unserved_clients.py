@@ -1,6 +1,7 @@
 """What would keep a node from taking a service over is also reported on the node that has the service."""
 
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, NodeState, ResourceState
+from hadoctor.facts.node.instances import INFINITY
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import (
     DataCopy,
@@ -12,9 +13,10 @@ from hadoctor.facts.node.replication import (
 )
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.start_obstacles import present_obstacles
+from hadoctor.facts.reasons import Reasons
 from tests.repair.tables import table
 
-from .test_runtime import codes
+from .test_runtime import codes, found
 
 CERTIFICATE = Need(NeedKind.CERTIFICATE, "/etc/app/site.pem")
 OTHER_CERTIFICATE = Need(NeedKind.CERTIFICATE, "/etc/app/ca.pem")
@@ -42,8 +44,8 @@ def unmet(need):
 })  # fmt: skip
 def test_which_needs_keep_a_running_service_from_serving(own, other, expected):
     others = [Readiness("n2", {"app": tuple(other)})] if other else []
-    found = present_obstacles("app", Readiness("n1", {"app": tuple(own)}), others)
-    assert [obstacle.need for obstacle in found] == [*map(unmet, expected)]
+    obstacles = present_obstacles("app", Readiness("n1", {"app": tuple(own)}), others)
+    assert [obstacle.need for obstacle in obstacles] == [*map(unmet, expected)]
 
 
 ONE = RequiredReplicas("db", 1, "synchronous_standby_names", ("n2",), connected=())
@@ -69,5 +71,23 @@ PRIMARY = promoted_on("n1")
 })  # fmt: skip
 def test_a_primary_with_too_few_replicas_refuses_writes(required, replication, is_reported):
     reports = ReplicaReports(node="n1", required=(required,))
-    found = codes(ClusterState("n1"), RunningServices(), reports, Replications({"db": replication}))
-    assert ("RUN434" in found) is is_reported
+    reported = codes(
+        ClusterState("n1"), RunningServices(), reports, Replications({"db": replication})
+    )
+    assert ("RUN434" in reported) is is_reported
+
+
+@table(
+    "count, has_limit",
+    {"the threshold is reached": (2, True), "a start has failed": (INFINITY, False)},
+)
+def test_a_failure_is_reported_with_the_limit_that_keeps_it_down(count, has_limit):
+    cluster = ClusterState(
+        "n1",
+        nodes=(NodeState("n1", True),),
+        resources=(ResourceState("web", "ocf:heartbeat:nginx", "Stopped"),),
+        failures=(Failure("web", "monitor", "n1", 7, interval=10_000),),
+        fail_counts=(FailCount("web", "n1", count, 2),),
+    )
+    (reported,) = (item for item in found(cluster, Reasons()) if item.code == "RUN044")
+    assert ("migration-threshold of 2" in reported.finding.why) is has_limit

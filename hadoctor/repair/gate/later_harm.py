@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
 
 _HARMS = {"RES035": Harm.SECOND_MOUNT}
-"""The findings that stand for worse than a failed action."""
+"""The harm behind each finding that can lead to more than a failed action."""
 _IF_AGENT_REJECTS = (
     ". The predicted effects assume that every action succeeds. If this makes one fail, the service may stay"
     " down, and a failed stop gets its node fenced"

@@ -8,13 +8,25 @@ from collections.abc import Iterable, Sequence
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import Service, ServiceState, service_overview
 from hadoctor.diagnosis.stop.takeover import named_resources
+from hadoctor.facts.node.requests import Outcome, Requests, combined_requests
 from hadoctor.finding import Reported, Severity
 
 _CLIENTS_BLOCKED = "RUN432"
 
 
 def down_services(diagnosis: Diagnosis) -> frozenset[str]:
-    return down_among(service_overview(diagnosis.snapshots).services, diagnosis.report.findings)
+    """A refusal only counts if the service's own node has seen it, and no other request was answered. A
+    firewall may keep the other nodes out, and one closed port leaves clients at the others."""
+    requests = combined_requests(node.facts.get(Requests) for node in diagnosis.snapshots.members)
+    refusing = {item.resource for item in requests.refused if item.sender in ("", item.node)}
+    refusing -= {item.resource for item in requests.of_clients if item.outcome is Outcome.ANSWERED}
+    services = [
+        service._replace(state=ServiceState.RUNNING)
+        if service.state is ServiceState.REFUSING and service.name not in refusing
+        else service
+        for service in service_overview(diagnosis.snapshots).services
+    ]
+    return down_among(services, diagnosis.report.findings)
 
 
 def down_among(services: Sequence[Service], findings: Iterable[Reported]) -> frozenset[str]:

@@ -28,7 +28,7 @@ def wait(
     seconds in which `progressing` was never true, or as soon as it `is_hopeless`. It then returns the last
     obstacle."""
     start = last_progress = time.monotonic()
-    successes, announced = 0, set()
+    successes, announced, is_first = 0, set(), True
     while True:
         why = obstacle()
         successes = 0 if why else successes + 1
@@ -36,7 +36,10 @@ def wait(
             return ""
         now = time.monotonic()
         last_progress = now if why and progressing() else last_progress
-        if why and (now >= last_progress + limit or now >= start + MAX_WAIT or is_hopeless()):
+        # The first poll may itself take longer than the limit, and then only shows the very beginning.
+        is_late = now >= last_progress + limit and not (is_first and limit > 0)
+        is_first = False
+        if why and (is_late or now >= start + MAX_WAIT or is_hopeless()):
             return why
         if why and why not in announced and now > start + NOTIFY_AFTER:
             announced.add(why)

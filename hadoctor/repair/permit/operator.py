@@ -34,7 +34,7 @@ class Operator(Protocol):
 
 
 class RepairOperator(Operator, Protocol):
-    def confirm_keeping(self) -> bool:
+    def confirm_keeping(self, seconds_left: int, /) -> bool:
         """Asks whether to keep a repair that could have cut the connection. No answer in time is no."""
 
     def say(self, text: str) -> None:

@@ -26,6 +26,7 @@ from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.diagnosis.troubled_resources import is_resource_trouble
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.finding import Severity
 from hadoctor.repair.gate.cib_effects import Cleanup
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.down_services import down_services
@@ -39,6 +40,7 @@ from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.step import ClusterEvent, Harm
 from hadoctor.thing import ThingKind
 
+_NOT_LISTENING = "RUN431"
 _STARTED = {ServiceState.RUNNING, ServiceState.REFUSING}
 
 
@@ -88,7 +90,7 @@ class OutageOrder:
         snapshots = diagnosis.snapshots
         is_down = has_outage(snapshots)
         self._had_outage |= is_down
-        is_unserved = any(map(shows_unserved_clients, diagnosis.report.findings))
+        is_unserved = _has_unserved_clients(diagnosis)
         self._had_failure |= is_unserved or any(
             is_resource_trouble(cause.finding) for cause in diagnosis.report.causes
         )
@@ -166,6 +168,17 @@ class OutageOrder:
             return Turn.UNRELATED if is_unrelated else Turn.CAUSE
 
         return tuple(sorted(jobs, key=turn))
+
+
+def are_clients_waiting(diagnosis: Diagnosis) -> bool:
+    """Returns whether clients are not served, so that only the repairs which can change that are offered."""
+    return has_outage(diagnosis.snapshots) or _has_unserved_clients(diagnosis)
+
+
+def _has_unserved_clients(diagnosis: Diagnosis) -> bool:
+    """Of the warnings, only a missing socket counts. A port that is closed to some may be intended."""
+    findings = filter(shows_unserved_clients, diagnosis.report.findings)
+    return any(item.severity is Severity.ERROR or item.code == _NOT_LISTENING for item in findings)
 
 
 def _cannot_end_outage(job: Job, jobs: Sequence[Job], diagnosis: Diagnosis) -> bool:

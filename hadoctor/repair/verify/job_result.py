@@ -9,7 +9,7 @@ from hadoctor.repair.observe.address_copies import Announcement
 from hadoctor.repair.observe.health import LiveLoss
 from hadoctor.repair.observe.run_record import RunOutcome, RunState
 from hadoctor.repair.on_node.agent_result import Status
-from hadoctor.repair.verify.new_starts import NewStart
+from hadoctor.repair.verify.new_starts import MonitorResult, NewStart
 from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.retries import RetryResult
 
@@ -46,7 +46,7 @@ class JobResult(NamedTuple):
     holds_maintenance: bool = False
     """Whether an unfinished rollout has left the cluster in maintenance mode."""
     starts: tuple[NewStart, ...] = ()
-    """The services that have started after a failure, with the results of their next monitors."""
+    """The resources that have started, with the results of their next monitors."""
 
     @classmethod
     def of_run(cls, job: Job, run: RunOutcome) -> JobResult:
@@ -60,6 +60,11 @@ class JobResult(NamedTuple):
     @property
     def verified(self) -> bool:
         return (self.succeeded or self.resumed) and not self.worse
+
+    @property
+    def has_failed_start(self) -> bool:
+        """Returns whether a resource has failed soon after the job has let it start."""
+        return any(start.monitor is MonitorResult.FAILED for start in self.starts)
 
     @property
     def has_changed(self) -> bool:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.member_view import MemberView, best_member_view, pacemaker_name
 from hadoctor.diagnosis.services import service_overview
-from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.instances import Instances, by_resource, with_bundles_merged
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -47,22 +47,35 @@ class NewStart(NamedTuple):
         return self.monitor is MonitorResult.PENDING and 0 < self.interval <= MAX_WATCH
 
 
-class StartWatcher:
-    """Remembers the first status that has shown the starts of a job, as their monitors count from then."""
+class _Sighting(NamedTuple):
+    """The first status that has shown a resource in its present places."""
 
-    def __init__(self, before: Snapshots, cleaned_up: Collection[str]) -> None:
-        self._before, self._cleaned_up = before, cleaned_up
-        self._starts: tuple[NewStart, ...] = ()
+    places: set[tuple[str, bool]]
+    failures: tuple[Failure, ...]
+    time: float
+
+
+class StartWatcher:
+    """Remembers when the starts of a job were first seen, as their monitors count from then. `restarted`
+    has the resources that the job restarts, which the status does not show."""
+
+    def __init__(
+        self, before: Snapshots, cleaned_up: Collection[str], restarted: Collection[str] = ()
+    ) -> None:
+        self._before, self._cleaned_up, self._restarted = before, cleaned_up, restarted
+        self._sightings: dict[str, _Sighting] = {}
         self._state: ClusterState | None = None
-        self._seen_at = 0.0
 
     def new_starts(self, now: Snapshots) -> tuple[NewStart, ...]:
         """Returns the starts since the beginning of the job, and takes note of them."""
-        starts, view = find_new_starts(self._before, now, self._cleaned_up), best_member_view(now)
-        if starts != self._starts or not (starts and self._state):
-            self._starts, self._state = starts, view.state if view else None
-            self._seen_at = time.monotonic()
-        return starts
+        view = best_member_view(now)
+        self._state = view.state if view else None
+        earlier, self._sightings = self._sightings, {}
+        for name, resource in (_resources(view.state) if view else {}).items():
+            latest = _Sighting(_healthy_places(resource), resource.failures, time.monotonic())
+            is_unchanged = name in earlier and earlier[name].places == latest.places
+            self._sightings[name] = earlier[name] if is_unchanged else latest
+        return find_new_starts(self._before, now, self._cleaned_up, self._restarted)
 
     def watch(
         self, starts: Sequence[NewStart], poll: Callable[[], ClusterState | None]
@@ -70,11 +83,15 @@ class StartWatcher:
         """Returns the starts with the results of their monitors; unchanged if no status was seen."""
         if self._state is None:
             return tuple(starts)
-        return watch_starts(starts, self._state, poll, time.monotonic() - self._seen_at)
+        unseen = _Sighting(set(), (), time.monotonic())
+        sightings = [self._sightings.get(start.resource, unseen) for start in starts]
+        failures = tuple(failure for item in sightings for failure in item.failures)
+        age = time.monotonic() - max(item.time for item in sightings)
+        return watch_starts(starts, self._state._replace(failures=failures), poll, age)
 
 
 def find_new_starts(
-    before: Snapshots, now: Snapshots, cleaned_up: Collection[str]
+    before: Snapshots, now: Snapshots, cleaned_up: Collection[str], restarted: Collection[str] = ()
 ) -> tuple[NewStart, ...]:
     """Returns the resources that have started on a node, or were promoted there.
 
@@ -90,9 +107,9 @@ def find_new_starts(
     for name, resource in _resources(new_view.state).items():
         failures = old[name].failures if name in suspects else ()
         failed_interval = max((failure.interval for failure in failures), default=0) / 1000
-        new_places = _healthy_places(resource) - (
-            _healthy_places(old[name]) if name in old else set()
-        )
+        is_kept = name in old and name not in restarted
+        old_places = _healthy_places(old[name]) if is_kept else set()
+        new_places = _healthy_places(resource) - old_places
         if old_view is None:
             # Pacemaker was down on the examined nodes, but the others may have been running resources.
             new_places = {place for place in new_places if place[0] in examined}

@@ -218,7 +218,10 @@ def with_risk(job, **fields):
         ended(), (MASKED,), "next, manually, on n1: unmask it; then run this again",
     ),
     "its job has waited for the end of the outage": (
-        ended(results=done(), postponed=(OPEN,)), (PORT,), "next: $ diagnose --fix",
+        ended(results=done(), postponed=(repair(code="RUN017"),)), (NOT_STARTED,), "next: $ diagnose --fix",
+    ),
+    "the same run would postpone it again": (
+        ended(results=done(), postponed=(OPEN,)), (PORT,), "next: $ diagnose --fix --select RUN432",
     ),
     "its retry is declined": (ended(jobs=(RETRY,), declined=True), (failure(),), "run this again"),
     "a person gets a retry after a hard error": (ended(procedures=(HARD_ERROR,)), (failure(),), "this again"),

@@ -10,9 +10,11 @@ from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
 from hadoctor.facts.node.cluster import ClusterState, NodeState, Observation
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
+from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.permit import outage_order
 from hadoctor.repair.permit.needs import Need, need_to_look
@@ -113,6 +115,11 @@ ROLLOUT = ERROR._replace(title="rollout", work=Rollout("", (), ()), node="")
 BLOCKED = SOUND._replace(
     report=SimpleNamespace(findings=[reported("RUN432")], causes=SOUND.report.causes)
 )
+PARTLY_BLOCKED = SOUND._replace(
+    report=SimpleNamespace(
+        findings=[reported("RUN432", Severity.WARNING)], causes=SOUND.report.causes
+    )
+)
 
 
 def offered(jobs, *diagnoses, has_selection=False):
@@ -132,6 +139,7 @@ def offered(jobs, *diagnoses, has_selection=False):
     "both are risky": ([RISKY_STANDBY, RETRY_OF_OLD_REPLICA], [DOWN], ["retry", "standby"]),
     "an unrelated error waits": ([ERROR, STANDBY, RETRY], [DOWN], ["retry", "standby"]),
     "also while a firewall keeps the clients out": ([ERROR, WARNING], [BLOCKED], []),
+    "but not if it only may": ([ERROR], [PARTLY_BLOCKED], ["error"]),
     "a standby is then no obstacle": ([STANDBY], [BLOCKED], []),
     "unless its end moves the service": ([TO_N2], [BLOCKED], ["standby"]),
     "an error that names the service is offered": ([OWN_ERROR], [DOWN], ["own"]),
@@ -273,3 +281,17 @@ def test_how_long_a_failure_is_waited_for(options, reacts_for, seconds, clock):
         RETRY.cures, report, lambda: report, 25, lambda: clock.elapsed < reacts_for, **options
     )
     assert (why.partition(":")[0], clock.elapsed) == ("still found", seconds)
+
+
+REFUSED = RequestResult("app", Outcome.REFUSED, "timed out", "n1", sender="n1", port=80)
+
+
+@table("results, is_down", {
+    "its own node is refused": ([REFUSED], True),
+    "only another node is": ([REFUSED._replace(sender="n2")], False),
+    "another port answers": ([REFUSED, REFUSED._replace(outcome=Outcome.ANSWERED, port=443)], False),
+})  # fmt: skip
+def test_which_refusal_ends_the_protection_of_a_service(results, is_down):
+    facts = {ClusterState: state(on="1", failed=""), Requests: Requests(tuple(results))}
+    member = make_member("n1", NodeSnapshot("n1", 0.0, {}, facts), DEFAULT_TARGETS)
+    assert ("app" in down_services(SOUND._replace(snapshots=Snapshots((member,))))) is is_down
