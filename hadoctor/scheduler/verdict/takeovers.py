@@ -25,6 +25,7 @@ from hadoctor.facts.node.start_obstacles import (
 )
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.agent_info import may_serve_clients
 from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -185,6 +186,10 @@ class _TakeoverChecker:
     def present(self) -> Iterator[StartObstacle]:
         """Yields what keeps resources from serving clients on the nodes where clients use them."""
         for resource, place in self.now.items():
+            agent = self.pacemaker.resources[resource].agent
+            # DRBD, for example, names a peer that stops listening once it is connected.
+            if agent is None or not may_serve_clients(agent.original_name):
+                continue
             for node in sorted({*(place.promoted or place.nodes)} & self.readiness.keys()):
                 others = (item for name, item in self.readiness.items() if name != node)
                 yield from present_obstacles(resource, self.readiness[node], others)

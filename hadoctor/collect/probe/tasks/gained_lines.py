@@ -185,5 +185,6 @@ def _distinct_lines(log: LogRecords, since: float, until: float) -> Iterator[Log
             latest.pop(message_shape(line), None)
             latest[message_shape(line)] = record
     for record in latest.values():
-        if text := message_of(without_program(record)):
+        text = message_of(without_program(record))
+        if text:
             yield LoggedLine(text, log.origin, record.time)
