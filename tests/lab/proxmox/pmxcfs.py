@@ -51,12 +51,12 @@ LINKS = {
 }
 
 # From linux/fanotify.h.
-FAN_CLOEXEC, FAN_CLASS_CONTENT = 0x1, 0x4
+FAN_CLOEXEC, FAN_CLASS_CONTENT, FAN_REPORT_TID = 0x1, 0x4, 0x100
 FAN_MARK_ADD, FAN_MARK_MOUNT = 0x1, 0x10
 FAN_OPEN_PERM, FAN_ONDIR = 0x10000, 0x40000000
 FAN_ALLOW = 0x1
 FAN_EVENT = struct.Struct("16xii")
-"""Only the file descriptor and the process ID are of interest."""
+"""Only the file descriptor and the thread ID are of interest."""
 
 # From corosync/corotypes.h.
 CS_OK, CS_DISPATCH_ALL = 1, 2
@@ -273,7 +273,9 @@ def opens_for_writing(pid: int) -> bool:
 def allow_each_open(synchronised: threading.Event) -> None:
     """Lets each open in /etc/pve wait for this process, so that SIGSTOP freezes the readers too."""
     libc = ctypes.CDLL(None)
-    events = libc.fanotify_init(FAN_CLOEXEC | FAN_CLASS_CONTENT, os.O_RDONLY | os.O_CLOEXEC)
+    events = libc.fanotify_init(
+        FAN_CLOEXEC | FAN_CLASS_CONTENT | FAN_REPORT_TID, os.O_RDONLY | os.O_CLOEXEC
+    )
     mask = ctypes.c_uint64(FAN_OPEN_PERM | FAN_ONDIR)
     if libc.fanotify_mark(events, FAN_MARK_ADD | FAN_MARK_MOUNT, mask, 0, MOUNT.encode()) != 0:
         log("main", "notice", "this kernel has no fanotify, so /etc/pve cannot freeze")
