@@ -9,7 +9,7 @@ from enum import Enum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
-from hadoctor.diagnosis.proxmox import has_proxmox
+from hadoctor.diagnosis.proxmox import has_proxmox, has_unread_proxmox
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
@@ -209,7 +209,8 @@ def _overview_without_status(snapshots: Snapshots) -> ServiceOverview:
     if not any(gaps.is_clustered(member.facts) for member in members):
         return ServiceOverview(why_unknown="there is no corosync.conf")
     if not any(gaps.uses_pacemaker(member.facts) for member in members):
-        if not has_proxmox(member.facts for member in members):
+        is_unread = any(has_unread_proxmox(member.facts) for member in members)
+        if not (is_unread or has_proxmox(member.facts for member in members)):
             return ServiceOverview(why_none="Pacemaker is not used")
         from hadoctor.diagnosis.proxmox.nodes import PveNode
         from hadoctor.diagnosis.proxmox.services import pve_services

@@ -113,3 +113,8 @@ def test_a_login_that_hangs_withdraws_the_all_clear(tmp_path):
     coverage = coverage_of(diagnosis.snapshots._replace(unreachable=hanging, absent=()), ())
     report = diagnosis.report._replace(coverage=coverage, causes=())
     assert judge_health(report).status is HealthStatus.UNKNOWN
+
+
+def test_nothing_is_claimed_if_the_probe_for_the_files_hangs(tmp_path):
+    hung = replaced("ClusterFiles", {"unknown": "timed out"})
+    assert works(diagnosed(tmp_path, "sound", n1=hung, n2=None, n3=None)) is None

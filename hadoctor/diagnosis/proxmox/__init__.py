@@ -15,10 +15,10 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from hadoctor.engine import Cause
-from hadoctor.facts import Facts
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.files import ClusterFiles, Synchronisation
 from hadoctor.facts.node.gaps import is_clustered
-from hadoctor.facts.node.proxmox_ve import FolderState
+from hadoctor.facts.node.proxmox_ve import FolderState, Proxmox
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.phrase import listed
 from hadoctor.thing import daemon
@@ -31,6 +31,13 @@ def has_proxmox(nodes: Iterable[Facts]) -> bool:
     """Returns whether Proxmox VE is installed on any of these nodes."""
     files = (facts.get(ClusterFiles) for facts in nodes)
     return any(isinstance(item, ClusterFiles) and item.pmxcfs for item in files)
+
+
+def has_unread_proxmox(facts: Facts) -> bool:
+    """Returns whether a node seems to have Proxmox VE, but the probe for its files has hung or failed."""
+    files = facts.get(ClusterFiles)
+    has_failed = isinstance(files, Unknown) and files.kind in (Missing.NO_ANSWER, Missing.OTHER)
+    return has_failed and facts.get(Proxmox) == Proxmox(present=True)
 
 
 def is_standalone(facts: Facts) -> bool:
