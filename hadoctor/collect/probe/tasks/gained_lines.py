@@ -37,7 +37,6 @@ from hadoctor.facts.logs.failed_actions import (
     LoggedLine,
     LogRecords,
 )
-from hadoctor.facts.logs.quoting import error_lines
 from hadoctor.facts.logs.records import LINE_MAX, Record
 from hadoctor.facts.logs.scan import JOURNAL
 from hadoctor.facts.logs.service_logs import (
@@ -46,6 +45,7 @@ from hadoctor.facts.logs.service_logs import (
     service_records,
     without_program,
 )
+from hadoctor.facts.logs.trouble import trouble_in
 
 _UNSTAMPED_LINES = 10
 """How many of the last lines count, in a log without times that was written during the action."""
@@ -83,7 +83,7 @@ def gained_lines(
         _journal_records(world, service, since, until),
     ]
     candidates = [_telling_lines(log, since, until) for log in sources]
-    with_errors = [lines for lines in candidates if error_lines(line.text for line in lines)]
+    with_errors = [lines for lines in candidates if any(trouble_in(line.text) for line in lines)]
     return next(filter(None, (*with_errors, *candidates)), ())
 
 
@@ -171,7 +171,7 @@ def _journal_records(
 def _telling_lines(log: LogRecords, since: float, until: float) -> tuple[LoggedLine, ...]:
     """Returns the last lines of a period, without repetitions. An error is kept even if others follow it."""
     lines = [*_distinct_lines(log, since, until)]
-    errors = error_lines(line.text for line in lines)[:1]
+    errors = [line.text for line in lines if trouble_in(line.text)][:1]
     ranked = sorted(lines, key=lambda line: line.text in errors)[-MAX_QUOTED_LINES:]
     return tuple(line for line in lines if line in ranked)
 
