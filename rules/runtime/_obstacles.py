@@ -84,5 +84,5 @@ def _correction(obstacle: StartObstacle) -> str:
     if need.kind in _CORRECTIONS:
         return _CORRECTIONS[need.kind].format(need.subject) + comparison
     if need.lines:
-        return f"correct the owner or the mode{comparison}"
+        return f"correct the owner or the mode of {need.subject}{comparison}"
     return f"provide {need.subject}{comparison}"

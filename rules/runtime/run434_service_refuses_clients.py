@@ -11,7 +11,7 @@ It is an error if Redis says so on its socket, or if the service has also refuse
 its log says so, because that may concern only some clients.
 
 hadoctor sees the refusals of HAProxy, nginx and PostgreSQL only if the service has logged them recently. Only a request
-shows a refused login, a read-only database, or a Redis at `maxmemory`.
+shows a refused login, or a read-only database.
 
 With `--fix`, `--all` or `--probe`, hadoctor also asks a primary of PostgreSQL or Redis whether it has the replicas that
 its writes require.
@@ -43,15 +43,21 @@ If a backend of a proxy is meant to have no server.
 
 from collections.abc import Iterator
 
+from hadoctor.command import in_order
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.redis_refusals import CANNOT_SAVE, OUT_OF_MEMORY
 from hadoctor.facts.node.replication import ReplicaReports, Replications
 from hadoctor.facts.node.requests import Requests, is_refusing_here
-from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
+
+_AFTERWARDS = {CANNOT_SAVE: "then send it BGSAVE, as it refuses writes until it has saved"}
 
 
 @rule(
@@ -83,10 +89,25 @@ def service_refuses_clients(
                 if service.logged
                 else evidence("its unix socket", service.refusal),
                 why="its monitor does not notice this, so the cluster will not recover it",
-                fix=guided("correct what the service reports; a restart or failover may not help"),
+                fix=guided(_advice(service)),
                 severity=Severity.ERROR if is_seen else Severity.WARNING,
                 about=resources(service.resource),
             )
+
+
+def _advice(service: RunningService) -> str:
+    """The first logged line is the refusal, and the second one has its reason."""
+    if service.refusal == OUT_OF_MEMORY:
+        return (
+            "raise maxmemory on each node, with CONFIG SET and in the configuration, or delete keys"
+        )
+    reason = "".join(service.logged[:2][-1:])
+    known = advice_for_service_error(reason, "", "") if reason else ""
+    cause = quote_line(reason) if reason else f"this: {service.refusal}"
+    return in_order(
+        known or f"correct the cause of {cause}",
+        _AFTERWARDS.get(service.refusal, "a restart or failover may not help"),
+    )
 
 
 def _blocked_writes(reports: ReplicaReports, replications: Replications) -> Iterator[Finding]:

@@ -15,7 +15,7 @@ from .lab import Lab
 from .layout import everywhere
 from .node import Node
 from .polling import until
-from .services import LIMIT, NGINX, PAF, options
+from .services import APACHE, LIMIT, NGINX, PAF, options
 from .shop import WAIT, configured
 from .terminal import on_a_terminal
 
@@ -96,7 +96,7 @@ def test_a_primary_that_waits_for_a_replica_of_another_name(lab: Lab) -> None:
 
 
 CLOSING = {
-    "ufw": "ufw insert 1 deny 80/tcp",
+    "ufw": "ufw deny 80/tcp",
     "firewalld": """firewall-cmd --add-rich-rule='rule port port="80" protocol="tcp" drop'""",
     "nftables": "nft insert rule inet filter input tcp dport 80 drop",
 }
@@ -114,3 +114,13 @@ def test_the_printed_command_opens_a_closed_port(lab: Lab, firewall: str) -> Non
         assert commands, screen
         sh(active, *dict.fromkeys(commands))
         assert NGINX.answers(cluster), screen
+
+
+@pytest.mark.exhaustive
+def test_documents_that_the_workers_may_not_read(lab: Lab) -> None:
+    with lab.cluster(**options(APACHE)) as cluster:
+        active = APACHE.active(cluster)
+        assert "RUN436" not in findings(active, "--probe")
+        everywhere(cluster, "chmod 700 /var/www/html")
+        assert not APACHE.answers(cluster)
+        assert "/var/www/html" in findings(active, "--probe")["RUN436"]["message"]

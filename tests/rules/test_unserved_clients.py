@@ -1,6 +1,9 @@
 """What would keep a node from taking a service over is also reported on the node that has the service."""
 
+from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, NodeState, ResourceState
+from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.instances import INFINITY
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import (
@@ -11,6 +14,7 @@ from hadoctor.facts.node.replication import (
     Replications,
     RequiredReplicas,
 )
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.start_obstacles import present_obstacles
 from hadoctor.facts.reasons import Reasons
@@ -91,3 +95,18 @@ def test_a_failure_is_reported_with_the_limit_that_keeps_it_down(count, has_limi
     )
     (reported,) = (item for item in found(cluster, Reasons()) if item.code == "RUN044")
     assert ("migration-threshold of 2" in reported.finding.why) is has_limit
+
+
+PRIVATE = Need(NeedKind.FILE, "/srv/www", problem="cannot be read by www-data", lines=("mode 700",))
+
+
+@table("need, outcome, status, is_reported", {
+    "the page is forbidden": (PRIVATE, Outcome.ANSWERED, 403, True),
+    "the check fails": (PRIVATE, Outcome.REFUSED, 500, True),
+    "the page is served": (PRIVATE, Outcome.ANSWERED, 200, False),
+    "the server has no start page": (unmet(FILE), Outcome.ANSWERED, 403, False),
+})  # fmt: skip
+def test_a_private_file_counts_if_the_health_check_shows_it(need, outcome, status, is_reported):
+    requests = Requests((RequestResult("web", outcome, node="n1", sender="n1", status=status),))
+    facts = Takeovers("n1"), Unknown("no CIB"), requests, Readiness("n1", {"web": (need,)})
+    assert bool([*rule_of("RUN436").check(*facts)]) is is_reported

@@ -13,8 +13,10 @@ from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks import action_logs
 from hadoctor.collect.probe.tasks.action_logs import ServiceLogs, read_failed_actions
 from hadoctor.collect.probe.tasks.processes import service_processes
+from hadoctor.collect.probe.tasks.redis import query_redis
 from hadoctor.collect.probe.tasks.refusals import (
     RefusalPatterns,
+    is_out_of_memory,
     lasting_refusal,
     read_refusal,
     redis_refusal,
@@ -128,6 +130,11 @@ def test_redis_refuses_writes_when_it_cannot_save(tmp_path):
         try:
             wait_for(lambda: log.exists() and "eady to accept" in log.read_text())
             assert redis_refusal(System(), path, "") == ""
+            for limit, is_refusing in ((b"1", True), (b"0", False)):
+                query_redis(System(), path, "", b"CONFIG", b"SET", b"maxmemory", limit)
+                reply = query_redis(System(), path, "", b"SET", b"key", b"value")
+                assert reply.startswith(b"-OOM") is is_refusing
+                assert ("OOM" in redis_refusal(System(), path, "")) is is_refusing
             data.rmdir()
             with socket.socket(socket.AF_UNIX) as client:
                 client.connect(path)
@@ -139,3 +146,21 @@ def test_redis_refuses_writes_when_it_cannot_save(tmp_path):
     places = ServiceLogs(paths_from_cib=(str(log),))._asdict()
     lines = read_refusal(System(), "", 60, places, list(patterns_of("redis")))
     assert lines[1].text.startswith("Failed opening the temp RDB file")
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_full"),
+    [
+        ({}, True),
+        ({"maxmemory": 0}, False),
+        ({"maxmemory": 9000}, False),
+        ({"mem_not_counted_for_evict": 2000}, False),
+        ({"maxmemory_policy": "allkeys-lru"}, False),
+        ({"role": "slave"}, False),
+    ],
+)
+def test_when_redis_has_no_memory_for_a_write(changes, is_full):
+    fields = {"role": "master", "used_memory": 5000, "maxmemory": 4000}
+    fields |= {"maxmemory_policy": "noeviction", **changes}
+    info = "".join(f"{name}:{value}\r\n" for name, value in fields.items())
+    assert is_out_of_memory(info.encode()) is is_full

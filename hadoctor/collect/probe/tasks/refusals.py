@@ -19,13 +19,11 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs.failed_actions import MAX_QUOTED_LINES, LoggedLine, LogRecords
 from hadoctor.facts.logs.scan import JOURNAL
 from hadoctor.facts.logs.service_logs import message_of
+from hadoctor.facts.node.redis_refusals import CANNOT_SAVE, NO_CONNECTION, OUT_OF_MEMORY
 
 REFUSAL_SECONDS = 30.0
 """A service that never logs its recovery counts as refusing for this long after it last said so."""
-REDIS_REFUSALS = {
-    b"-MISCONF": "it refuses all writes, because it cannot save its data (MISCONF)",
-    b"-ERR max number of clients": "all connections that maxclients allows are in use",
-}
+REDIS_REFUSALS = {b"-MISCONF": CANNOT_SAVE, b"-ERR max number of clients": NO_CONNECTION}
 
 
 class RefusalPatterns(NamedTuple):
@@ -94,4 +92,18 @@ def redis_refusal(world: World, path: str, config: str | None) -> str:
     reply = query_redis(world, path, config, b"PING")
     if isinstance(reply, Unknown):
         return ""
-    return next((text for start, text in REDIS_REFUSALS.items() if reply.startswith(start)), "")
+    refusal = next((text for start, text in REDIS_REFUSALS.items() if reply.startswith(start)), "")
+    info = query_redis(world, path, config, b"INFO") if reply.startswith(b"+") else b""
+    return OUT_OF_MEMORY if isinstance(info, bytes) and is_out_of_memory(info) else refusal
+
+
+def is_out_of_memory(info: bytes) -> bool:
+    """Returns whether the reply to INFO is that of a primary which has no memory left for a write."""
+    fields = dict(re.findall(rb"(?m)^(\w+):(\S*)", info))
+
+    def number(name: bytes) -> int:
+        return int(fields[name]) if re.fullmatch(rb"\d{1,19}", fields.get(name, b"")) else 0
+
+    used = number(b"used_memory") - number(b"mem_not_counted_for_evict")
+    may_evict = fields.get(b"maxmemory_policy") != b"noeviction"
+    return fields.get(b"role") == b"master" and not may_evict and 0 < number(b"maxmemory") < used
