@@ -23,7 +23,7 @@ _SETS = (
 )
 _SCORE = "(<options: {name=score}{value}>|INFINITY) [<options: {name!score}{name}=[{value}]>]"
 _TARGET = "(regexp%{resource.pattern}|{resource.id})"
-_ALERT = f"[id={{id}}] [options {{instance_attrs.0.attrs}}] {_META}"
+_ALERT = f"[id={{id}}] [description={{description}}] [options {{instance_attrs.0.attrs}}] {_META}"
 _ROLE_VARIABLES = {
     "cluster_properties.0": ("property set {attrs}",),
     "node_options": (
