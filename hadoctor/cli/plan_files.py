@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
+from hadoctor.cli.plan_run import find_run
 from hadoctor.collect.inputs.notations import PCS
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import read_arguments
@@ -20,9 +21,16 @@ _SCRIPT = "a script, a document or a template"
 
 
 def read_cluster_files(
-    options: Options, config: Config, targets: Targets, mode: LoadMode | None
+    options: Options,
+    config: Config,
+    targets: Targets,
+    mode: LoadMode | None,
+    *,
+    accepts_run: bool = False,
 ) -> ClusterFiles:
-    """Searches the paths as `check` does. Ends the program unless they have the files of one cluster."""
+    """Searches the paths as `check` does. Ends the program unless they have the files of one cluster.
+
+    With `accepts_run`, Ansible's variables or a script may take the place of a Pacemaker configuration."""
     inputs = read_arguments(
         options.paths,
         targets,
@@ -48,16 +56,21 @@ def read_cluster_files(
             whole[subject.scope].append(subject)
     confs, cibs = whole[COROSYNC], whole[PACEMAKER]
     paths = [subject.input.path for subject in (*confs, *cibs)]
+    run = None
+    if accepts_run and not cibs:
+        run = find_run([subject for subject, _ in others], options, targets, mode)
+    if run:
+        paths += (file.name for file in run.files)
     unused = {
         item.path: NotCompared(f"{item.path}: {item.error}")
         for item in inputs.items
-        if isinstance(item, Input)
+        if isinstance(item, Input) and not (run and item.path in paths)
     }
     for subject, kind in others:
         path = subject.input.path
         # A directory may well have scripts and notes beside the configuration.
         is_extra = (
-            whole[subject.scope]
+            (whole[subject.scope] or run)
             and path not in options.names
             and (kind == _SCRIPT or subject.scope == COROSYNC)
         )
@@ -72,9 +85,10 @@ def read_cluster_files(
         fail(f"found several clusters or versions: {', '.join(paths)}; {advice}", Exit.USAGE)
     return ClusterFiles(
         next(iter(confs), None),
-        next(iter(cibs), None),
+        run.subject if run else next(iter(cibs), None),
         tuple(unused.values()),
         inputs.has_folder,
+        run,
     )
 
 

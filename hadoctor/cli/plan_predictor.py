@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from hadoctor.cli.cluster_input import ClusterInput, most_reliable, read_cluster
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
+from hadoctor.cli.plan_run import as_forecast_of_run, files_of_run, with_run_step
 from hadoctor.cli.plan_stop import answer_stop, cluster_views
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.settings import load_config_and_rules
@@ -72,6 +73,8 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import (
     read_change,
 )
 from hadoctor.scheduler.plan.pacemaker.script import non_corosync_notes
+from hadoctor.scheduler.plan.runs import RunKind
+from hadoctor.scheduler.plan.runs.completion import complete
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.situation import has_status
 from hadoctor.scheduler.verdict import Verdict
@@ -157,6 +160,8 @@ class Predictor:
         subjects = _readable_subjects(inputs)
         if any(subject.scope == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
+        if not is_command and (files := files_of_run(subjects, self.options, self.targets, mode)):
+            return self._forecast_of(files, mode, finds_drift=False)
         corosync_scripts = [
             subject for subject in subjects if COROSYNC in affected_programs(subject)
         ]
@@ -194,17 +199,28 @@ class Predictor:
         if damage := tuple(_damage_notes(subjects)):
             part, difference = _pacemaker_part(parts, LoadMode.COMMANDS)
             parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
-        return self._forecast(name, parts, [source, *configurations_of(subjects)])
+        forecast = self._forecast(name, parts, [source, *configurations_of(subjects)])
+        is_script = change and change.commands and mode is LoadMode.REPLACE and not is_command
+        return with_run_step(forecast, RunKind.SCRIPT) if is_script else forecast
 
     def forecast_of_files(self, mode: LoadMode | None, *, finds_drift: bool) -> Forecast:
         """Returns the forecast for the files of one cluster. With `finds_drift`, it begins with how the
         cluster differs from them, and only predicts the effects on a program that differs."""
         from hadoctor.cli.plan_files import read_cluster_files
 
-        files = read_cluster_files(self.options, self._loaded[0], self.targets, mode)
+        config, _ = self._loaded
+        files = read_cluster_files(self.options, config, self.targets, mode, accepts_run=True)
+        return self._forecast_of(files, mode, finds_drift=finds_drift)
+
+    def _forecast_of(
+        self, files: ClusterFiles, mode: LoadMode | None, *, finds_drift: bool
+    ) -> Forecast:
         self._mode = mode
         if files.cib and (text := configuration_text(files.cib)):
             self._known = [text.pacemaker.configuration]
+        run = files.run and complete(files.run, self._current_cluster.pacemaker)
+        if run:
+            files, mode = files._replace(cib=run.subject), LoadMode.REPLACE
         parts: dict[str, ProgramPrediction] = {}
         programs, has_drift = {COROSYNC, PACEMAKER}, None
         if finds_drift:
@@ -220,6 +236,7 @@ class Predictor:
                 None,
                 corosync=_new_votes(parts),
                 conf_beside=files.corosync,
+                run=run,
             )
             parts[PACEMAKER] = self._predict_pacemaker(change, mode, [files.cib])
         if not finds_drift:
@@ -232,8 +249,10 @@ class Predictor:
                 part, findings = _pacemaker_part(parts, LoadMode.REPLACE)
                 parts[PACEMAKER] = part._replace(unknown=(*part.unknown, *notes)), findings
         sources = configurations_of(filter(None, (files.conf, files.cib)))
+        sources += files.run.files if files.run else ()
         forecast = self._forecast(", ".join(self.options.names), parts, sources)
-        return forecast._replace(has_drift=has_drift)
+        forecast = forecast._replace(has_drift=has_drift)
+        return as_forecast_of_run(forecast, run) if run else forecast
 
     def _find_drift(self, files: ClusterFiles, mode: LoadMode | None) -> Drift:
         from hadoctor.scheduler.plan.drift import find_drift

@@ -120,6 +120,25 @@ def _agent_actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[ag
     return releases[0].actions if releases else ()
 
 
+def has_known_defaults(primitive: Element) -> bool:
+    """Returns whether it is known which operations pcs adds to a primitive."""
+    return primitive.get("class") in _SERVICE_CLASSES or bool(_actions_of_all_versions(primitive))
+
+
+def is_default_in_some_version(primitive: Element, operation: Element) -> bool:
+    """Returns whether some version of the primitive's agent suggests an operation with these times."""
+    name, timeout, interval = (operation.get(key) or "" for key in ("name", "timeout", "interval"))
+    return any(
+        (action.name, action.timeout) == (name, timeout) and (action.interval or "0s") == interval
+        for action in _actions_of_all_versions(primitive)
+    )
+
+
+def _actions_of_all_versions(primitive: Element) -> list[agents.AgentAction]:
+    cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
+    return [action for agent in agents.releases(cls, provider, type_) for action in agent.actions]
+
+
 def add_op_element(
     cib: Cib, primitive: Element, operation: OperationSpec, index: int | None = None
 ) -> Element:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from fnmatch import translate
 from typing import NamedTuple
 
@@ -17,7 +17,7 @@ from hadoctor.model.versions.parts import ObjectKey, config_objects
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
-_AUTOMATIC_PROPERTIES = frozenset(
+AUTOMATIC_PROPERTIES = frozenset(
     "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
 )
 """Properties that the cluster writes itself."""
@@ -81,7 +81,7 @@ def _attribute_patterns(cluster: Pacemaker) -> frozenset[str]:
         for resource in cluster.primitives
         for pattern in _WRITTEN_IF_CONFIGURED.get(_agent_type(resource), ())
     )
-    return frozenset((*_AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *of_services, *of_others))
+    return frozenset((*AUTOMATIC_PROPERTIES, *_WRITTEN_BY_AGENTS, *of_services, *of_others))
 
 
 def _agent_type(resource: Resource) -> str:
@@ -158,6 +158,19 @@ def copy_cluster_records(cluster: Pacemaker, into: Element) -> None:
     for key, parent, record in replaced:
         if record.tag == "nvpair" and not parent.children:
             objects[key].children = [part for part in objects[key].children if part is not parent]
+
+
+def copy_properties(cluster: Element, into: Element, names: Collection[str]) -> None:
+    """Adds the cluster's properties with these names to a configuration, unless that sets them itself."""
+    if into.first("crm_config") is None:
+        into.children = [*into.children, Element("crm_config", into.source, 0, 0)]
+    section = next(into.all("crm_config"))
+    stated = {pair.get("name") for pair in section.walk()}
+    for nvset in (nvset for actual in cluster.all("crm_config") for nvset in actual.children):
+        for pair in nvset.all("nvpair"):
+            if pair.get("name") in names and pair.get("name") not in stated:
+                target = _same_set(section, nvset)
+                target.children = [*target.children, deep_copy(pair)]
 
 
 def _same_set(owner: Element, nvset: Element) -> Element:

@@ -2,7 +2,8 @@
 
 The packages `pacemaker` and `corosync` each predict one part of the `Forecast`. `stop` predicts
 what `diagnosis.stop` needs to say whether nodes may be stopped. `drift` compares a cluster with its files.
-`next_step` says how to apply the files afterwards.
+`next_step` says how to apply the files afterwards. `runs` reads Ansible's variables and scripts as a whole
+configuration.
 
 The scheduler gets two minutes for the change, and two more for the loss of nodes. To find the line behind
 an action, hadoctor tries at most 100 sets of edits per commit.

@@ -39,6 +39,7 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import (
     choose_mode,
     configuration_text,
 )
+from hadoctor.scheduler.plan.runs import Run
 from hadoctor.scheduler.situation import has_status
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
@@ -84,6 +85,8 @@ class ClusterFiles(NamedTuple):
     cib: Subject | None
     unused: tuple[NotCompared, ...] = ()
     is_directory: bool = False
+    run: Run | None = None
+    """The run that builds `cib`. Only `plan` asks for one."""
 
     @property
     def corosync(self) -> Corosync | None:
@@ -129,12 +132,19 @@ def find_drift(
     ):
         if file and not nodes:
             results.append(NotCompared(f"{current.name} has no {title}"))
-        elif not file and any(isinstance(facts.get(model), model) for _, facts in nodes):
+        elif not (file or files.run) and any(
+            isinstance(facts.get(model), model) for _, facts in nodes
+        ):
             results.append(NotCompared(f"the files have no {title}", "", files.is_directory))
     if files.conf and files.conf.source:
         for node, facts in confs:
             results += _compare_corosync(files.conf.source, node, facts, is_unmasked, rejection)
-    if files.cib and (text := configuration_text(files.cib)):
+    text = configuration_text(files.cib) if files.cib else None
+    if text and files.run and (text.file.undefined_names or not text.file.accepted):
+        results.append(
+            NotCompared(f"{text.file.source.name}: the run would fail; see 'hadoctor check'")
+        )
+    elif text:
         results += _compare_cibs(
             text, files.corosync, cibs, mode, is_unmasked or current.has_compared_secrets
         )

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from hadoctor.command import Command, Instruction, sh
 from hadoctor.model.versions.wanted_refusals import FileRefusal, Obstacle
+from hadoctor.scheduler.plan.runs import RunKind
 
 UPGRADE_SCHEMA = sh("cibadmin --upgrade --force")
 _WAYS = {
@@ -22,6 +23,12 @@ def way_forward(refusal: FileRefusal) -> tuple[Instruction, ...]:
         condition = "If all nodes have the same version of Pacemaker"
         return (Instruction("upgrade the schema first", (UPGRADE_SCHEMA,), condition, "one node"),)
     return (Instruction(_WAYS[refusal.obstacle]),) if refusal.obstacle in _WAYS else ()
+
+
+def run_steps(kind: RunKind) -> tuple[Instruction, ...]:
+    """Returns how to make a change that `apply` does not take. hadoctor does not know the command."""
+    what = "script" if kind is RunKind.SCRIPT else "playbook"
+    return (Instruction(f"To make the change, run the {what}."),)
 
 
 def apply_steps(

@@ -345,6 +345,13 @@ def local_names(text: str) -> Iterator[str]:
         yield from re.findall(r"\w+", names)
 
 
+def as_printed(value: Scalar) -> str | None:
+    """Returns what Jinja prints for a value, such as `True` for `yes`; None if YAML converts it otherwise."""
+    if value.style:
+        return value.text
+    return None if _CONVERTED.fullmatch(value.text) else _BOOLEANS.get(value.text, value.text)
+
+
 def _is_usable(value: Scalar) -> bool:
     """Returns whether a value is certainly meant as it is written."""
     text = value.parsed.strip()

@@ -97,6 +97,7 @@ _COMMAND_BY_VARIABLE = {
     "node_options": "node attribute",
 }
 """How the command begins that stands for a variable with an unknown value, or for an unknown item of it."""
+CIB_VARIABLES = frozenset(ROLE_PREFIX + name for name in _COMMAND_BY_VARIABLE)
 _COROSYNC_VARIABLES = ("transport", "totem", "quorum")
 _SETUP = (
     "cluster setup ({cluster_name}|my-cluster)"

@@ -51,7 +51,7 @@ from hadoctor.syntax.yaml import (
     text_at,
 )
 
-_UNREAD_MODULES = frozenset(
+UNREAD_MODULES = frozenset(
     "roles include include_tasks include_role import_tasks import_role import_playbook script action"
     " local_action".split()
 )
@@ -98,7 +98,7 @@ def is_self_contained(source: Source) -> bool:
     roots = yaml_roots(source)
     keys = {key for root in roots for task, _ in nested_tasks(root) for key in keys_of(task)}
     if any(
-        key in _UNREAD_MODULES or key.startswith(_CLUSTER_MODULE_PREFIXES)
+        key in UNREAD_MODULES or key.startswith(_CLUSTER_MODULE_PREFIXES)
         for key in keys - {"pcs_auth", *MODULE_FORMS}
     ):
         return False

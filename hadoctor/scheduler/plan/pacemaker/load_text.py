@@ -10,7 +10,11 @@ from hadoctor.model.crm.implied_levels import with_cluster_levels
 from hadoctor.model.crm.object_kinds import DEFAULTS, SECTIONS
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.model.versions.records import copy_cluster_records
+from hadoctor.model.versions.records import (
+    AUTOMATIC_PROPERTIES,
+    copy_cluster_records,
+    copy_properties,
+)
 from hadoctor.scheduler.plan.pacemaker import LoadMode, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import ConfigurationDraft, refusal_note
 from hadoctor.scheduler.plan.pacemaker.object_edits import put_object
@@ -23,8 +27,15 @@ from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 
 
-def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:
-    """Applies a whole text in one commit."""
+def load_text(
+    draft: ConfigurationDraft,
+    text: ConfigurationText,
+    mode: LoadMode,
+    *,
+    keeps_records: bool = True,
+) -> None:
+    """Applies a whole text in one commit. With `keeps_records`, what agents have written
+    survives a replacement."""
     simulation, (new, file, is_template) = draft.simulation, text
     new, at = with_cluster_levels(new, simulation.pacemaker), file.source.span(0, 0)
     if is_template:
@@ -40,7 +51,12 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
         # Report at most ten refusals.
         simulation.rejected += map(refusal_note, refused[:10])
     elif mode is LoadMode.REPLACE:
-        draft.cib = Cib.of(_replacement_configuration(simulation.pacemaker, new), draft.targets)
+        configuration = _replacement_configuration(simulation.pacemaker, new)
+        if keeps_records:
+            copy_cluster_records(simulation.pacemaker, configuration)
+        else:
+            copy_properties(simulation.pacemaker.configuration, configuration, AUTOMATIC_PROPERTIES)
+        draft.cib = Cib.of(configuration, draft.targets)
         draft.commit(at)
     else:
         _update(draft, deep_copy(new.configuration), whole_sections=file.notation == CIB)
@@ -76,7 +92,7 @@ def _update(draft: ConfigurationDraft, configuration: Element, *, whole_sections
 
 
 def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
-    """Returns the new configuration, with the nodes and records that the cluster keeps."""
+    """Returns the new configuration, with the nodes that the cluster keeps."""
     copy = deep_copy(new.configuration)
     missing = (tag for tag in SECTIONS if copy.first(tag) is None)
     copy.children += [Element(tag, copy.source, 0, 0) for tag in missing]
@@ -100,5 +116,4 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             # If the new text cannot show these settings, or has no nodes, the old settings are kept.
             if (hidden in new.hidden_parts or not new_nodes) and new_node.first(tag) is None:
                 new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
-    copy_cluster_records(old, copy)
     return copy

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Facts
@@ -54,10 +54,12 @@ from hadoctor.scheduler.plan.pacemaker.simulated_cluster import (
     without_maintenance_settings,
 )
 from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, parse_xml
+from hadoctor.scheduler.plan.runs import RunKind
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.situation import build_situation, has_status
 from hadoctor.scheduler.verdict.survive import Configuration, LossJudge, simulate_losses
 from hadoctor.scheduler.without_monitors import without_monitors
+from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
@@ -119,6 +121,9 @@ def predict(
     before = old.text.pacemaker.configuration
     if problems := tuple(_baseline_problems(old)):
         return PredictionResult(PacemakerPrediction(load_mode, unknown=problems), before, before)
+    gaps = change.run.gaps if change.run else ()
+    if hidden := tuple(PredictionNote(gap.text) for gap in gaps if gap.hides_effects):
+        return PredictionResult(PacemakerPrediction(load_mode, unknown=hidden), before, before)
     try:
         version = scheduler.version()
         simulation = _start_simulation(scheduler, old, change, version)
@@ -129,7 +134,7 @@ def predict(
     initial, deferred = simulation.pacemaker, Effects()
     never_started = [] if has_status(old.text.file) else list(_never_started(simulation))
     applied = None
-    if old.is_cluster and change.text and not change.commands:
+    if old.is_cluster and change.text and not (change.commands or change.run):
         applied = as_applied(change.text, change.conf_beside, initial, old.schema, mode)
     try:
         if applied and applied.is_predicted:
@@ -149,7 +154,7 @@ def predict(
     except RejectedError as error:
         simulation.rejected.append(PredictionNote(str(error)))
     if not (applied and applied.is_predicted):
-        _note_masked_values(simulation, old)
+        _note_masked_values(simulation, old, {gap.at for gap in gaps})
     simulation.warnings += _switchover_warnings(simulation, deferred, old)
     _note_never_started(simulation, initial, never_started)
     if simulation.commits[1:]:
@@ -196,7 +201,8 @@ def _apply(
         may_be_new_version=may_be_new_version,
     )
     if change.text and mode is not LoadMode.COMMANDS:
-        load_text(draft, change.text, mode)
+        is_role = change.run is not None and change.run.kind is RunKind.ROLE
+        load_text(draft, change.text, mode, keeps_records=not is_role)
         if isinstance(change.commands, Commands):
             draft.simulation.unknown += script.ignored_commands(change.commands, old.file.source)
     elif isinstance(change.commands, Commands):
@@ -380,8 +386,11 @@ def _masked_pairs(element: Element) -> Iterator[Element]:
     )
 
 
-def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
-    """Adds a note for each new value that is masked with asterisks.
+def _note_masked_values(
+    simulation: SimulatedCluster, old: OldCluster, variables: Collection[Span | None]
+) -> None:
+    """Adds a note for each new value that is masked with asterisks, unless these stand for the unknown
+    `variables`.
 
     If the current value is masked too, it is unknown whether the asterisks change it."""
     current = old.text.pacemaker
@@ -390,7 +399,8 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
     }
     for pair in _masked_pairs(simulation.pacemaker.configuration):
         # Only a value from the change counts; the others come from the file of the current configuration.
-        if pair.source.file is not current.source.file:
+        is_new = pair.source.file is not current.source.file
+        if is_new and original_span(pair.place("value")) not in variables:
             text = f"'{pair.get('name')}' is masked: the asterisks would be stored as its value"
             unknown = old.live and (pair.get("name"), pair.get("value")) in masked
             (simulation.unknown if unknown else simulation.warnings).append(

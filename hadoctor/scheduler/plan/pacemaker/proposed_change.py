@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.notations import CIB, CRM
 from hadoctor.facts import Unknown
@@ -18,6 +18,9 @@ from hadoctor.scheduler.plan.pacemaker import LoadMode
 from hadoctor.scheduler.plan.pacemaker.commands import Commands, read_commands
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
+
+if TYPE_CHECKING:
+    from hadoctor.scheduler.plan.runs.completion import CompletedRun
 
 _CRM_BATCH_COMMAND = (
     r"(?m)^[ \t]*(?:(?:resource|node) (?:start|stop|restart|move|ban|clear|cleanup|standby|online) \S"
@@ -45,6 +48,8 @@ class ProposedChange(NamedTuple):
     """The new corosync.conf, if the change also edits the votes or the nodes there."""
     conf_beside: Corosync | None = None
     """The corosync.conf among the same cluster's files, even if it is unchanged."""
+    run: CompletedRun | None = None
+    """The run that builds `text`, if the user makes the change with Ansible or a script."""
 
 
 def read_change(
