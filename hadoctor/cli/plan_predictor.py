@@ -21,8 +21,10 @@ from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
-from hadoctor.collect.inputs.notations import PCS, limit_exceeded_by, recognise
+from hadoctor.collect.inputs.notations import CRM, PCS, limit_exceeded_by, recognise
+from hadoctor.collect.inputs.pacemaker import pacemaker_subject
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.collect.inputs.unsupported import NO_STATEMENT
 from hadoctor.collect.sudo_user import as_typed
 from hadoctor.command import Command, in_order, mentioned, sh
 from hadoctor.diagnosis.finding_changes import (
@@ -143,6 +145,9 @@ class Predictor:
             data, inputs = self._read(path)
             if not data and isinstance(inputs[0], Input):
                 fail(f"{name}: {inputs[0].error}", Exit.INPUT)
+            # `check` refuses a text with only comments, but it is the way to predict an empty cluster.
+            if inputs == [Input(name, CRM, NO_STATEMENT)]:
+                inputs = [pacemaker_subject(Source(name, data), CRM, self.targets)]
         request = read_stop_commands(data.decode("utf-8", "replace"))
         # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
         if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
