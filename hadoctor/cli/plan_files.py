@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
-from hadoctor.cli.plan_run import find_run
+from hadoctor.cli.plan_run import find_run, role_paths
 from hadoctor.collect.inputs.notations import PCS
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import read_arguments
@@ -57,7 +57,12 @@ def read_cluster_files(
     confs, cibs = whole[COROSYNC], whole[PACEMAKER]
     paths = [subject.input.path for subject in (*confs, *cibs)]
     run = None
-    if accepts_run and not cibs:
+    if accepts_run and cibs:
+        # The role's variables are a second configuration, and may be the one that the user has changed.
+        if rivals := role_paths([subject for subject, _ in others], options):
+            found = ", ".join((*(cib.input.path for cib in cibs), *rivals))
+            fail(f"found several configurations: {found}; specify one of them", Exit.USAGE)
+    elif accepts_run:
         run = find_run([subject for subject, _ in others], options, targets, mode)
     if run:
         paths += (file.name for file in run.files)

@@ -64,20 +64,30 @@ def find_run(
     subjects: Sequence[Subject], options: Options, targets: Targets, mode: LoadMode | None
 ) -> Run | None:
     """Returns the run in the files, if any. Ends the program if it is unknown what the run builds."""
+    subjects = _without_samples(subjects, options)
+    are_named = not any(map(os.path.isdir, options.paths))
+    try:
+        with shared_reads():
+            if mode is not LoadMode.UPDATE and (files := _role_files(subjects, options)):
+                return read_role(files, targets, are_named=are_named)
+            return _only_script(subjects) if mode is LoadMode.REPLACE else None
+    except UnknownRunError as error:
+        fail([str(error), "nothing was compared"], Exit.INPUT)
+
+
+def role_paths(subjects: Sequence[Subject], options: Options) -> list[str]:
+    """Returns the files that have variables of the role."""
+    return [file.name for file in _role_files(_without_samples(subjects, options), options)]
+
+
+def _without_samples(subjects: Sequence[Subject], options: Options) -> list[Subject]:
     folders = [path for path in options.paths if os.path.isdir(path)]
-    subjects = [
+    return [
         subject
         for subject in subjects
         if subject.input.path in options.names
         or not any(is_sample(subject.input.path, folder) for folder in folders)
     ]
-    try:
-        with shared_reads():
-            if mode is not LoadMode.UPDATE and (files := _role_files(subjects, options)):
-                return read_role(files, targets, are_named=not folders)
-            return _only_script(subjects) if mode is LoadMode.REPLACE else None
-    except UnknownRunError as error:
-        fail([str(error), "nothing was compared"], Exit.INPUT)
 
 
 def _role_files(subjects: Sequence[Subject], options: Options) -> list[Source]:

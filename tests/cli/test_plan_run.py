@@ -194,6 +194,11 @@ def test_another_group_is_another_cluster(plan, write):
     assert plan("git") == (3, None)
 
 
+def test_a_copy_of_the_cib_does_not_hide_the_variables_beside_it(plan, write):
+    write({"git/cib.xml": CIB})
+    assert plan("git") == (2, None)
+
+
 def test_the_roles_own_defaults_are_ignored(plan, write):
     defaults = "ha_cluster_alerts: []\nha_cluster_resource_primitives: []\n"
     write({"git/roles/ha_cluster/defaults/main.yml": defaults})
