@@ -149,9 +149,10 @@ def open_port_commands(place: BlockingChain, port: int) -> tuple[Argv, ...]:
     if manager.why_impossible or not manager.tool:
         return ()
     if manager.tool == "ufw":
-        return (
-            ("ufw", *(["prepend"] if manager.must_insert_first else []), "allow", f"{port}/tcp"),
-        )
+        # ufw prepends no rule for a port that has one, even if that denies it. A plain `allow` replaces it.
+        allow = ("allow", f"{port}/tcp")
+        first = [("ufw", "prepend", *allow)] if manager.must_insert_first else []
+        return (*first, ("ufw", *allow))
     if manager.tool == "firewalld":
         option = f"--add-port={port}/tcp"
         if manager.priority:
