@@ -703,3 +703,10 @@ def test_without_an_error_the_lines_of_any_level_are_quoted(observed, failure, i
     advice = [item.advice for item in seen if "licence ends today" in item.text]
     commands = [command for text in advice for command in commands_in(text)]
     assert commands == ["tail -n 30 /var/log/app/run.log"] * is_quoted
+
+
+@pytest.mark.parametrize(("line", "is_lasting"), [("key values mismatch", True), ("other", False)])
+def test_an_error_that_the_configuration_test_repeats_is_still_there(observed, line, is_lasting):
+    test = Need(NeedKind.TEST, "nginx -t", problem="fails", lines=(f"{line} failed",))
+    seen = observed("ocf:heartbeat:nginx", logged("key values mismatch failed"), tests=(test,))
+    assert any(item.is_lasting for item in seen) is is_lasting

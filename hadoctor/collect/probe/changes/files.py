@@ -67,7 +67,7 @@ _IRRELEVANT = (
 )
 _BACKUP_NAME = re.compile(
     r"(.+?)(?:~|[._-](?:bak|backup|bkp|old|orig|save|saved|prev|good|off|disabled|rpmsave|rpmorig"
-    r"|dpkg-old|ucf-old|\d{4}[\d_:.@T-]{2,})(?![a-z])[^/]*)",
+    r"|dpkg-(?:old|bak|backup)|ucf-old|\d{4}[\d_:.@T-]{2,})(?![a-z])[^/]*)",
     re.I,
 )
 

@@ -520,11 +520,15 @@ class _Inspector:
         need = logged_need([error.line])
         if need and need.lack is Lack.PORT:
             return [*self._port(need.subject, error)] if need.subject else []
-        return [*self._tested(error, test)] or [
+        seen = [*self._tested(error, test)] or [
             *self._missing_path(error),
             *self._denied_path(error),
             *([] if test and not test.why_unchecked else self._rejected_line(error)),
         ]
+        repeated = test.lines if test and test.problem and not test.why_unchecked else ()
+        if not seen and any(error.line in line for line in repeated):
+            return [Observation("its configuration test still has that error", is_lasting=True)]
+        return seen
 
     @cached_property
     def _all_settings(self) -> list[ConfigSetting]:
