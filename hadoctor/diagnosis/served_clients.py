@@ -5,7 +5,7 @@ client in. Each virtual IP needs that at its own address, whether or not a const
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -13,6 +13,7 @@ from hadoctor.diagnosis.member_view import best_member_view, pacemaker_name
 from hadoctor.engine import Unproven
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces
+from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.instances import Instances, with_bundles_merged
@@ -56,14 +57,10 @@ def unproven_services(snapshots: Snapshots) -> Iterator[Unproven]:
         }
         # Clients may use any instance of a clone. Its virtual IPs are judged by themselves.
         if all(gaps.values()):
-            yield from _with_reasons(resource.id, gaps, snapshots)
-
-
-def _with_reasons(
-    resource: str, gaps: Mapping[str, str], snapshots: Snapshots
-) -> Iterator[Unproven]:
-    for node, why in gaps.items():
-        yield Unproven(resource, node, why, why == NOT_EXAMINED and snapshots.is_local_only)
+            for node, why in gaps.items():
+                needs_all = node not in evidence and snapshots.is_local_only
+                has_turned_away = node in evidence and evidence[node].has_rejection(resource.id)
+                yield Unproven(resource.id, node, why, needs_all, has_turned_away)
 
 
 def _addresses_named(pacemaker: Pacemaker | Unknown, addresses: set[str]) -> Iterator[str]:
@@ -100,6 +97,10 @@ class _NodeEvidence:
         self._running, self._firewall = facts.get(RunningServices), facts.get(FirewallContext)
         self._pacemaker, self._interfaces = facts.get(Pacemaker), facts.get(Interfaces)
 
+    def has_rejection(self, resource: str) -> bool:
+        services = () if isinstance(self._running, Unknown) else self._running.services
+        return any(item.resource == resource and item.rejection for item in services)
+
     def why_unproven(self, resource: Instances) -> str:
         """Returns why the node does not show that a resource serves clients; nothing if it does."""
         if isinstance(self._running, Unknown):
@@ -110,6 +111,8 @@ class _NodeEvidence:
         service = next((item for item in services if item.resource == resource.id), None)
         if service is None or not (service.listeners or service.is_worker):
             return NO_SOCKET
+        if service.rejection:
+            return f"it has just logged {quote_line(service.rejection)}"
         if service.listeners and isinstance(self._firewall, Unknown):
             return self._firewall.why
         # Its virtual IPs are judged by themselves.

@@ -93,6 +93,8 @@ class Unproven(NamedTuple):
     why: str
     needs_all: bool = False
     """Whether `diagnose --all` would examine its node."""
+    has_turned_away: bool = False
+    """Whether the service has just turned a client away there, which is worth saying in any case."""
 
 
 class Coverage(NamedTuple):

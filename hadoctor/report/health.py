@@ -68,7 +68,7 @@ def describe_unexamined(verdict: HealthVerdict) -> str:
     unproven = (
         item
         for item in verdict.unproven
-        if item.node not in nodes and item.resource not in services
+        if item.has_turned_away or (item.node not in nodes and item.resource not in services)
     )
     parts = _node_phrase(verdict.unexamined), _clients_phrase(unproven)
     return printable(f"not checked: {'; '.join(filter(None, parts))}") if any(parts) else ""

@@ -102,6 +102,10 @@ WORKER = RunningService("app", "app.service", "active", processes=1)
             filtering("-d 10.10.0.101 -j DROP"),
             {"nginx-ip"},
         ),
+        "the database has just turned a client away": (
+            running(NGINX, DATABASE._replace(rejection="no pg_hba.conf entry for host")),
+            {"pgsqld"},
+        ),
         "a program decides": (filtering("-d 10.10.0.106 -j NFQUEUE"), {"paf-ip"}),
         "only some clients get in": (filtering("-s 192.0.2.0/24 -j ACCEPT", "-j DROP"), set()),
         "only the node itself gets in": (

@@ -15,7 +15,7 @@ from .lab import Lab
 from .layout import everywhere
 from .node import Node
 from .polling import until
-from .services import APACHE, LIMIT, NGINX, PAF, options
+from .services import APACHE, LIMIT, MARIADB, NGINX, PAF, Service, options
 from .shop import WAIT, configured
 from .terminal import on_a_terminal
 
@@ -124,3 +124,19 @@ def test_documents_that_the_workers_may_not_read(lab: Lab) -> None:
         everywhere(cluster, "chmod 700 /var/www/html")
         assert not APACHE.answers(cluster)
         assert "/var/www/html" in findings(active, "--probe")["RUN436"]["message"]
+
+
+@pytest.mark.exhaustive
+def test_a_database_that_turns_its_clients_away_is_not_said_to_work(lab: Lab) -> None:
+    with lab.cluster(**options(PAF, MARIADB)) as cluster:
+
+        def remark(service: Service) -> str:
+            return " ".join(service.active(cluster).hadoctor("diagnose").out.split())
+
+        assert not any("has just logged" in remark(service) for service in (PAF, MARIADB))
+        read_only = "ALTER DATABASE app SET default_transaction_read_only = on"
+        sh(PAF.active(cluster), f'cd /; runuser -u postgres -- psql -c "{read_only}"')
+        assert not PAF.write(cluster, "refused")
+        assert "read-only transaction" in remark(PAF)
+        cluster.desk.run("mariadb", "-h", MARIADB.address, "-u", "app", "-pwrong", "-e", "SELECT 1")
+        assert "Access denied" in remark(MARIADB)

@@ -62,6 +62,8 @@ class RunningService(NamedTuple):
     """`stopped` or `crashed`, if the logs show how the service ended."""
     refusal: str = ""
     """Why it refuses clients according to its own answer, as a clause."""
+    rejection: str = ""
+    """A recent log line with which it has turned one client away."""
 
     @property
     def why_refusing(self) -> str:

@@ -64,6 +64,9 @@ class ServiceEntry(NamedTuple):
     backend. Without `recovers`, a refusal counts for 30 seconds."""
     recovers: tuple[str, ...] = ()
     refusal_reasons: tuple[str, ...] = ()
+    rejects: tuple[str, ...] = ()
+    """Regular expressions for the log lines that say that it has turned one client away. That client may be
+    at fault, so such a line only keeps a socket from counting as evidence."""
     user: tuple[str, ...] = ()
     socket: tuple[str, ...] = ()
     ports: tuple[str, ...] = ()
@@ -182,6 +185,7 @@ def _check_values(name: str, entry: ServiceEntry, *, has_request: bool) -> None:
         *entry.refuses,
         *entry.recovers,
         *entry.refusal_reasons,
+        *entry.rejects,
         *entry.replica_answers,
     ):
         try:

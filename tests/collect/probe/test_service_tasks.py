@@ -22,7 +22,7 @@ from hadoctor.collect.probe.tasks.refusals import (
     redis_refusal,
 )
 from hadoctor.facts.logs.failed_actions import FailedAction, LogRecords
-from hadoctor.facts.logs.records import read_text_log
+from hadoctor.facts.logs.records import Record, read_text_log
 from hadoctor.facts.node.listeners import Listener
 from hadoctor.model.pacemaker.services import catalogue_entry
 
@@ -164,3 +164,26 @@ def test_when_redis_has_no_memory_for_a_write(changes, is_full):
     fields |= {"maxmemory_policy": "noeviction", **changes}
     info = "".join(f"{name}:{value}\r\n" for name, value in fields.items())
     assert is_out_of_memory(info.encode()) is is_full
+
+
+@pytest.mark.parametrize(
+    ("agent", "line", "is_rejection"),
+    [
+        ("pgsqlms", 'FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "app"', True),
+        ("pgsql", 'FATAL:  role "app" is not permitted to log in', True),
+        ("pgsql", "ERROR:  cannot execute INSERT in a read-only transaction", True),
+        ("pgsqlms", 'FATAL:  pg_hba.conf rejects replication connection for host "n1"', False),
+        ("pgsql", "FATAL:  the database system is starting up", False),
+        (
+            "mysql",
+            "[Warning] Aborted connection 0 to db: 'unconnected' (Too many connections)",
+            True,
+        ),
+        ("mysql", "[Warning] Access denied for user 'app'@'10.0.0.9'", True),
+        ("mysql", "[Warning] Access denied for user 'root'@'localhost'", False),
+    ],
+)
+def test_which_lines_turn_one_client_away(agent, line, is_rejection):
+    patterns = RefusalPatterns(catalogue_entry(f"ocf:heartbeat:{agent}").rejects, (), ())
+    log = LogRecords("log", [Record(10.0, line)])
+    assert bool(lasting_refusal(log, patterns, 0)) is is_rejection

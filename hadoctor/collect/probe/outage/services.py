@@ -128,6 +128,7 @@ def _inspect(
             service = _with_log(world, service)
         elif not service.frozen and service.age >= SETTLE_SECONDS:
             service = _with_refusal(ignoring_failures(world), service, resource, entry)
+            service = _with_rejection(ignoring_failures(world), service, entry)
         services.append(service)
     balanced = ignoring_failures(world).read(IPVS_SERVICES, 4096)
     has_ipvs = isinstance(balanced, bytes) and bool(
@@ -186,6 +187,16 @@ def _with_refusal(
         return service
     logged = tuple(shorten_and_mask(line.text) for line in lines)
     return service._replace(logged=logged, log=lines[0].origin)
+
+
+def _with_rejection(world: World, service: RunningService, entry: ServiceEntry) -> RunningService:
+    if service.logged or not entry.rejects:
+        return service
+    places = service_logs(entry, world.measure(Mounts))._asdict()
+    lines = world.on_node(read_refusal, service.unit, service.age, places, [entry.rejects, (), ()])
+    if isinstance(lines, Unknown) or not lines:
+        return service
+    return service._replace(rejection=shorten_and_mask(lines[0].text))
 
 
 def _ask_redis(world: World, resource: Resource, entry: ServiceEntry) -> str:
