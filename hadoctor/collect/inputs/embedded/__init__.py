@@ -10,7 +10,8 @@ to that file (`syntax/derived.py`). Nothing is ever executed.
 * `playbook` reads `ansible_tasks`, those of their `ansible_role`, `salt_states` and `yaml_values`.
   `ansible_modules` and `ha_cluster` have the pcs commands that modules and that role run, in the notation of
   `command_forms`. `ansible_variables` fills in the values that `ansible_definitions` finds in the
-  `ansible_project`, and `variable_users` finds the files that use them.
+  `ansible_project`, within their `ansible_scopes`, and `variable_users` finds the files that use
+  them.
 
 All three give one list of commands (`facts/script_commands.py`), each with its `guards`. `samples` recognises
 the lines that only describe a command, and `command_index` has the lists of all files."""

@@ -11,16 +11,14 @@ from functools import cached_property
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.ansible_project import Project
-from hadoctor.source import Source
+from hadoctor.collect.inputs.embedded.ansible_scopes import Scopes
 from hadoctor.syntax.yaml import (
     Node,
     Scalar,
-    YamlError,
     YamlMapping,
     YamlSequence,
     items_at,
     node_at,
-    parse_documents,
 )
 
 _PROVIDED_BY_ANSIBLE = re.compile(
@@ -52,7 +50,6 @@ _COMPUTED_NAME = re.compile(
 class Definition(NamedTuple):
     path: str
     value: Node
-    is_in_play: bool = False
 
 
 class Definitions:
@@ -61,13 +58,14 @@ class Definitions:
     def __init__(self, project: Project) -> None:
         self._project = project
         self._by_name: dict[str, list[Definition]] = {}
-        self._roots_by_path: dict[str, list[Node]] = {}
+        self._all_by_name: dict[str, list[Definition]] = {}
+        self.scopes = Scopes(project)
 
-    def value_for(self, name: str, path: str) -> Node | None:
-        """Returns the value of a variable for the file that uses it; None if it is unknown."""
+    def value_for(self, name: str, path: str, offset: int) -> Node | None:
+        """Returns the value of a variable for the place that uses it; None if it is unknown."""
         if name not in self._by_name:
             self._by_name[name] = self._equal_definitions(name)
-        visible = (found for found in self._by_name[name] if self._is_visible(found, path))
+        visible = (found for found in self._by_name[name] if self._is_visible(found, path, offset))
         # The user's own file is a better place to report a value than a role's defaults.
         best = min(
             visible,
@@ -75,6 +73,19 @@ class Definitions:
             default=None,
         )
         return best.value if best else None
+
+    def possible_values(self, name: str, path: str, offset: int) -> list[Node]:
+        """Returns the literal values that a variable has for some hosts, even if it is unknown. A role's
+        default only counts if nothing overrides it."""
+        if name not in self._all_by_name:
+            self._all_by_name[name] = [
+                found
+                for other in self._project.paths_with(name)
+                for found in self._definitions_in(other, name, []) or ()
+            ]
+        visible = [item for item in self._all_by_name[name] if self._is_visible(item, path, offset)]
+        overriding = [found for found in visible if "/defaults/" not in found.path]
+        return [found.value for found in overriding or visible]
 
     def is_switch(self, name: str) -> bool:
         """Returns whether a condition may test a variable, because it is used outside of plain tags."""
@@ -84,15 +95,11 @@ class Definitions:
             for _, before, after in _mentions(name, self._project.texts[path])
         )
 
-    def _is_visible(self, definition: Definition, path: str) -> bool:
-        if definition.path == path:
-            return True
-        if definition.is_in_play and re.search(
-            rb"(?m)^[ -]*hosts:", self._project.texts.get(path, b"")
-        ):
-            return False
+    def _is_visible(self, definition: Definition, path: str, offset: int) -> bool:
         sample = _SAMPLE_FOLDER.match(self._project.relative(definition.path))
-        return not sample or self._project.relative(path).startswith(sample[0])
+        if sample and not self._project.relative(path).startswith(sample[0]):
+            return False
+        return self.scopes.can_see(path, offset, definition.value)
 
     def _equal_definitions(self, name: str) -> list[Definition]:
         """Returns the definitions of a variable; none if they differ, or anything else may assign it."""
@@ -124,7 +131,7 @@ class Definitions:
         if not self._project.is_inside(path):
             return None
         if self._project.is_variables_file(path):
-            roots = self._roots(path)
+            roots = self.scopes.roots(path)
             if len(roots) != 1 or not isinstance(roots[0], YamlMapping):
                 return None
             # A key that is nested in a value is no variable.
@@ -132,22 +139,13 @@ class Definitions:
         data = self._project.texts[path]
         if not (path.endswith((".yml", ".yaml")) and b"hosts:" in data and b"vars:" in data):
             return None
-        plays = (play for root in self._roots(path) for play in items_at(root))
+        plays = (play for root in self.scopes.roots(path) for play in items_at(root))
         scopes = (node_at(play, "vars") for play in plays if node_at(play, "hosts"))
         mappings = [scope for scope in scopes if isinstance(scope, YamlMapping)]
         if not all(any(at.start <= offset < at.end for at, _ in mappings) for offset in offsets):
             return None
         values = filter(None, (mapping.get(name) for mapping in mappings))
-        return [Definition(path, value, is_in_play=True) for value in values]
-
-    def _roots(self, path: str) -> list[Node]:
-        if path not in self._roots_by_path:
-            try:
-                roots = parse_documents(Source(path, self._project.texts[path]))
-            except YamlError:
-                roots = []
-            self._roots_by_path[path] = roots
-        return self._roots_by_path[path]
+        return [Definition(path, value) for value in values]
 
     @cached_property
     def _computed_names(self) -> set[tuple[str, str]]:

@@ -248,6 +248,9 @@ def _filled_rounds(task: Task) -> Iterator[tuple[Task, int]]:
         yield task, 0
         return
     variables = variables_of(task.at.source)
+    if variables.may_skip(task.keys, task.conditions):
+        yield task, 0
+        return
     # Ansible splits `name=value` before it fills in the variables.
     value = task.parameters if task.module in MODULE_FORMS else task.value
     kept = {key: entry for key, entry in task.keys.entries.items() if key == "args"}

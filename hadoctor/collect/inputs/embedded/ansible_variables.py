@@ -12,8 +12,9 @@ from functools import cached_property
 from hadoctor.collect.inputs.embedded.ansible_definitions import Definitions, has_tag
 from hadoctor.collect.inputs.embedded.ansible_project import name_like, project_of, real_path
 from hadoctor.collect.inputs.embedded.command_forms import shell_quoted
+from hadoctor.collect.inputs.embedded.guards import ansible_guards
 from hadoctor.collect.inputs.read_once import read_once
-from hadoctor.facts.script_commands import Guards
+from hadoctor.facts.script_commands import Guard, Guards
 from hadoctor.source import Source, Span, VariablesFile
 from hadoctor.syntax.derived import (
     Change,
@@ -27,6 +28,7 @@ from hadoctor.syntax.derived import (
     replace_ranges,
 )
 from hadoctor.syntax.yaml import Node, Scalar, YamlMapping, YamlSequence, text_at
+from hadoctor.util.secret_names import is_secret_name
 
 Bindings = Mapping[str, Node | None]
 """The variables of a loop or a template, which hide those of the project. None is an unknown value."""
@@ -45,9 +47,10 @@ _PATH = r"""(?P<name>[A-Za-z_]\w*)(?P<steps>(?:\.\w+|\[\d+\]|\[['"][\w-]+['"]\])
 _FILTER = rf"\s*\|\s*(\w+)(?:\(\s*({_LITERAL}|[\w.]+|\[\]|\{{\}})?\s*\))?"
 _TAG = re.compile(rf"\{{\{{\s*{_PATH}(?P<filters>(?:{_FILTER})*)\s*\}}\}}")
 _KEEP_THE_VALUE = ("default", "d", "mandatory", "string", "list")
-_ITEM_CONDITION = re.compile(
+_CONDITION = re.compile(
     rf"(?P<not>not )?{_PATH}(?: is (?P<test>defined|not defined|undefined)"
-    rf"| ?(?P<operator>[!=]=) ?(?P<operand>{_LITERAL})|(?: ?\| ?(?:bool|d(?:efault)?\([Ff]alse\)))*)"
+    rf"| ?(?P<operator>[!=]=) ?(?P<operand>{_LITERAL})"
+    r"|(?: ?\| ?(?:bool|d(?:efault)?\((?:[Ff]alse|[Tt]rue)\)))*|(?P<length> ?\| ?length ?> ?0))"
 )
 _BOOLEANS = {
     **dict.fromkeys("true True TRUE yes Yes YES on On ON".split(), "True"),
@@ -56,6 +59,8 @@ _BOOLEANS = {
 """The plain words that YAML takes for booleans, and how Jinja prints them."""
 _CONVERTED = re.compile(r"~|null|Null|NULL|[-+]?0\w+|\+\d+|\d[\d_]*(?:(?::[0-5]?\d)+|_\d+|\.\d*0)")
 """The other plain values that Jinja does not print as they are written, such as `010` and `1:30`."""
+_BRANCH = re.compile(r"(?s)\{%[-+]?\s*(if|elif|else|endif|for|endfor)\b(.{0,500}?)[-+]?%\}")
+_DURATION = re.compile(r"\d{1,6} ?(?:m?s|m?sec|seconds)?")
 _VAULT = re.compile(r"\s*\$ANSIBLE_VAULT;")
 _OFF = ("false", "no", "off", "0", "none")
 _SAMPLE = re.compile(
@@ -104,12 +109,15 @@ class Variables:
     def __init__(self, source: Source) -> None:
         self._source = source
         self._node_count = self._text_size = 0
+        self._offset = 0
+        """The place in the file that is being filled in. It tells which play's variables count."""
         self.files: dict[str, VariablesFile] = {}
         """The files whose values have been used so far, by their paths."""
 
     def forget(self) -> None:
         """Makes the next look-up read the project again."""
         vars(self).pop("_definitions", None)
+        vars(self).pop("_is_file_skipped", None)
         self.files = {}
 
     @cached_property
@@ -122,8 +130,70 @@ class Variables:
     def _path(self) -> str:
         return real_path(self._source.name)
 
+    @cached_property
+    def _is_file_skipped(self) -> bool:
+        return self._is_skipped_by_includes(self._path, ())
+
+    def _is_skipped_by_includes(self, path: str, below: tuple[str, ...]) -> bool:
+        """Returns whether known values may switch off all includes of a file. It includes those `below`."""
+        if not self._definitions or path in below or len(below) > _MAX_DEPTH:
+            return False
+        uses = self._definitions.scopes.uses_of(path)
+        return bool(uses) and all(
+            any(self._may_fail(text, use.path, use.offset) for text in use.conditions)
+            or self._is_skipped_by_includes(use.path, (*below, path))
+            for use in uses
+        )
+
+    def may_skip(self, task: Node, conditions: Guards) -> bool:
+        """Returns whether known values may switch a task off. Its other values then need not be valid."""
+        return any(self._may_fail(guard.text, self._path, task.at.start) for guard in conditions)
+
+    def _may_fail(self, condition: str, path: str, offset: int, depth: int = 0) -> bool:
+        """Returns whether the project's values alone decide a condition, and do not clearly meet it."""
+        guards = ansible_guards(condition)
+        return any(self._may_fail_term(guard, path, offset, depth) for guard in guards)
+
+    def _may_fail_term(self, term: Guard, path: str, offset: int, depth: int) -> bool:
+        if not self._definitions or depth > _MAX_DEPTH:
+            return False
+        values = {
+            name: self._definitions.possible_values(name, path, offset) for name in term.variables
+        }
+        if not values:
+            return term.text.lower() in _OFF
+        if not all(values.values()):
+            return False
+        name = min(values)
+        for value in values[name]:
+            if computed := re.fullmatch(r"\{\{([^{}]*)\}\}", text_at(value).strip()):
+                expression = f"not ({computed[1]})" if term.text.startswith("not ") else computed[1]
+                if self._may_fail(expression, path, offset, depth + 1):
+                    return True
+            elif not self._holds(term.text, {name: value}):
+                return True
+        return False
+
+    def _skipped_branches(self, text: str) -> Iterator[range]:
+        """Yields the parts of a template that known values may switch off."""
+        blocks: list[list[str]] = []
+        """For each open block, the conditions of its current branch."""
+        start = 0
+        for tag in _BRANCH.finditer(text):
+            conditions = (condition for block in blocks for condition in block)
+            if any(self._may_fail(item, self._path, self._offset) for item in conditions):
+                yield range(start, tag.start())
+            start, keyword, condition = tag.end(), tag[1], tag[2].strip()
+            if keyword in ("if", "for"):
+                blocks.append([condition] if keyword == "if" else [])
+            elif keyword.startswith("end"):
+                del blocks[-1:]
+            elif blocks and blocks[-1]:
+                blocks[-1][-1:] = [f"not {blocks[-1][-1]}", *filter(None, [condition])]
+
     def filled(self, node: Node, bindings: Bindings) -> Node:
         """Returns a node of the file with the known values in it. A tag may become a list or a mapping."""
+        self._offset = node.at.start
         return self._filled(node, bindings, None, 0)
 
     def _filled(self, node: Node, bindings: Bindings, tag: Span | None, depth: int) -> Node:
@@ -165,9 +235,13 @@ class Variables:
         if "{{" not in text or re.search(r"\{%-? *raw", text):
             return pieces
         bindings = {**bindings, **dict.fromkeys(local_names(text))}
+        self._offset = self._offset if depth else pieces[0].start
+        skipped = list(self._skipped_branches(text))
         changes: list[Change] = []
         between = piece_cutter(pieces)
         for tag in _TAG.finditer(text):
+            if any(tag.start() in branch for branch in skipped):
+                continue
             written = list(between(*tag.span()))
             at = self._source.span(written[0].start, written[-1].end)
             self._text_size = self._text_size if depth else 0
@@ -186,6 +260,7 @@ class Variables:
         if not self._has_room(depth):
             return None
         value = self._value_at(tag, bindings)
+        value = None if _is_secret(tag, value) else value
         pieces = self._value_pieces(value, bindings, at, depth)
         if self._is_switched_off(tag, pieces, bindings):
             return None
@@ -255,7 +330,8 @@ class Variables:
         name = path["name"]
         value = bindings.get(name)
         if name not in bindings and self._definitions:
-            value = self._definitions.value_for(name, self._path)
+            value = self._definitions.value_for(name, self._path, self._offset)
+            value = None if value and self._is_file_skipped else value
         for step in re.findall(_STEP, path["steps"]):
             value = _child(self._followed(value, bindings, depth + 1), "".join(step))
         return self._followed(value, bindings, depth + 1)
@@ -268,6 +344,8 @@ class Variables:
         if not tag:
             return node
         value = self._value_at(tag, bindings, depth)
+        if _is_secret(tag, value):
+            return node
         for name, _ in re.findall(_FILTER, tag["filters"]):
             if name == "dict2items":
                 value = _as_items(value)
@@ -289,6 +367,7 @@ class Variables:
     def rounds(self, task: YamlMapping, conditions: Guards) -> Iterator[Bindings]:
         """Yields the loop's variable for each item with which a task runs. Without a loop over a known
         variable, there is one round."""
+        self._offset = task.at.start
         name = text_at(task, "loop_control.loop_var") or "item"
         items = self._loop_items(task)
         terms = [guard.text for guard in conditions if name in guard.variables]
@@ -315,11 +394,11 @@ class Variables:
         return items if len(items) <= _MAX_ITEMS else []
 
     def _holds(self, condition: str, bindings: Bindings) -> bool | None:
-        """Returns whether a condition about the item of a loop holds; None if that is unknown."""
+        """Returns whether a condition about one of the `bindings` holds; None if that is unknown."""
         # A look at the output of an earlier command only makes the task repeatable.
         if ".stdout" in condition:
             return True
-        if not (match := _ITEM_CONDITION.fullmatch(condition.strip())):
+        if not (match := _CONDITION.fullmatch(condition.strip())):
             return None
         value, is_missing = self._value_at(match, bindings), self._is_missing(match, bindings)
         if value is None and not is_missing:
@@ -330,6 +409,8 @@ class Variables:
             return None
         elif match["operator"]:
             holds = (text_at(value) == match["operand"][1:-1]) == (match["operator"] == "==")
+        elif isinstance(value, Scalar) and match["length"]:
+            holds = bool(value.text)
         elif isinstance(value, Scalar):
             holds = value.text.lower() not in (*_OFF, "", "~", "null")
         else:
@@ -350,6 +431,18 @@ def as_printed(value: Scalar) -> str | None:
     if value.style:
         return value.text
     return None if _CONVERTED.fullmatch(value.text) else _BOOLEANS.get(value.text, value.text)
+
+
+def _is_secret(path: re.Match[str], value: Node | None) -> bool:
+    """Returns whether a variable or a key is named like a secret. Its value stays unknown, so that no
+    report can show it, whichever parameter it fills."""
+    names = (path["name"], *map("".join, re.findall(_STEP, path["steps"])))
+    # The token of corosync is a timeout.
+    is_duration = _DURATION.fullmatch(text_at(value))
+    return path["name"].startswith("vault_") or any(
+        is_secret_name((name.removesuffix("token") if is_duration else name).encode())
+        for name in names
+    )
 
 
 def _is_usable(value: Scalar) -> bool:
